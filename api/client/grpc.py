@@ -2,10 +2,13 @@
 
 ## DeviceClient
 
-It has the queue and the rules of a connection without a folder, but no key and no trust file. So it signs nothing again
-and verifies no proof. A rejection is raised at once, unless the statement has overtaken an older one that it may need.
-To survive a restart, save `unanswered`, or use a connection with an outbox. Tokens follow the gateway's clock, which a
-gateway of 0.6.0 or later sends as `comity-time-ms` in the trailing metadata when it refuses one for its date.
+`DeviceClient` sends statements that you have already signed, over gRPC. It queues them in memory, like a connection
+without a folder. It has no key and no trust file, so it signs nothing again and verifies no proof. A rejection is
+raised at once, unless the statement has overtaken an older one that it may need. To survive a restart, save
+`unanswered`, or use a connection with an outbox.
+
+If a gateway of 0.6.0 or later refuses a token for its date, it sends its own time as `comity-time-ms` in the trailing
+metadata. The client dates its next tokens by that clock.
 """
 
 from __future__ import annotations

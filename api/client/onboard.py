@@ -2,15 +2,16 @@
 
 ## OnboardDevice
 
-It has the outbox and the rules of a connection, but nothing runs in the background. Call `send` (or await `send_async`)
-whenever there may be a connection. It tries each item once, and stops if the gateway is unreachable. Refusals are also
-logged in `<name>.refused`, one JSON object per line. A report of damage appears once in `SendResult.refusals`, with a
-copy in `<name>.batches`. Without a policy or trust file, it trusts the gateway about
-finality.
+`OnboardDevice` is for a truck's computer that runs its own loop. It has the outbox and the rules of a connection, but
+nothing runs in the background. Call `send` (or await `send_async`) whenever there may be a connection. It tries each
+item once, and stops if the gateway is unreachable. Refusals are also logged in `<name>.refused`, one JSON object per
+line. A report of damage appears once in `SendResult.refusals`, with a copy in `<name>.batches`. Without a policy or
+trust file, it trusts the gateway about finality.
 
-Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device queries the
-first gateway that it reaches and saves the result; until then it signs unbound. At a gateway of another ledger it keeps
-everything, and `SendResult.last_error` gives the reason.
+A device writes its ledger's identity into each statement, so that nobody can replay it on another ledger. It takes that
+from `genesis_sha256` or a trust file. Without either, it asks the first gateway that it reaches, and saves the answer.
+Until then its statements identify no ledger. At a gateway of another ledger it keeps everything, and
+`SendResult.last_error` gives the reason.
 
 To send positions in batches, call `record` and `flush`, and from time to time `close_batch`. A flushed position
 ends up in exactly one batch. Only one `OnboardDevice` at a time may use a participant's files.

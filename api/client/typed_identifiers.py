@@ -2,7 +2,8 @@
 
 ### Plates, posts and numbers
 
-Both clients read these as the commands do. A value that is valid as it stands is signed unchanged.
+You may write plates, posts and customs numbers as people do, and both clients convert them to the ledger's form. A
+value that is valid as it stands is signed unchanged.
 
 | field | you may write | what is signed |
 | --- | --- | --- |

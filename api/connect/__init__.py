@@ -20,8 +20,8 @@ The connector may be killed at any moment.
   each `record` is as the event left it.
 - **Anybody else's connector** verifies each statement's proof, and gets the proven record as of the entry
   `record_as_of`. `version`, `state`, and that no event is missing, are reported by the gateway and not verified. It
-  gets no `affected` events and no rulings on a list, only their certificates, and learns of a deadline only if its
-  effect lasts.
+  gets no `affected` events. Of a joint ruling on several movements, it gets only the resulting certificates. It learns
+  of a missed deadline only if the record still shows its effect.
 
 An output sends one message at a time, so a receiver that takes 10 ms gets at most 100 a second. Several outputs with
 different `kinds` or `subjects` send in parallel.

@@ -26,7 +26,7 @@ the metric `data_loss`. After a loss or a restore:
   reference wait.
 - PostgreSQL is filled again by itself.
 
-Then run `reconcile --repair`.
+After a loss or a restore, finish with `comity connect reconcile --repair`.
 """
 
 from __future__ import annotations

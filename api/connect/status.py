@@ -6,9 +6,9 @@
 so it cannot test a webhook's secret. `replay`, `reconcile`, `copies` and a new output read the log again from its
 start. `examples/requirements/connect.txt` pins the connector's dependencies.
 
-A dead letter has a `.reason.json` beside it. A reason may quote sealed fields, so only that file, `status` and
-`--dry-run` show it, and the log never does. To retry an incoming dead letter, send it again. For an outgoing one, use
-`replay`.
+A message that cannot be processed or delivered is saved in `data/dead-letters`. Such a *dead letter* has a file
+`.reason.json` beside it. A reason may quote sealed fields, so only that file, `status` and `--dry-run` show it, and the
+log never does. To retry an incoming dead letter, send it again. For an outgoing one, use `replay`.
 
 Metrics begin with `comity_connect_`. [The alerts](docs/examples/connect-alerts.yaml) use `failing`,
 `caught_up_timestamp_seconds`, `oldest_waiting_seconds`, `dead_letters` and `data_loss`. There are also `position`,

@@ -2,12 +2,14 @@
 
 ### Which lanes have a hold
 
-A lane reports to every gateway in its file, and confirms a hold within about three seconds. Officers see each lane that
-has not, among those that have reported within a day. After 30 seconds that is the condition `hold_undelivered`.
+A hold stops a truck only at the lanes that have received it. Each lane confirms a new hold within about three seconds,
+to every gateway in its file. Officers see which lanes have not confirmed it, except those that have been silent for
+over a day. If one still has not after 30 seconds, the gateway reports the condition `hold_undelivered`.
 
-Gateways without shared storage do not copy holds. Officers can see and lift another gateway's hold, because the lanes
-report it, but only that gateway withholds passes and routine steps for it. It goes on doing so, and reports
-`hold_lifted_elsewhere`, until the hold is lifted there too.
+If your gateways do not share their storage, a hold is stored only at the one where it was placed. Officers at another
+gateway still see it, because the lanes report it, and can lift it at the lanes. But the first gateway keeps refusing
+crossing passes and routine steps for that truck. It reports `hold_lifted_elsewhere` until an officer lifts the hold
+there too.
 """
 
 from __future__ import annotations

@@ -2,9 +2,12 @@
 
 ### This side's holds
 
-A hold lasts until an officer of this side lifts it, and also stops that vehicle's next trip. It needs no link to the
-other side. Gateways that share their storage have the same holds, and one without an attachments folder forgets them
-when it stops. A signed `resume` leaves a hold that was placed on another trip of the vehicle.
+A hold is kept by this side's gateway, so it works without the link to the other side. It lasts until an officer of this
+side lifts it, and also stops that vehicle's next trip. Signing `resume` for one trip does not lift a hold that was
+placed on another.
+
+Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
+memory, and forgets them when it stops.
 """
 
 from __future__ import annotations

@@ -15,14 +15,18 @@ gateway's list includes those of its validators. `comity status`, `comity doctor
 | `warning` | The border works, but act soon. | passes | `ComityWarning` |
 | `advice` | A setting is not the one for service. | passes | none |
 
-A gateway also reads its own metrics, and those of the lanes, connectors and nodes in `[[watched]]`, which
-`comity install` fills in. So every [alert](docs/reference/alerts.md) has a condition, also without Prometheus. Such a
-condition raises only its own alert. A gateway forgets trends when it restarts.
+A gateway also watches metrics: its own, and those of the lanes, connectors and nodes under `[[watched]]`, which
+`comity install` fills in. So you see the problem behind every [alert](docs/reference/alerts.md) as a condition, even
+without Prometheus. With Prometheus, such a problem still fires only one alert. Conditions that depend on a trend need
+new measurements after the gateway restarts.
 
-Routine work raises none: a restart, an election, a newcomer that waits for its admission, catching up, rebuilding an
-index, or two releases side by side. So some conditions appear only after they have lasted for a while. A node can be
-not ready meanwhile. The status code of `/readyz` says only that, whatever the conditions are. Scripts wait for
-`comity status`, so it fails only if the gateway is not ready, is too old or has a wrong clock, or nothing gets final.
+Routine events are not conditions: a restart, an election, a new validator that waits for its admission, catching up,
+rebuilding an index, or two releases side by side. Some conditions therefore appear only after their cause has lasted
+for a while.
+
+Readiness is a separate matter. The status code of `/readyz` says only whether the node can serve, whatever its
+conditions are. Scripts use `comity status` to wait for a network, so most conditions do not make it fail. It fails only
+if the gateway is not ready, is too old or has a wrong clock, or if nothing becomes final.
 """
 
 from __future__ import annotations

@@ -5,15 +5,17 @@ the right identity, which a failed mount would then reveal.
 
 ## A missing store
 
-At its first start, a gateway, bridge or connector writes a random `store-id` into its data folder, and records it in
-`store-ids`, beside its configuration file. An existing folder is adopted as it is. From then on the program exits with
-status 3 if the folder is absent, empty or another one. You may move or copy a folder with its contents. A gateway
-that loses its folder while it runs reports `store_missing`. Stop it before you bring the folder back. If the folder
-has lost both `holds` and `journal`, the gateway starts with deletion paused.
+If a disk is not mounted, a program must not begin again with an empty folder. So at its first start, a gateway, bridge
+or connector writes a random `store-id` into its data folder, and records it in `store-ids`, beside its configuration
+file. An existing folder is adopted as it is. From then on the program exits with status 3 if the folder is absent,
+empty or another one. You may move or copy a folder with its contents.
 
-If the record was emptied, any folder with a `store-id` is adopted, and none without.
-A gateway on shared storage records only that it has used it. If the database is then new, it treats the storage as
-unavailable. A validator needs no record, because it never starts without its data, except for the first time.
+A gateway that loses its folder while it runs reports `store_missing`. Stop it before you bring the folder back. If the
+folder has lost both `holds` and `journal`, the gateway starts with deletion paused.
+
+If the record in `store-ids` was emptied, the program accepts any folder that has a `store-id`, and no other. A gateway
+on shared storage records only that it has used such storage. If it later finds a new, empty database, it treats the
+storage as unavailable. A validator needs no such record, because after its first start it never runs without its data.
 
 If a disk was not mounted, mount it. If the store is lost:
 
@@ -22,9 +24,9 @@ If a disk was not mounted, mount it. If the store is lost:
 | gateway | [Restore](#restore) it. Without a backup, run `comity backup confirm --accept-store`. |
 | bridge or connector | Put its backup back. Without one, remove the record that the error names. |
 
-A gateway then deletes nothing until you have
-[repeated the legal holds](docs/reference/sealed-data.md#a-gateway-without-its-attachments). If `store-ids` cannot be
-written, the program runs without this protection, and warns.
+A gateway that has begun again with an empty store deletes nothing until you have [repeated the legal
+holds](docs/reference/sealed-data.md#a-gateway-without-its-attachments). If `store-ids` cannot be written, the program
+runs without this protection, and warns.
 """
 
 from __future__ import annotations

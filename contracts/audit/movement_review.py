@@ -2,17 +2,19 @@
 
 ### Movements and the balance of goods
 
-Before those events come the movements whose [summary](docs/reference/border-rules.md#the-summary) has an adverse fact,
-as their certificates would say at the end of the audited entries. They are ordered by severity, then by the mass that
-is lost, seized, destroyed or missing, then by load. JSON has them in `movements`, with the same limits,
-beside the counts of `verdicts` and all MRNs `awaiting_second_source`.
+The report also lists the movements with an adverse fact, such as a loss or a broken seal. It judges them as [their
+certificates](docs/reference/border-rules.md#the-summary) would at the end of the audited entries, and shows them before
+the exceptional events. They are ordered by severity, then by the mass that is lost, seized, destroyed or missing, then
+by load. JSON has them in `movements`, with the same limits, beside the counts of `verdicts` and all MRNs
+`awaiting_second_source`.
 
-A period reviews each movement whose record changed in it, or that is still overdue. It also reviews the movements of
-each declaration and document that became adverse in it. So if a permit is withdrawn a month after its truck's last
-step, that month lists the truck.
+The audit of a period reviews each movement whose record changed in it, or that is still overdue. It also reviews the
+movements of each declaration and document that became adverse in it. So if a permit is withdrawn a month after its
+truck's last step, that month lists the truck.
 
-The balance says by how much the mass at each place has changed, so the balances of consecutive periods add up. Goods
-that left in October and were lost in November are negative under `under_way` in November. Mere plans do not count.
+The report's *balance of goods* says how much mass was added to each status in the period, such as under way, crossed or
+lost. It shows changes, so the balances of consecutive periods add up. Goods that left in October and were lost in
+November are negative under `under_way` in November. Trips that are only planned are left out.
 """
 
 from __future__ import annotations

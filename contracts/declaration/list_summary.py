@@ -8,10 +8,10 @@ A statement fits about fifty items with long descriptions. Up to 999 items go in
 beside the ledger. `comity import` and `comity envelope seal` make one when it is needed. For a declaration without
 sealed fields, use `comity goods split`.
 
-The statement still names every tariff code, producer and certificate number. It has the quantities as totals by
-six-digit code or, if those do not fit, by four or by two digits. 999 items with 999 different codes for each of two
-countries fit. Several hundred different official documents or producers on top of that do not: split such a
-declaration.
+The contracts cannot read a goods list, so the statement has a summary of it, with every tariff code, producer and
+certificate number. It has the quantities as totals by six-digit code or, if those do not fit, by four or by two digits.
+999 items with 999 different codes for each of two countries fit. Several hundred different official documents or
+producers on top of that do not: split such a declaration.
 """
 
 from __future__ import annotations

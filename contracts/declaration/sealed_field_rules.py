@@ -6,11 +6,12 @@ openly, carriers and auditors could read it, and it could never be erased.
 
 ## Corrections
 
-Only the declarant can reveal a sealed field, by an amendment. If any field of a kind is sealed, customs may write
-openly only the values of that kind that were open before. Any other correction is rejected with `sealed_field_opened`.
+When customs corrects a declaration, it must not publish what the declarant has sealed. For example, if one item's price
+is sealed, a correction may contain only those readable prices that were readable before. Otherwise it is rejected with
+`sealed_field_opened`. Only the declarant can reveal a sealed field, by an amendment.
 
-If no sealed field changes, keep the statement's commitments and `envelope_sha256`. Otherwise edit the output of
-`comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
+To correct only readable fields, copy the earlier statement's commitments and `envelope_sha256`. To correct a sealed
+field, edit the output of `comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
 """
 
 from __future__ import annotations

@@ -4,8 +4,9 @@ It is read from the lots, for a record of any version.
 
 ## The account of the goods
 
-A movement's `account` says how much of each declaration is where. Write-offs and figures follow from it. Its masses are
-gross, without the vehicle, and `balance.basis` says if they rest on an estimate or an assumed tare.
+A movement's `account` says where the goods of each declaration are: for example, 29 t have crossed, and 1 t was lost.
+The documents' write-offs and the statistics are computed from it. Its masses are gross, without the vehicle, and
+`balance.basis` says if they rest on an estimate or an assumed tare.
 
 | status | the goods are |
 | --- | --- |
@@ -16,8 +17,10 @@ gross, without the vehicle, and `balance.basis` says if they rest on an estimate
 | `lost` | gone, as a scale or a joint ruling has confirmed, and no removal accounts for them |
 | `missing` | declared, but were never on the vehicle |
 
-Goods stay exported, whatever happens to them after the handover. Declarations share a load in proportion, unless
-`shares` gives each one's mass, container or goods (`hs`).
+Once goods have been handed over, they remain exported even if they are later lost or seized abroad.
+
+A scale shows only one mass for a truck with several declarations. The account divides it between them in proportion,
+unless `shares` gives each declaration's mass, container or tariff code (`hs`).
 """
 
 from __future__ import annotations

@@ -5,8 +5,10 @@ version 1 of the contract `document` and never changes. Its Russian, Kazakh and 
 
 ## Official documents
 
-One side's competent body issues an official document, and the other side recognises or refuses it. It is *in force*
-while it is valid and recognised. A network begins with these kinds, and requires none until both authorities agree:
+Goods may need official documents, such as a plant health certificate or a quota. One side's competent body issues the
+document, and the other side, its *partner*, recognises or refuses it. Each truck's goods are *written off*, that is,
+deducted from the quantity that the document covers. It is *in force* while it is valid and recognised. A network begins
+with these kinds, and requires none until both authorities agree:
 
 | kind | issued by | applies to | effect |
 | --- | --- | --- | --- |
@@ -17,8 +19,9 @@ while it is valid and recognised. A network begins with these kinds, and require
 | `road_permit` | an agency | its holder's trucks | each uses one trip |
 | `inspection` | an agency or customs | one movement | the partner can waive its own |
 
-Spaces, case and the kind of punctuation in a number do not matter. `renew` extends a document, and `issue --replaces`
-moves its write-offs to a new number. The partner decides again on both.
+A declaration cites a document by its number, in which spaces, case and the kind of punctuation do not matter. The
+issuer can extend a document with `renew`. It can also replace it with `issue --replaces`, and what trucks have used is
+then carried over to the new number. In both cases, the partner must recognise the document again.
 """
 
 from __future__ import annotations

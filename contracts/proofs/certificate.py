@@ -39,12 +39,12 @@ A gateway includes only what you may see, so trucks and terminals get no declara
 one of the movement's documents, you get only your own (`visible_documents` in `--json`). The records of declarations
 and documents also name the other movements that use them; `--without-declarations` leaves them out.
 
-A joint ruling on a list of movements names all of them, so its statements are **withheld**. The record proves this
-movement's result, time and signers instead.
+Officers can decide on many movements in one joint ruling. Its statements would reveal other firms' trips, so they are
+**withheld** from the certificate. The movement's own record still proves the ruling's result, time and signers.
 
 In `--json`, `block_time_ms` says when a statement was recorded. `happened_ms` differs if it was signed offline, or if a
-joint ruling states the true time. A finding that no officer answered, such as one that a second scale contradicted, has
-`rule` in `answered_by`. A document's status is that at the checkpoint.
+joint ruling states the true time. If a finding closed by itself, for example because a second scale contradicted it,
+its `answered_by` is the word `rule`. A document's status is that at the checkpoint.
 """
 
 from __future__ import annotations

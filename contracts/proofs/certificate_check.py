@@ -20,9 +20,9 @@ never raises an exception. A trusted policy is all that is needed: no network, s
 | 8 | `story` | the file has the statements that the record names, and no foreign one |
 | 9 | `record` | the records of the movement, its declarations and its documents are proven |
 
-A certificate cannot show that it has every decision on a declaration; the declaration's record shows where that stands.
-The statements' own signatures are not checked either. Both authorities checked them before they cosigned, and an
-[audit](docs/reference/audit.md) checks them again.
+A certificate cannot prove that it has every statement about a declaration. Rely on the declaration's proven record in
+the file, which has the result of them all. The statements' own signatures are not checked either. Both authorities
+checked them before they cosigned, and an [audit](docs/reference/audit.md) checks them again.
 """
 
 from __future__ import annotations

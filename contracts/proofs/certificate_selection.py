@@ -13,16 +13,16 @@ certificate says so. The selection depends on the statements alone. Memory does 
 
 ### The imports of a lot
 
-A lot can have an import for each of its hundreds of trucks. A truck's certificate has the statements of an import only
-if it names this truck, or counts against its verdict. The declaration's record still proves every import, and the PDF's
-annex counts the others in one line.
+A large export can have hundreds of trucks, each with its own import declaration. To stay small, a truck's certificate
+has the statements of only those imports that are assigned to this truck, or that worsen its verdict. The export's
+record in the file still proves every import, and the PDF's annex gives the number of the others.
 
 ### Abridged certificates
 
-A certificate that would exceed the [limits](docs/reference/limits.md) is abridged, and says so. Its maker keeps the
-statements that the record names, and the first and last 32 others of each signer and kind. Nothing proves that the
-maker did so, or counted the omitted statements correctly. The verifier therefore counts for itself those that the
-record names and the file lacks. The record still proves state, custody, incidents and customs seals.
+A certificate that would exceed the [limits](docs/reference/limits.md) is abridged, and says so. The gateway keeps every
+statement to which the movement's record refers. Of the others, it keeps the first and last 32 of each signer and kind.
+Nothing proves the gateway's count of what it has omitted, so the verifier itself reports how many statements the record
+refers to and the file lacks. The record still proves state, custody, incidents and customs seals.
 """
 
 from __future__ import annotations

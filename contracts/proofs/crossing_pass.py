@@ -26,7 +26,8 @@ Gateways issue no pass (409 `may_not_pass`) after a declaration is suspended, wi
 movement has a breach and is not being sent back. An earlier pass stays valid until it expires, by default after 30
 minutes. An offline gate cannot know whether a pass was used elsewhere. To detect reuse, it must keep its own list.
 
-Form 3 also has the mass, the trailer and the tolerances, which [a lane compares](docs/reference/bridges.md#offline).
+The newest format of a pass, form 3, also has the truck's mass, its trailer and the tolerances. With those, [an offline
+lane](docs/reference/bridges.md#offline) can check the load as the ledger would.
 """
 
 from __future__ import annotations

@@ -28,12 +28,14 @@ fetch with `--further`.
 
 With `--json`, a check's `code`, such as `quorum_not_met`, is stable, or null; its `detail` may change.
 
-A file that claims a later format is checked as far as this release can. Any failure gives exit status 1. Otherwise the
-answer is "Not verified: it claims a later format", the exit status is 3, and only the checks are shown. This applies to
-every kind but `.cose` and `.receipt`, and also to evidence and disclosures. Evidence of an unknown claim fails.
+You may get a file that a newer release has made, in a format that yours does not know. `comity verify` checks it as far
+as it can. Any failure gives exit status 1. Otherwise the answer is "Not verified: it claims a later format", the exit
+status is 3, and only the checks are shown. This applies to every kind but `.cose` and `.receipt`, and also to evidence
+and disclosures. Evidence of a kind of contradiction that this release does not know is invalid.
 
-A pass is of a later format if it has a later content type or unknown facts. Both are signed, so a pass with an edited
-format fails. A true one opens no gate either, until the gate's software is updated.
+A crossing pass from a newer release may have a later content type, or facts that this release does not know. It opens
+no gate until the gate's software is updated. Both are signed, so a forger cannot make a pass merely look newer: an
+edited one is invalid.
 """
 
 from __future__ import annotations

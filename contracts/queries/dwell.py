@@ -15,9 +15,10 @@ Of n values, p50 is the ceil(n / 2)-th smallest, and p95 the ceil(19 n / 20)-th.
 
 ## Dwell times
 
-Dwell times show how long trucks wait at a post, and for which side. An interval counts for the post of each side that
-acts in it, on the day on which it ended. The figures count intervals, not trucks, so a truck that is offered twice has
-two of `offer`. Percentiles are nearest-rank, so each is a measured value.
+Dwell times show how long trucks wait at a post, and for which side. Each is an *interval* between two steps, as in the
+table below. It is reported on the day on which it ended, at the post of each side that acts in it. The figures count
+intervals, not trucks, so a truck that is offered twice has two of `offer`. Percentiles are nearest-rank, so each is a
+measured value.
 
 The **time at the border** is the median of the interval `border`, with each truck counted once. It excludes trucks that
 still wait, or whose arrival was never recorded, and it starts again after a reroute. The console shows it for the seven

@@ -10,12 +10,13 @@ many findings that its record has dropped one that delayed an offer, or so many 
 
 ### Whose turn it was
 
-`offer` and `answer` show who kept whom waiting. While the departure side has a finding to answer, the other side cannot
-accept, so that time counts as `offer`. When an offer lapses, or an amendment or a ruling ends it, it is the departure
-side's turn again. The time for which that offer stood unanswered counts only in `border`.
+At the border, the interval `offer` is the time spent waiting for the departure side, and `answer` the time spent
+waiting for the destination side. While the departure side has a finding to answer, the other side cannot accept, so
+that time counts as `offer`. When an offer lapses, or an amendment or a ruling ends it, it is the departure side's turn
+again. The time for which that offer stood unanswered counts only in `border`.
 
-- A step counts when it **happened**: at its block time, when it was signed if it was delayed, or when a joint ruling
-  says. Only the first 64 steps of a movement count.
+- Intervals use the time at which a step **happened**. That is ordinarily the time of its block. For a delayed statement
+  it is the time of signing, and a joint ruling states its own times. Only the first 64 steps of a movement are used.
 - A step that was undone, or replaced by a joint ruling, ends no interval. After a change of truck, the new truck's
   reports count.
 - The time during which customs has stopped a truck is included.

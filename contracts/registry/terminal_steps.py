@@ -2,7 +2,9 @@
 
 ### Terminals and their steps
 
-A terminal signs only the steps for which it is enrolled. Any terminal may still report what it sees.
+A *terminal* is a participant that weighs or reads trucks: a customs lane, or the scale of a private yard. A yard must
+not act as customs, so a terminal may sign only the steps for which it is enrolled. Any terminal may still report what
+it sees. The steps also decide whose reading can [outvote](#a-second-scale) whose:
 
 | enrolled for | it is | its reading |
 | --- | --- | --- |
@@ -10,9 +12,12 @@ A terminal signs only the steps for which it is enrolled. Any terminal may still
 | only other steps | a yard | can outvote only another yard |
 | no steps | unrestricted | can outvote any terminal except a customs lane |
 
-`control` is for customs' own scanners and check scales. A lane that offers or accepts may also refuse a handover and
-take a truck back. An unrestricted terminal may sign every step, until its registrar sends `assign_steps` for it, or
-`require_steps` for all terminals of that side. After `require_steps` it counts as a yard without steps.
+Enrol customs' own scanners and check scales for `control`. A lane that is enrolled for `offer` or `accept` may also
+refuse a handover, and take a truck back.
+
+A terminal that was enrolled without steps may sign every step. Its registrar ends that with `assign_steps` for this
+terminal, or with `require_steps` for all terminals of that side. After `require_steps`, a terminal without steps is
+treated as a yard that can only report.
 """
 
 from __future__ import annotations

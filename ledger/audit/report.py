@@ -5,8 +5,9 @@ can make the report fill the memory.
 
 ## The checks
 
-Each fault is reported once, with its check's number and its entry or file, up to 1,000 for each check. A check that
-could not run to its end is `not reached`. In JSON, a fault's `code` is stable, or null; its `message` may change.
+An audit runs the numbered checks below. It reports each fault once, with the check's number and the entry or file
+concerned, and lists up to 1,000 faults for each check. A check that could not run to its end is `not reached`. In JSON,
+a fault's `code` is stable, or null; its `message` may change.
 """
 
 from __future__ import annotations

@@ -12,16 +12,18 @@ Batch signature verification is not used, because it accepts signatures that sin
 ### Special cases
 
 - Check 2 also verifies that the archive's trust file is valid, and belongs to this ledger.
-- Check 3 fails for a log key's signature outside its [period](docs/reference/keys.md#a-new-log-key-a-new-ca), even
-  if your policy names the key.
+- Check 3 fails for a log key's signature outside its [period](docs/reference/keys.md#a-new-log-key-a-new-ca), even if
+  your policy names the key.
 - Check 4 also compares the last checkpoint of each retired period. After validators change, use an updated trust file.
-- Check 5 fails for a validator's cosignature that is more than 5 s older than the last block. Times with an innocent
-  explanation are only `remarks`: over a day late, before the previously audited checkpoint, or early from an outside
-  witness or an ML-DSA key.
-- Check 11 finds the key anywhere in the log. Check 14 verifies that the issuer had it at that entry.
+- Check 5 fails if a validator's cosignature is dated more than 5 s before the last block that it covers. Other odd
+  times may be innocent, and are only listed under `remarks`: a cosignature that is over a day late, one dated before
+  the previously audited checkpoint, and an early one by an outside witness or an ML-DSA key.
+- Check 11 verifies a statement's signature with a key from anywhere in the log. Check 14 then verifies that the key
+  belonged to the issuer at that time.
 - After the first untrustworthy entry or wrong state root, later state roots are not compared (`not_comparable_from`).
   Everything else still is.
-- Check 16 only remarks on a partial tile that the tree has outgrown, if the present tile begins with its bytes.
+- A growing archive may still have an outdated partial tile of hashes. Check 16 only remarks on it, provided that the
+  present tile begins with the same bytes.
 - A cosigned archive that needs a later release gives exit status 3, unless another check fails.
 - A membership change without a proposal is valid, and is listed as `membership_undecided`.
 

@@ -22,9 +22,9 @@ but tampering is not: an attacker can recompute the hash.
 After a clean audit, `--save` lets the next one read only the new entries, with `--since`. That audit does not notice
 if your copy of an old entry has been altered since, unless it reads them all for `--html` or `--tables`.
 
-The file is valid for one
-release and one trust file, including its updates, because a corrected program might find more. An archive that does not
-extend the earlier one fails check 8, and is audited from the start.
+The file from `--save` works only with the release that wrote it, because a corrected program might find more. It also
+needs the same trust file, or an update of it. An archive that does not extend the earlier one fails check 8, and is
+audited from the start.
 """
 
 from __future__ import annotations

@@ -16,9 +16,9 @@ not list are ignored. A folder has the states of one log only.
 It applies to logs of at least 8,192 entries, and cannot be combined with `--since`. Each process keeps about 16,384
 entries in memory.
 
-Anybody may supply the folder, because each state is compared with the log's state root. If a state or the archive is
-invalid, the audit runs again serially, and takes up to twice as long. The folder contains ledger data, so protect it
-like the archive.
+You can take the folder of `--states` from anybody, because each state is compared with the log's state root. If a state
+or the archive is invalid, the audit runs again serially, and takes up to twice as long. The folder contains ledger
+data, so protect it like the archive.
 """
 
 from __future__ import annotations

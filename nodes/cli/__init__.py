@@ -23,6 +23,7 @@ from comity._nodes.cli.command_table import COMMAND_GROUPS, COMMANDS, FIRST_COMM
 from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.contexts.option import ContextOption, add_context_option
 from comity._nodes.cli.garbage_collection import defer_first_collection, skip_final_collection
+from comity._nodes.cli.help.examples import add_examples
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.repeated_options import refuse_repeated_options
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
@@ -114,6 +115,7 @@ class _LazyGroup(OrderedGroup):
             raise TypeError(f"{module}.{attribute} is not a command")
         refuse_repeated_options(command)
         add_context_option(command, name)
+        add_examples(command, name)
         return command
 
     def invoke(self, ctx: click.Context) -> Any:

@@ -217,8 +217,9 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
     from comity._contracts.payloads import SCHEMAS
 
     if error.outcome is Outcome.KIND_UNKNOWN:
-        meant = difflib.get_close_matches(kind, SCHEMAS, 1)
-        return f"did you mean {meant[0]}?" if meant else "docs/reference/contracts.md lists all kinds"
+        if meant := difflib.get_close_matches(kind, SCHEMAS, 1):
+            return f"did you mean {meant[0]}?"
+        return "each contract's page lists its kinds, such as docs/reference/contract-escort.md#payloads"
     content = payload.get("content")
     if (
         error.path in ("", "content.goods")
@@ -226,7 +227,8 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
         and len(str(content.get("goods"))) > LARGE_GOODS_CHARS
     ):
         return "`comity goods split` moves its goods to a separate list"
-    return f"docs/reference/contracts.md describes the payload of {kind}"
+    contract = kind.partition(".")[0]
+    return f"docs/reference/contract-{contract}.md describes the payload of {kind}"
 
 
 def rejection_advice(problem: Any) -> dict[str, Any]:

@@ -170,7 +170,13 @@ def keys() -> None:
 
 @keys.command("new")
 @click.argument("place", metavar="FILE|URI", type=KEY)
-@click.option("--alg", type=click.Choice(list(_ALGORITHMS)), default="eddsa", show_default=True)
+@click.option(
+    "--alg",
+    type=click.Choice(list(_ALGORITHMS)),
+    default="eddsa",
+    show_default=True,
+    help="The signature algorithm: Ed25519, or ECDSA on P-256.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
 def keys_new(place: KeyLocation, alg: str, as_json: bool) -> None:
     """Create a key: FILE (PKCS #8 PEM, private, readable only by you) and FILE.pub (COSE_Key, to be enrolled).

@@ -182,7 +182,13 @@ def enrol(
 @click.command()
 @click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path, dir_okay=False))
 @gateway_option()
-@click.option("--wait", type=click.Choice(["committed", "final"]), default="final", show_default=True)
+@click.option(
+    "--wait",
+    type=click.Choice(["committed", "final"]),
+    default="final",
+    show_default=True,
+    help="Wait until each statement is recorded (committed), or until both authorities have cosigned it (final).",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the receipts as JSON, one object.")
 def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> None:
     """Send signed statements. Each FILE contains one, or a CBOR sequence of many.

@@ -34,8 +34,12 @@ Paths are relative to the file, and an unknown key is an error. [Numbers](#numbe
 | `trucks.participant`, `key` | the truck's id, and its key as a file or a PKCS #11 URI |
 | `trucks.vda5050`, `jt808`, `seals` | MANUFACTURER/SERIAL; a phone number; a table such as `{ 42 = "KZE0000001" }` |
 
-If `policy` is a plain policy file, the gateway names the ledger. Without `jt808.datum`, positions are signed as they
-are sent, and status bit 5 widens the corridor by the offset of GCJ-02.
+Prefer a trust file as `policy`. A plain policy file does not identify the ledger, so the bridge must then believe the
+gateway about that.
+
+Chinese trackers may send positions in GCJ-02, which is shifted against WGS 84. Say which yours use in `jt808.datum`.
+Without it, positions are signed as they are sent, and the corridor is widened by that shift whenever status bit 5 is
+set.
 """
 
 from __future__ import annotations

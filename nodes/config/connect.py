@@ -80,9 +80,11 @@ sheet_fields = { destination_country = "KZ" }   # as `comity import --set`
 **Whoever can write to an input decides in your name.** An input signs anything but `registry` and `governance`
 statements, unless `kinds` lists others or fewer.
 
-A path in XML starts below the root element. One that begins with `/` names the root too, and matches no other root.
-`carrier` names the carrier of the declarations that an input lodges. `openings` is a folder for the files with which a
-declarant discloses a sealed field.
+Under `paths`, you say where each value is in your system's messages. In XML, a path starts below the root element. If
+it begins with `/`, it includes the root, and matches only messages with that root.
+
+Two settings are for an input that lodges declarations. `carrier` is the carrier that they get. `openings` is a folder
+for the files with which the declarant can later disclose a sealed field.
 """
 
 from __future__ import annotations
@@ -128,7 +130,9 @@ _LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
 _NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
 # An input signs these only if its `kinds` name them.
 _RESERVED_CONTRACTS = ("registry", "governance")
-_NO_SUCH_FIELD = "no statement has such a field: docs/reference/contracts.md lists them"
+_NO_SUCH_FIELD = (
+    "no statement has such a field: see its contract's page, such as docs/reference/contract-declaration.md#payloads"
+)
 
 
 def load_connector_config(path: str | Path) -> ConnectorConfig:

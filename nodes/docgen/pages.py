@@ -137,9 +137,9 @@ def _machine(contract: Contract, machine: Machine) -> Iterator[str]:
         yield f"| {came_from} | `{event}` | {who} | {guards} | {', '.join(f'`{to}`' for to in row.to)} |"
     yield ""
     for (state, to), why in machine.by_itself.items():
-        yield f"`{state}` automatically becomes `{to}`: {why}."
+        yield f"The state changes from `{state}` to `{to}` by itself when {why}."
         yield ""
-    yield f"Any other pair of state and event: {_link(machine.not_allowed)}."
+    yield f"In a state for which this table does not list it, an event is rejected with {_link(machine.not_allowed)}."
     yield ""
 
 
@@ -224,15 +224,18 @@ def _schema(schema: Schema) -> Iterator[str]:
         yield f"| `{field.name}` | {needed} | {field.type.description} | {meaning} |"
     if schema.exactly_one:
         yield ""
-        yield f"Exactly one of {', '.join(f'`{name}`' for name in schema.exactly_one)}."
+        yield f"Give exactly one of these fields: {', '.join(f'`{name}`' for name in schema.exactly_one)}."
     yield ""
 
 
 def _contract(contract: Contract) -> Iterator[str]:
     yield f"## Contract `{contract.name}`, version {contract.version}"
     yield ""
-    where = contract.record.key("…")
-    yield f"{contract.title}. The subject is the {contract.subject.noun}; a record has the key `{where}`."
+    where = contract.record.key("X").removesuffix("X")  # a key may escape other characters than letters
+    yield (
+        f"{contract.title}. A statement says which record it is about by its *subject*, which here is the "
+        f"{contract.subject.noun}. In proofs, the record has the key `{where}…`."
+    )
     yield ""
     newest = CONTRACTS[(contract.name, newest_versions()[contract.name])]
     if contract is not newest:

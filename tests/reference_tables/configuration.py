@@ -17,12 +17,20 @@ from comity._nodes import config
 from comity._nodes.config.declared import NO_DEFAULT, settings_of
 
 # Each table's heading, its class if it has one, and what it is for.
-_TRACING = ("[tracing]", TracingTarget, "Optional.")
+_TRACING = (
+    "[tracing]",
+    TracingTarget,
+    "Add this table to send [traces](docs/reference/nodes.md#tracing) to a collector.",
+)
 _VALIDATOR = (
-    ("[[authorities]]", config.AuthorityEntry, "One for each authority, including your own."),
-    ("[[peers]]", config.PeerEntry, "One for each validator that is known at first."),
+    ("[[authorities]]", config.AuthorityEntry, "Add one for each authority, including your own."),
+    ("[[peers]]", config.PeerEntry, "Add one for each validator that this one must know when it first starts."),
     ("[line]", config.LinkSettings, "The link between the authorities."),
-    ("[further]", config.ExtraCosignatureSettings, "Optional: collect extra cosignatures."),
+    (
+        "[further]",
+        config.ExtraCosignatureSettings,
+        "Add this table to collect [extra cosignatures](docs/reference/keys.md#extra-cosignatures).",
+    ),
     (
         "[tuning]",
         config.Tuning,
@@ -33,18 +41,34 @@ _VALIDATOR = (
 _GATEWAY = (
     ("[listen]", None, "The gateway's own addresses."),
     ("[keys]", gateways.TlsPaths, "Mutual TLS with the validators."),
-    ("[public_tls]", gateways.PublicTlsPaths, "Optional: serve HTTPS without a proxy."),
-    ("[[validators]]", gateways.ValidatorEndpoint, "One for each of your validators, in order of preference."),
-    ("[attachments]", gateways.AttachmentLimits, "Optional: store [attachments](docs/reference/storage.md)."),
-    ("[attachments.database]", SharedStorage, "Optional: [shared storage](docs/guides/gateways.md#shared-storage)."),
-    ("[attachments.bucket]", BucketSettings, "Required together with the database."),
-    ("[attachments.copy]", gateways.CopySettings, "Optional: copy attachments from other gateways."),
-    ("[[attachments.copy.sources]]", gateways.CopySource, "One for each gateway to copy from."),
-    ("[reference]", gateways.ReferenceFiles, "Optional: check codes against [reference tables](#reference-tables)."),
+    ("[public_tls]", gateways.PublicTlsPaths, "Add this table to serve HTTPS without a proxy."),
+    ("[[validators]]", gateways.ValidatorEndpoint, "Add one for each of your validators, in order of preference."),
+    ("[attachments]", gateways.AttachmentLimits, "Add this table to store [attachments](docs/reference/storage.md)."),
+    (
+        "[attachments.database]",
+        SharedStorage,
+        "Add this table to use [shared storage](docs/guides/gateways.md#shared-storage).",
+    ),
+    (
+        "[attachments.bucket]",
+        BucketSettings,
+        "Shared storage also needs this table, for the S3 bucket that has the files.",
+    ),
+    ("[attachments.copy]", gateways.CopySettings, "Add this table to copy attachments from other gateways."),
+    ("[[attachments.copy.sources]]", gateways.CopySource, "Add one for each gateway to copy from."),
+    (
+        "[reference]",
+        gateways.ReferenceFiles,
+        "Add this table to check codes against [reference tables](#reference-tables).",
+    ),
     ("[map]", gateways.MapSettings, "The console's map."),
-    ("[[map.places]]", None, "One for each post that the reference tables do not locate."),
-    ("[[baselines]]", None, "One for each post whose time at the border is compared with an earlier one."),
-    ("[[watched]]", gateways.WatchedProgram, "One for each other program of the post whose conditions it reports."),
+    ("[[map.places]]", None, "Add one for each post that the reference tables do not locate."),
+    ("[[baselines]]", None, "Add one for each post whose time at the border is compared with an earlier one."),
+    (
+        "[[watched]]",
+        gateways.WatchedProgram,
+        "Add one for each lane, connector or node whose problems this gateway should report.",
+    ),
     ("[limits]", gateways.RequestLimits, "Limits on requests. Each is at least 1."),
     _TRACING,
 )

@@ -20,15 +20,17 @@ Traccar decodes Wialon IPS, EGTS, JT/T 808 and many other protocols. Set its `fo
 does not report the border, so the exit lane first waits `reread_s` for that report. It also drops the door alarm
 of JT/T 808, so connect such terminals through the fleet's own `jt808`.
 
-A lock among the truck's `seals` has two more words, which are both 01 unless `alarms` says otherwise. `rope_cut` is
-Traccar's `powerCut`, and `unlocked` means that its `blocked` has turned false, as with a Jointech JT701. A lock that is
-already open when the bridge first hears it is only reported to the officers, because it may not be in use.
+An electronic lock that is listed in a truck's `seals` can raise two more alarms. `rope_cut` comes from Traccar's
+`powerCut`. `unlocked` means that Traccar's `blocked` has turned false, as with a Jointech JT701. Both are signed as
+incident 01, a broken seal, unless [`alarms`](#alarms) says otherwise. A lock that is already open when the bridge first
+hears it is only reported to the officers, because it may not be in use.
 
 ### Alarms
 
-`alarms`, under `messages`, `traccar` or `seals`, gives a device's word an incident code, or `ignore`. An example is
-`alarms = { rope_cut = "01", overspeed = "ignore" }`. The codes stand for themselves. Of Traccar's words, `tampering`
-and `removing` are 07, and `accident` is an accident.
+Each maker has its own words for alarms. The table `alarms`, under `messages`, `traccar` or `seals`, translates a word
+to [an incident code](docs/reference/contracts.md#incidents), or to `ignore`. An example is
+`alarms = { rope_cut = "01", overspeed = "ignore" }`. A device that sends the codes themselves needs no table. By
+default, Traccar's `tampering` and `removing` are incident 07, and its `accident` is an accident.
 
 - **Any other alarm is reported.** It is logged, and stays in the officers' queue for a day, also after a restart. It is
   not signed, because the bridge does not know what it means.

@@ -5,8 +5,9 @@
 `comity bridge observe` needs only `lane`, the devices, and `listen` or `mqtt` in the lane's file. It reads no key, and
 never contacts a gateway, a barrier or a sign. It does send its query to an indicator that must be asked.
 
-It follows [visits](#a-visit) by the lane's own rules. Since it opens nothing, a weighed vehicle that drives off the
-scale counts as let through. Alarms and broken seals are printed as they come. Each device has a row:
+`observe` lets you test the devices on real traffic before the lane goes live. It tells [one vehicle from the
+next](#a-visit) by the lane's own rules. Since it opens nothing, a weighed vehicle that drives off the scale counts as
+let through. Alarms and broken seals are printed as they come. Each device has a row:
 
 | column | meaning |
 | --- | --- |

@@ -11,37 +11,43 @@ one SQLite transaction before the call goes on. Threads and processes may share 
 disk. An open connection also sends what another process of the same participant has left there. Without a folder the
 queue is in memory, and ends with the program.
 
-`waiting` counts statements and files. `flush` returns True when nothing waits, even if something was refused, so read
-`refused` too. A refusal stays there until you `discard` it, or `send` its statement again.
+To see whether everything has been sent, read `waiting`, which is the number of queued statements and files. `flush`
+returns True when nothing waits, even if something was refused, so read `refused` too. A refusal stays there until you
+`discard` it, or `send` its statement again.
 
 A statement is sent once the previous one about its subject is recorded or refused. Other subjects do not wait for it.
 Consecutive positions travel together, because the ledger orders them by their own times. A queued statement cannot be
 withdrawn: a step that you queue before its predecessor holds up its subject for `patience_s`, by default an hour.
 
-An incident goes before all positions, files and other subjects, in a request of its own. It follows the earlier steps
-of its own movement, such as `reach_border`, because the ledger would refuse those once the truck is held. They overtake
-the positions with it. It does not wait for a step that is too early.
+An incident, such as a broken seal, must not wait behind a backlog. It is sent in a request of its own, ahead of all
+positions, files and statements about other records. Only the earlier steps of its own movement, such as `reach_border`,
+go first, because the ledger would refuse them once the truck is held. If the ledger cannot take such a step yet, the
+incident does not wait for it.
 
-Sending needs no token and no proof. Files are uploaded and proofs verified afterwards, and a statement leaves the queue
-only when its proof verifies. A gateway that falsely reports a statement as recorded can therefore disturb the order,
-but cannot make the sender forget the statement.
+The outbox sends statements first, which needs no read token. It uploads their files and verifies their proofs
+afterwards. A statement leaves the queue only when its proof verifies. A gateway that falsely reports a statement as
+recorded can therefore disturb the order, but cannot make the sender forget the statement.
 
-An `idempotency_key` names one event of one subject. A second call with that key records nothing, also after a crash and
-without a folder, because the statement's `cti` is derived from it. It fails if its fields differ. A key is no secret.
+To make a call safe to repeat, give it an `idempotency_key`: any text, such as an order number, that identifies this
+event of this record. It need not be secret. A second call with that key records nothing, and fails if its fields
+differ. This also works after a crash and without a folder, because the statement's unique id (`cti`) is derived from
+the key.
 
 ### A thin link
 
-The first request carries at most 16 KiB. Each later one carries what the link has just managed in three seconds. A
-failure at least halves the size, and after a proxy's `413` it stays near what passes. One statement is never split, and
-a gateway waits ten seconds for it. One proof and one tile of the log verify up to 256 statements.
+On a slow mobile link, a large request might never finish, so the outbox adapts the size of its requests. The first
+carries at most 16 KiB. Each later one carries what the link has just managed in three seconds. A failure at least
+halves the size, and after a proxy's `413` it stays near what passes. One statement is never split, and a gateway waits
+ten seconds for it. One proof and one tile of the log verify up to 256 statements.
 
 Photos and telemetry are uploaded in parts of such a size, and give way to a backlog of statements. The gateway keeps
 the parts, so an upload resumes after a failure or a restart. A gateway without that route gets each file whole.
 
 ### A full disk
 
-The folder reserves 1 to 16 MiB, depending on the backlog. Only incidents, and the records of what was sent, may use
-that space. Any other statement raises `OSError` until the reserve is whole again.
+A full disk must not keep a truck from reporting an incident. So the outbox reserves 1 to 16 MiB, depending on its
+backlog. It uses that space only for incidents, and to note what it has sent. Queueing any other statement raises
+`OSError` until there is room for the whole reserve again.
 
 If an incident cannot be stored even so, or the outbox stays locked for two seconds, it is sent from memory, ahead of
 all that is on disk. `movement.incident()` then works as usual. On a blocking connection, `queue.incident()` waits up to

@@ -9,16 +9,20 @@
 | sign again | the key is not valid, or the date is days off | It signs again, with the same `cti` and fields. |
 | refused | any other refusal by the gateway itself | It keeps the statement and its files in `refused`. |
 
-A statement whose key is not valid waits until it is, or until the key file has a new key. It keeps its date,
-unless the ledger refuses that. An incident then gets the gateway's date. A position, or a `reach_border` with a fix,
-gets the time of its fix, so it survives a wrong clock if that time is true. Any other statement with such a date is
-refused. The sender never signs again what another key had signed before it was queued.
+A device's key may expire or be revoked while statements are queued. They then wait until the key is valid, or until the
+key file has a new key, with which they are signed again. The outbox never does that to a statement which was already
+signed with another key when you queued it.
 
-The console follows the same table, and waits an hour where it says "too early" or "sign again". It signs only at a
-click, so it refuses at once what has a wrong date, or a revoked or expired key. Its page of signed statements keeps
-refused statements and files until their signer discards them.
+A statement keeps its original date, unless the ledger refuses that date, as after a wrong clock. An incident then gets
+the gateway's date. A position, or a `reach_border` with a position, gets the time at which that position was measured.
+Any other statement with such a date is refused.
 
-Without a folder, a call that waits for its result raises a rejection at once, instead of waiting for its cause to pass.
+The web console treats failures by the same table. Where that says "too early" or "sign again", it keeps the statement
+for an hour. It signs only at a click, so it refuses at once what has a wrong date, or a revoked or expired key. Its
+page of signed statements keeps refused statements and files until their signer discards them.
+
+Some rejections may pass, such as that of a step which came too early. A connection without an outbox folder does not
+wait for that: a call that waits for its result raises the rejection at once.
 """
 
 from __future__ import annotations

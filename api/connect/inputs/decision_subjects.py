@@ -2,23 +2,25 @@
 
 ### What a decision applies to
 
-A decision takes effect only on the version that it names, and is a dead letter otherwise. The newest version is never
-assumed, because the decision may be about an earlier one.
+A declaration may be amended while your system's decision on it is under way. A release of version 1 must not release
+version 2, so the connector never assumes the newest version. It applies a decision only to the version that the message
+identifies. Otherwise it sets the message aside, as a [dead letter](#operate).
 
 - A decision names a version by `version`, by the reference of a draft (its `ClientSeqNo` or `EDocId`), or by the
   reference of the file that you sent. Once a declaration has a second version, it must do so. Only a clearance, an
   import and steps about the whole declaration need not.
 - `version` takes precedence over a reference, because a system may know a declaration by its first reference for ever.
-- A reference that two different files or drafts share names neither. With `decides_on_newest_file = true`, it names the
-  newest accepted file. An import is declared on the last of such drafts.
+- If two different files or drafts have the same reference, it identifies neither. With `decides_on_newest_file = true`,
+  it means the newest accepted file. An import declaration with such a reference is recorded for the last of those
+  drafts.
 - If the connector does not know a reference, the decision waits for that file, even if it also has a `subject` or a
   number. A decision with a `version` does not wait. If your references never pass through the connector, set
   `ignore_unknown_references = true`.
 - A customs number that is not the declaration's makes a dead letter.
 
-An answer to an amendment names it by the reference of its file, or by `amendment`. That is the `statement.id` of the
-request, written as `{"hex": ID}` in a `payload`. The reference of any other file makes a dead letter, even that of the
-file that lodged the declaration.
+When your system accepts or refuses an amendment, it must say which one. It gives the reference of the amended file, or
+the field `amendment`. That is the `statement.id` of the request, written as `{"hex": ID}` in a `payload`. The reference
+of any other file makes a dead letter, even that of the file that lodged the declaration.
 
 If your system knows a declaration only by its first reference, set `answers_by_first_reference = true`. An answer with
 that reference, or with none, then applies to the pending amendment. It does not if you have sent a newer amendment that

@@ -4,7 +4,8 @@ The `cti` of a message's statements follows from its identity, so the ledger tak
 
 ### Repeats
 
-A repeat changes nothing, in any encoding and through any input. The first of these that a message has identifies it:
+Your system may send a message twice, even in another encoding or through another input. The second one changes nothing.
+The connector recognises it by the first of these identities that the message has:
 
 | identity | the same identity with other content |
 | --- | --- |
@@ -15,25 +16,26 @@ A repeat changes nothing, in any encoding and through any input. The first of th
 | `webhook-id`, or AMQP's `message_id` | is a conflict |
 | its content | is a new message |
 
-A conflict is a dead letter. To decide the same thing again, give a new id.
+A *conflict* is a message that reuses an earlier one's identity for other content. It is set aside as a dead letter. If
+you really want to make a decision a second time, give the message a new id.
 
-- A declaration's id is a conflict if it is that of a replaced version, or of a declaration with another customs number,
-  UCR or declarant.
-- In a message with an id, only what `paths` reads counts as content. A counter of attempts does not.
-- A dead letter that signed nothing may be corrected under its id.
-- Conflicts with messages from before a loss of `data` go unnoticed. A statement with the same id, kind and subject then
-  counts as a repeat.
-- Keep a file's id when its parties, transport, documents or goods change. Without a customs number or a UCR, only the
-  id ties it to its declaration, and under a new id it is a second declaration. After a rejection, a corrected file is
-  lodged anew under either id.
-- An unchanged file under a new id is a repeat. Once a decision gives that id another customs number, every decision by
-  that id is a dead letter.
-- The files of a declaration count in the order of their arrival. If a changed file overtakes the original, the original
-  asks for an amendment back to the old content, which customs can refuse. Decisions that name the original wait
-  meanwhile.
+- A declaration's file is a conflict if its id belongs to a version that has been replaced, or to a declaration with
+  another customs number, UCR or declarant.
+- To compare two messages with one id, the connector looks only at the values that `paths` reads. So a counter of
+  attempts may differ.
+- If a message became a dead letter before anything was signed, you may correct it and send it under the same id.
+- If the folder `data` is lost, the connector no longer knows the content of earlier messages. It then takes a statement
+  with the same id, kind and subject for a repeat, and notices no conflict.
+- When you change a file's parties, transport, documents or goods, keep its id. If it has no customs number or UCR, a
+  new id would make it a second declaration. After a rejection, a corrected file is lodged anew under either id.
+- An unchanged file under a new id is taken for a repeat. If a decision then gives that id another customs number, it
+  was really another declaration, and every decision by that id becomes a dead letter.
+- Send a declaration's files in order. If the original arrives after a changed file, it requests an amendment back to
+  the old content, which customs can refuse. Decisions on the original wait meanwhile.
 
-For a sender that reuses ids, set `unique_ids = false`. `webhook-id` and `message_id` are then ignored, a file's id does
-not find its declaration, and an `id` counts together with the kind and subject.
+Some systems reuse their message ids, for example by counting from 1 each day. For those, set `unique_ids = false`. The
+connector then ignores `webhook-id` and `message_id`, and does not look for a declaration by its file's id. Two messages
+with one `id` are the same only if their kind and subject are equal too.
 """
 
 from __future__ import annotations

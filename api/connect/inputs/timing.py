@@ -6,18 +6,25 @@ version and what it waits for has visibly begun or has never happened.
 
 ### Early answers
 
-An answer waits, up to `patience_hours`, for its record and for the steps that must come before it. So does an amendment
-behind a pending amendment or a control, and the result of a declaration's first control. An answer that names its
-version or its file also waits in these cases:
+Messages can arrive out of order: your system's release may come before its acceptance, or before the declaration
+itself. The connector keeps such an early answer for up to `patience_hours`, until the missing steps are recorded. It
+also keeps the result of a declaration's first control until that control is ordered, and an amendment until a pending
+amendment or control has ended.
+
+If an answer says which version or file it is about, it also waits in these cases:
 
 - A decision on a later version waits for that version.
 - A release waits for the result of a control, or for the answer to a pending amendment.
 - An answer to an amendment waits for the result of a control, and for the file that it names. If it names only a
   `version`, it waits only for the declaration's first amendment.
 
-Any other answer is a dead letter, because it may be late, and would then answer the next question. That applies to the
-result of a later control that has not begun, a control during a control, an answer by `version` to a later amendment
-that is not requested yet, and a second release.
+Any other answer that does not fit becomes a dead letter. It may be late rather than early, and if it waited, an old
+control's result could close the next control. These answers are therefore not kept:
+
+- the result of a second or later control that has not begun;
+- an order for a control while another is running;
+- an answer by `version` to a second or later amendment that is not requested yet;
+- a second release.
 """
 
 from __future__ import annotations

@@ -11,9 +11,10 @@ message is taken.
 - If it sends `Retry-After`, the connector waits that long, up to a day. With 429, 502, 503 or 504 the whole output
   waits, also across a restart. `reconcile --repair` ends the wait.
 - If it answers 410, the output pauses for an hour, or until a restart.
-- If it answers 400, 413, 415, 422 or AMQP's 406, it has refused the message. The message becomes a dead letter if it is
-  refused again after the receiver has taken another one. At most three become dead letters for each one taken. While
-  everything is refused, all messages wait, and a lone refused message waits for `patience_hours`.
+- If it answers 400, 413, 415, 422 or AMQP's 406, it has refused the message. But a misconfigured receiver refuses
+  everything, so the connector first checks that it takes another message. If the first is then refused again, it is set
+  aside as a *dead letter*. At most three are set aside for each one taken. While everything is refused, all messages
+  wait. A refused message with no other behind it waits for `patience_hours`.
 
 `trust_refusals = true` makes a dead letter at the first refusal. `delivered_on_409 = true` is for a receiver that
 answers 409 to an id that it already has.

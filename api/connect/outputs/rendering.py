@@ -28,8 +28,9 @@ same in every delivery, so a receiver can use it to drop repeats.
 
 A CloudEvent's `data` has `version`, `state`, `previous_state`, the `record`, and the `statement` with its payload. For
 a declaration it also has a `reference` to the version, and `content`, `amendment` or `figures` with their `fields`.
-Their `status` is `open`, `opened`, `opened_by_gateway` or `sealed`. `open = false` leaves the content out. A message
-waits for an envelope that is still being copied.
+Each of those three has a `status`, which says whether its private fields are readable: `open`, `opened`,
+`opened_by_gateway` or `sealed`. Set `open = false` on the output to leave the content out. If the encrypted fields are
+still being copied from the other side, the message waits for them.
 
 For drafts, `profiles` names a folder of [importers'
 profiles](docs/reference/national-formats.md#the-importers-profile). The consignee's profile completes the draft. An XML

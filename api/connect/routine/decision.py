@@ -30,31 +30,39 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 | `unload` | terminals at the destination have read every seal intact, and have weighed the right net mass |
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
 
-A plan needs declarations that are released and recognised, and that name the carrier. A declaration names one at a
-time, so the declarant of a lot [names each in turn](docs/guides/permits.md#name-each-carrier-in-turn). With
-`needs_named_carrier = false`, any carrier may take goods whose declaration names none. A routine plan has no guarantee.
-It has a tare only if the attested one is near or above 22 t.
-The net mass is a lane's `weigh_out`, or a terminal's `read` with `mass_g` and `tare_g` after the arrival.
+The connector plans a carrier's request only if its declarations are released and recognised, and have that firm as
+their carrier. A declaration has one carrier at a time, so a declarant who uses several [names each in
+turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier may take goods
+whose declaration has none.
 
-A request waits while its vehicle has an unstarted plan on this side. After that start it
-counts as the next one, so withdraw or decline a request that was sent twice.
+Such a plan has no guarantee. It also leaves the tare to the scale, unless the vehicle's attested tare is near or above
+22 t, at which the scale would take it for loaded.
 
-A record stays in the officers' queue if it has an open finding, an obstacle, an adverse fact, an unanswered request or
-a step that an officer has undone. `comity connect status` says why. If the cause ends, the step is taken within ten
-seconds. The connector never signs `discharge`, a release or a recognition as a routine step.
+To record the unloading, the connector needs the net mass at the destination. That comes from a lane's `weigh_out`, or
+from a terminal's `read` with `mass_g` and `tare_g` after the arrival.
+
+A carrier may request a trip for a vehicle whose last plan on this side has not started yet. The request waits until
+that start, and is then planned as the vehicle's next trip. So if a request was sent twice by mistake, withdraw or
+decline the second.
+
+The connector leaves anything unusual to the officers' queue. That is a record with an open finding, an obstacle, an
+adverse fact, an unanswered request or a step that an officer has undone. `comity connect status` says why. If the cause
+ends, the step is taken within ten seconds. The connector never signs `discharge`, a release or a recognition as a
+routine step.
 
 An officer must also start these trucks:
 
-- one whose tare is not [attested](docs/reference/border-rules.md#the-register-of-vehicles), if it is above 22 t plus
-  5 t for each container, or if without its containers it is 2 t above or 3 t below the lightest trip of that tractor
-  and trailer;
+- one with an implausible tare that is not [attested](docs/reference/border-rules.md#the-register-of-vehicles). That is
+  a tare above 22 t, plus 5 t for each container. It is also one that, without containers, is 2 t above or 3 t below the
+  lightest that this tractor and trailer have had;
 - with `needs_attested_tare = true`, every one whose tare is not attested;
 - one with a new container of [unusual tare](docs/reference/border-rules.md#containers);
-- one that was *kept back*: another unstarted or cancelled plan has an open finding, or an officer has undone a step of
-  it, or has cancelled it for a reason other than `trader_request`, `data_error`, `equipment_fault`, `vehicle_fault` or
-  `outage`.
+- one that was *kept back* under another plan, so that a new request cannot evade a check. That other plan never
+  started, and has an open finding, a step that an officer undid, or an officer's cancellation. The reasons
+  `trader_request`, `data_error`, `equipment_fault`, `vehicle_fault` and `outage` make a cancellation harmless.
 
-Several copies may run, each with its own `data` and the same sections. The ledger takes each step once.
+For availability, you can run several copies of the connector, each with its own `data` and the same sections. The
+ledger takes each step once.
 """
 
 from __future__ import annotations

@@ -2,16 +2,20 @@
 
 ### The officers' share
 
-`officer_percent` leaves that share of a step to officers. The selection is an HMAC of the record's name, so nobody can
-predict it without the secret. Give every copy of the connector the same `secret_file`, and keep it while selected
-trucks wait.
+Customs may want officers to check a random sample of trucks. With `officer_percent = 5` in a step's section, the
+connector leaves that step to an officer for about one record in twenty. The selection is an HMAC of the record's name,
+so nobody can predict it without the secret. Give every copy of the connector the same `secret_file`, and keep it while
+selected trucks wait.
 
-Plans are not sampled, because a carrier could withdraw its request and ask again. It learns of the selection only when
-its truck is sealed.
+The connector never selects a plan for an officer, because the carrier could withdraw its request and ask again until it
+is not selected. A carrier learns of the selection only when its truck is sealed.
 
-A truck that was selected or kept back cannot start afresh, even if it is loaded again. Its plate, its trailer and each
-of its containers go to an officer until one starts them, or until seven days after its plan was cancelled. After a
-cancellation, so does the next truck that is sealed for each of its declarations, unless the plan was unused.
+A carrier whose truck was selected, or [kept back](#routine-steps), might try to avoid the officer with a new plan. So
+the connector starts no other trip with that tractor, that trailer or one of those containers. This lasts until an
+officer starts such a trip, or until seven days after the first plan was cancelled.
+
+The carrier might also move the goods to another truck. So after the cancellation, an officer must start the next truck
+that is sealed for each of those declarations, unless the plan was cancelled as [unused](#unused-plans).
 """
 
 from __future__ import annotations

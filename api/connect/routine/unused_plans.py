@@ -2,16 +2,23 @@
 
 ### Unused plans
 
-A lane finds a plan by its plate, so it would record a new load on a forgotten plan. With `cancels_unused_plans`, the
-connector cancels a plan of its own that has no reading, finding, note or later step `plan_lapse_s` after it was made or
-wanted. The vehicle's next request is then planned as usual. Only an officer starts any other plan of that age.
+A carrier may request a trip and never make it. When the truck comes weeks later, the lane would find the forgotten plan
+by its plate, and record the new load on it.
 
-With or without that setting, an officer starts a plan if a request for other declarations came for its vehicle:
+With `cancels_unused_plans`, the connector cancels its own plans after `plan_lapse_s` (by default seven days), if they
+have no reading, finding, note or later step. That time runs from the planning, or from the time for which the trip was
+requested if that is later. The vehicle's next request is then planned as usual. Any other plan of that age can be
+started only by an officer.
+
+A carrier may also request a trip with other declarations while its vehicle still has a plan. It may mean to replace
+that plan, so it is unclear which goods the truck has. Whatever the setting, an officer must then start the plan if the
+new request came:
 
 - before the plan's first reading, and with other tariff codes or another declarant; or
 - after the plan had been idle for a day.
 
-So a shuttle may request more of the same goods at once, and any goods when it has weighed in.
+So a truck that shuttles needs no officer. Its carrier may request the next trip at once for the same kind of goods, and
+for any goods once the truck has weighed in for the present trip.
 """
 
 from __future__ import annotations

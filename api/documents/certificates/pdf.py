@@ -14,12 +14,13 @@ and stand in full in the annex. A carrier or terminal has the name under which i
 If the file lacks that record, as those before release 0.7.0 do, its id is printed. A customs service is named after
 its country in the genesis record.
 
-The PDF carries its proof, and only those disclosed fields that it prints: without the annex, no price. A name from a
-version of the declaration that is not in force is marked so.
+The PDF has its proof as an attachment. If you disclose sealed fields in it, only those that it prints are attached, so
+a PDF without the annex reveals no price. If a disclosed name comes from a version of the declaration that is not in
+force, the page says so.
 
 The QR code has one line each for `comity.crossing.v1`, the MRN, the proof's SHA-256, and the checkpoint's origin, size
-and root. The verifier's page compares it with any certificate of that movement. A later one lists the statements since,
-and an older one does not confirm the paper.
+and root. To check a paper copy, give the browser's verifier this code and any certificate file of that movement. If the
+file is newer than the paper, the verifier lists the statements since. An older file cannot confirm the paper.
 """
 
 from __future__ import annotations

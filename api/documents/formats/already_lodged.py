@@ -9,7 +9,8 @@ fetch candidates in their own ways, and all decide with `Search`.
 The command, the console and the connector recognise a consignment by the identifiers that its sender gave it. Equal
 goods prove nothing. A file is compared with each lodged declaration as follows:
 
-- If both have a customs number, or you give `--ucr`, that alone decides. So does the id of a connector's message.
+- If both have a customs number, they are the same exactly if those numbers are equal. The same applies to a `--ucr`
+  that you give, and to the id of a connector's message.
 - If their invoices, waybills, vehicles or containers differ, the file is a new declaration. It is also new if the
   earlier declaration was rejected.
 - If they share an invoice or a waybill, or are the same file, nothing is sent. If fields or the files of `--document`
@@ -17,12 +18,13 @@ goods prove nothing. A file is compared with each lodged declaration as follows:
 - If the load is equal and nothing readable tells them apart, the command fails with `possibly_already_lodged`. So it
   does if a spreadsheet has the same seller's invoice on another truck. Give the earlier `--ucr`, with `--amend` for a
   correction, or a new one for another truckload.
-- It fails likewise if nobody has confirmed where a spreadsheet has its invoice number, and the lodged file, once
-  opened, has other numbers above its table. If that file cannot be opened, the command warns. The console never opens
-  it, so it says only that the consignment may be lodged.
+- Comity may have taken the wrong cell of a spreadsheet for the invoice number. So unless somebody has confirmed that
+  cell, the command opens the lodged file, and fails likewise if that has other numbers above its table. If that file
+  cannot be opened, the command warns. The console never opens it, so it says only that the consignment may be lodged.
 
-Sealed values are compared if `--out` still has the file's `.openings`, or if the gateway opens them for you. Otherwise
-the report says that they were not, and a spreadsheet that names a truck gives `possibly_already_lodged`.
+Prices and parties are sealed on the ledger, so the command can compare them with your file only if it can open them. It
+needs the earlier `.openings` in `--out`, or a gateway that opens them for you. Otherwise the report says that they were
+not compared, and a spreadsheet with a truck's plate fails with `possibly_already_lodged`.
 """
 
 from __future__ import annotations

@@ -5,7 +5,9 @@ detailed one, and replaces them.
 
 ## Two lists
 
-The invoice is the list of items. The rows of the packing list are added up into them, by article or name.
+A consignment often comes with an invoice, which has the prices, and a packing list, which has the masses. The
+declaration gets the invoice's items. Each row of the packing list is added to the item with the same article number or
+name.
 
 If the invoice has only one item, the names need not match. All rows are added up into that item in these cases:
 
@@ -14,17 +16,19 @@ If the invoice has only one item, the names need not match. All rows are added u
 - It has the same total quantity, and each of its names shares a word with the item's or is in another script. So 600
   pieces of "Kettle, white" match 600 of "Electric kettle", and 600 of "Toaster" do not.
 
-Different invoice numbers, parties, transport, terms, goods or quantities are a question that shows both sides. Names in
-different scripts are not compared. Other figures that differ stop the import.
+If the two lists disagree on the invoice number, parties, transport, terms, goods or quantities, Comity shows both
+values and asks you. It does not compare names in different scripts. If other figures differ, the import stops.
 
 If an invoice is split over several trucks, answer that the packing list's quantities are right. The amounts then follow
 in proportion. Each further truck needs its own `--ucr`.
 
-Two files are joined if only one has amounts, and if they name the same invoice or the invoice has no gross mass.
-`--goods` joins any files. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose
-them. If the headings are in an unknown language, give `INVOICE --goods PACKING-LIST` the first time, and point at the
-list's parts with keys such as `file2.columns.gross_mass`. Such a key is refused for files that are not joined.
-Point at `file2.cells.invoice_number` too. Otherwise the list of another invoice gives at most a warning.
+If you give two files, Comity takes them for an invoice and its packing list if only one has prices. They must also have
+the same invoice number, unless the invoice has no gross mass. To join any other two files, give the second as
+`--goods`. The sheets of one workbook are joined likewise, and `--sheet` and `--goods-sheet` choose them.
+
+If the headings are in an unknown language, give `INVOICE --goods PACKING-LIST` the first time. Then say where the
+packing list has its values, with keys such as `file2.columns.gross_mass`, which work only for joined files. Include
+`file2.cells.invoice_number`, or the packing list of another invoice would give at most a warning.
 """
 
 from __future__ import annotations

@@ -12,9 +12,9 @@ Russian, Kazakh or Chinese.
 | `role`, `description`, `post` | optional; the role is `truck` if empty, and may be written as on the screen |
 | `valid until` | optional: `2027-12-31` or `31.12.2027`, to the end of that day in your country's official time |
 
-A list may come from a carrier. So the console leaves out a row with a role of customs, agency or auditor until you
-confirm its 25 digits. The command warns of such a row unless `--role` names its role, but in a script it still enrols
-it.
+A list may come from a carrier, who could slip in a row that makes its own key an officer's. So the console leaves out
+any row with a role of customs, agency or auditor, until you confirm [the key's 25 digits](#your-key). The command warns
+of such a row unless you gave that role with `--role`. In a script, it still enrols the row.
 """
 
 from __future__ import annotations

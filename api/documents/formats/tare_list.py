@@ -12,8 +12,9 @@ firm's inventory numbers is ignored. The headings may also be Russian, Kazakh or
 | `country`, `tag` | optional: the plate's country, and the vehicle's radio tag |
 | `type` | required for a container, such as `45G1` |
 
-Nothing is signed for a row that is hidden, struck out or listed twice, that has an impossible plate, or that differs
-from what a colleague has proposed or the other side has attested.
+When an officer attests a list of tares, doubtful rows are left out. Those are rows that are hidden, struck out or
+listed twice, or have an impossible plate. A row is also left out if it differs from what a colleague has proposed, or
+from what the other side has attested.
 """
 
 from __future__ import annotations

@@ -4,17 +4,21 @@ Changing what is hashed here would lodge every earlier file again. A test pins t
 
 ### The derived UCR
 
-Without `--ucr`, the UCR is derived from the customs number, from a spreadsheet's seller and invoice, or else from the
-parties, transport, documents and goods. Encoding, wrapper, schema version, prices and the time of saving do not change
-it. So XML without a number becomes a new declaration if its goods change, and a draft does not find its registered
-file. `--amend` needs `--ucr` only if you chose the UCR, or if the match is in doubt.
+Every declaration needs a unique consignment reference (UCR). If you give no `--ucr`, Comity derives one from the file's
+customs number, or from a spreadsheet's seller and invoice. If there are none, it uses the parties, transport, documents
+and goods. Encoding, wrapper, schema version, prices and the time of saving do not change the UCR.
+
+So an XML file without a customs number becomes a new declaration if you change its goods, or import it again once it
+has a number. To amend a declaration, you need `--ucr` only if you chose its UCR yourself, or if the command cannot tell
+which one you mean.
 
 Everybody who has goods on the truck reads the UCR. A plain hash would give away the customs number, confirm guessed
 names, and let a rival lodge under it first. The UCR is therefore keyed with a secret from your signing key or, in the
 console, from the gateway. Without `--key`, the report shows an unkeyed UCR: do not lodge under it.
 
-What was lodged with another key is found through the gateway, if its gross mass is the same. So sign offline only what
-is new.
+A colleague with another key derives another UCR from the same file. Online, the command still finds the colleague's
+declaration through the gateway, if its gross mass is the same. Offline it cannot, so sign offline only what you know to
+be new.
 """
 
 from __future__ import annotations

@@ -36,8 +36,9 @@ officers' reasons, in its movement's record, crossing certificate and EPCIS even
 A statement about a record that its signer may not see is rejected as if the record did not exist. A declarant can still
 learn that a UCR is taken, or that a carrier is not enrolled.
 
-Statements signed for an authority belong to that authority, so former officers see neither those statements nor the
-movements that they decided on. A terminal keeps access to what it took part in.
+An officer signs for the authority, and not as a person. So somebody who is no longer an officer cannot read the
+statements that they signed, or the movements that they decided on. A terminal does keep access to the movements in
+which it took part.
 
 **When a truck or an electronic customs seal is sold**, rotate its key (`registry.rotate`) and revoke the old one at
 once. The new key cannot read journeys that ended earlier. If the device moves to the other country, revoke its id and

@@ -17,11 +17,13 @@ envelope key, verifies it, and compares the legs. Customs and auditors see the r
 | `invalid` | the certificate is invalid, or is of another movement | yes |
 | `not_checked` | the trust file, envelope key or certificate is missing, or something is not shown | yes |
 
-A citation in a note is `not_checked`, and is not queued. Neither is a certificate that is still being copied from the
-other side, or any citation at a gateway without `other_ledgers`.
+In three cases the gateway does not compare the legs, and gives officers no task. The result is `not_checked` if the
+certificate is cited only in a note, if it is still being copied from the other side, or if the gateway has no
+`other_ledgers`.
 
-A gateway compares one declaration at a time. So a convoy stays in the queue until its last truck is loaded, and goods
-that two declarations share are reported as `cited_twice`.
+A gateway compares one onward declaration at a time with all that arrived. If its goods go on in several trucks, some
+seem to be missing until the last is loaded, and the task stays in the queue until then. If the goods of one truck are
+divided between two declarations, they are reported as `cited_twice`.
 
 ## Answer a difference
 
@@ -29,8 +31,9 @@ that two declarations share are reported as `cited_twice`.
 declaration at every post until it is answered or cleared, and the truck's page shows the difference too. A loss of mass
 appears once the onward truck's loading is recorded.
 
-**Answer**, on the declaration's page, signs a `declaration.note` whose `sha256` is the result's `digest`. That takes
-the declaration off the queue of the officer's own side. It returns if the findings change.
+To accept a difference, an officer presses **Answer** on the declaration's page. That takes the declaration off the
+queue of the officer's own side, until the differences change. A program does the same by signing a `declaration.note`
+whose `sha256` is the `digest` of the comparison's result.
 """
 
 from __future__ import annotations

@@ -17,14 +17,14 @@ content lacks a document that was required when they crossed.
 ## A decision names its version
 
 A declaration can change between an officer's look and the signature. So a decision says what it was made on, and is
-rejected if that is no longer current. `version` is the record's `version`. In an answer to an amendment, `amendment` is
-the record's `amendment.statement`.
+rejected if that is no longer current. Copy the record's `version` into the decision's field `version`. To answer an
+amendment, copy the record's `amendment.statement` into the field `amendment`.
 
-The fields are optional until both authorities set the parameter `named_decisions` to 1. A release, a control, its
-result and an answer to an amendment then need them. The console and the connector send them.
+The fields `version` and `amendment` are optional until both authorities set the parameter `named_decisions` to 1. A
+release, a control, its result and an answer to an amendment then need them. The console and the connector send them.
 
-A new version of a cleared declaration makes it `released` again if it lacks a document that was required at the
-crossing.
+Customs may correct a declaration after it was cleared, for example to goods that need a permit. If the new version
+lacks a document that was required at the crossing, the declaration goes back from `cleared` to `released`.
 """
 
 from __future__ import annotations

@@ -2,13 +2,14 @@
 
 ### The trucks of an import
 
-No national message reliably names a trip. So the partner names an import's movements with `assign_import`, in any state
-and as often as needed. Only bad news needs that, and the queue asks after an examination or a cancellation. For a
-cancelled import, an empty list says that no goods stay refused.
+If one of an export's imports is examined or cancelled, the ledger must know which trucks that concerns. No national
+message says so reliably. The importing side therefore lists the import's movements with `assign_import`, and can
+replace that list at any time. Its work queue asks for the list after an examination or a cancellation; other imports
+need none. For a cancelled import, an empty list says that no goods stay refused.
 
-If a cancelled import's number is used again, that import moves to `earlier_imports`, and `cancellation` selects it.
-Without that field, a list of trucks goes to the latest import with the number, and an empty list to the latest
-cancelled one.
+A national system may use a cancelled import's number again. The cancelled import then moves to the record's
+`earlier_imports`. To assign trucks to it, select it with the field `cancellation` of `assign_import`. Without that
+field, a list of trucks goes to the latest import with the number, and an empty list to the latest cancelled one.
 
 Refused goods may be released later, for example after a treatment. Neither that release nor naming its trucks ends the
 refusal. To end it, assign the cancellation's list again without the truck. The queue asks whether goods stay refused in
@@ -20,13 +21,15 @@ three cases, and the cancellation's view then has a `question`:
 | the last release is unassigned, and releases outnumber the unrefused trucks or cover the export | assign it |
 | unassigned releases outnumber the trucks that no release or refusal names | assign the extra release |
 
-The third case concerns only releases since the refusal. In a lot, a release under a new number looks like any other
-truck's until those are released too, so free the truck without waiting for the task. The console and
+The table's third case considers only releases that came after the refusal. If the export has several trucks, a new
+release could belong to any of them, so the task appears only once the others are released too. If you know that the
+refused goods were released, take their truck off the cancellation's list without waiting. The console and
 `comity inbound assign` also ask when you name a refused truck on an import in force. A program that does so gets no
 task, and must change the cancellation's list itself.
 
-If a named trip is given up, its import is unassigned again. A refusal stays with a truck that has turned back. The
-record cannot tell whether a later trip brings the same goods, so the partner must then name that trip too.
+If the trip that was assigned to an import is given up, the import has no truck again. A refused truck that turns back
+stays refused. If the same goods come again on a new trip, the record cannot tell that, so the importing side must add
+that trip to the cancellation's list.
 """
 
 from __future__ import annotations

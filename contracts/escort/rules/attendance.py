@@ -2,13 +2,17 @@
 
 ### Calls, referrals and stand-ins
 
-Three forms of `read` serve [the figures](docs/reference/figures.md#crossings-that-needed-no-person) alone. They have no
-readings, and give no clearance. With `passage.called`, a lane says that it called a person for this truck, and
-with `passage.blocked_s`, how long the truck blocked it. With `left_to_officer`, a customs system says that an officer
-took one of its routine steps, and why.
+A head of post wants to know [how often a crossing needed a
+person](docs/reference/figures.md#crossings-that-needed-no-person). Machines report that with a `read` that has no
+readings, and opens no barrier. It has one of these fields:
 
-An officer who names a `lane` can add `stands_in_for`, and so says yes in the place of
-[a silent system](docs/reference/bridges.md#other-systems). A lane names those that said yes in `passage.approved_by`.
+- `passage.called`: a lane has called a person for this truck.
+- `passage.blocked_s`: the truck has blocked a lane for so many seconds.
+- `left_to_officer`: a customs system has left one of its routine steps to an officer, for this reason.
+
+A lane may need the approval of [another system](docs/reference/bridges.md#other-systems), such as a radiation portal.
+It lists those that approved in `passage.approved_by`. If a system stays silent, an officer can approve the truck in its
+place, with the lane's id in `lane` and the system's name in `stands_in_for`.
 """
 
 from __future__ import annotations

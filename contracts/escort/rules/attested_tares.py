@@ -2,18 +2,22 @@
 
 ### The register of vehicles
 
-Goods that are counted as tare pass every later scale. So two officers attest the empty mass of a tractor or a trailer
-once, with half a tank or the standard battery, and may add its radio tag. Each side may adopt the other's entry.
+A carrier could hide goods in a truck before it is weighed empty. They would then be taken for part of the tare, and no
+later scale would notice them. So two officers attest the empty mass of a tractor or a trailer once, with half a tank or
+the standard battery, and may add its radio tag. Each side may adopt the other's entry.
 
-If the side of departure has an entry for the tractor, and for the trailer if the plan names one, the tare must be
-within 500 kg (`empty_tolerance_g`) of their sum and [the containers](#containers). A container of unknown tare may
-weigh from 1.8 t to 4.2 t (`container_tare_g`). The weighed tare is used for this trip, and never changes the register.
+On each trip, the weighed tare is compared with the departure side's register, if that has the tractor and any planned
+trailer. The tare must be within 500 kg (`empty_tolerance_g`) of their attested masses plus [the
+containers](#containers). So a tractor of 8 t with a trailer of 7 t may weigh from 14.5 t to 15.5 t. A container of
+unknown tare may weigh from 1.8 t to 4.2 t (`container_tare_g`). The weighed tare is used for this trip, and never
+changes the register.
 
-Any other tare is a finding. It closes when the vehicle is weighed in rightly. After the answer `misread`, the attested
-sum becomes the tare. Any other answer keeps the weighed one, and needs [a second source](#a-second-source).
+A tare outside that range opens a finding, which closes if the vehicle is weighed in again with a fitting tare.
+Otherwise an officer answers it. After `misread`, the trip uses the attested masses as its tare. Any other answer keeps
+the weighed tare, and needs [a second source](#a-second-source).
 
-The certificate of every other vehicle says that its tare is not attested. So does that of a vehicle with an unusual
-container which is not in the register.
+A vehicle that is not in the register can still cross, but its certificate says that its tare is not attested. The
+certificate says the same if the vehicle carries a container of [unusual tare](#containers) that is not in the register.
 """
 
 from __future__ import annotations

@@ -2,13 +2,17 @@
 
 ### Containers
 
-A request or a plan can state each container's type and tare in `container_tares`. No lane reads a type, so a container
-keeps those of its first start on that side, whatever is stated later, until two officers attest others.
-A tare is *unusual* if it is above that of a dry container of its size or above `container_tare_g`, or if it is below
-three quarters of the dry one. An officer starts the first trip of such a container.
+A container's own mass must not be taken for goods, so a request or a plan can state its type and tare in
+`container_tares`. No lane can check those. The values of the container's first trip from that side therefore apply to
+all later ones, until two officers attest others.
 
-With `by_crane`, the chassis may weigh in bare, and the containers' tares are added to it. Any later tare may leave out
-containers whose tare is known, so a crane can take them off before `weigh_out`.
+An overstated tare could hide goods, so an officer must start the first trip of a container whose tare is *unusual*.
+That is a tare above that of an ordinary dry container of its size, or below three quarters of it. Any tare above 4.2 t
+(`container_tare_g`) is unusual too.
+
+In some yards, the truck is weighed without its containers, and a crane then puts them on, already full. Say so with
+`by_crane` in the plan, and the ledger adds the containers' tares to the weighed one. A crane may likewise take
+containers off before `weigh_out`, provided that their tares are known.
 """
 
 from __future__ import annotations

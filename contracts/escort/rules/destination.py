@@ -2,12 +2,13 @@
 
 ### Differences at the destination
 
-After unloading, `read` reports differences in `by_declaration`. A loss that a scale has shown is put down first to a
-declaration that is reported short.
+Customs may find at the unloading that one consignment on a shared truck is short. It reports that with `read`, in the
+field `by_declaration`. If a scale has already shown a loss, that loss is attributed to the short declaration first.
 
-A tariff code that the declaration lacks is the finding `undeclared`, which blocks the clearance until a ruling. Such
-goods use up their declaration as a breach, and the rest is exported. They also use its documents, unless the ruling
-names all the goods.
+Customs may also find goods with a tariff code that the declaration lacks. That opens the finding `undeclared`, and the
+declaration cannot be cleared before a joint ruling. The undeclared mass is deducted from the declaration as [a
+breach](#breaches), and only the rest is exported. It is also written off the declaration's documents, unless the ruling
+gives the tariff codes of all the goods.
 
 ## Transit
 

@@ -2,25 +2,27 @@
 
 ### How much a truck uses
 
-At its start, a truck writes off its share of the declared net mass. Customs must check that this mass is plausible.
+Documents cover net mass, but a scale shows the goods with their packaging. So at its start, a truck writes off its
+share of the declared net mass. If a declaration has 100 t gross and 98 t net, a load of 25 t uses 24.5 t. No scale
+shows the net mass, so customs must check that it is plausible.
 
 - All loads together may exceed a document by [the tolerance](#tolerances).
 - A load that is heavier than the declared gross mass, beyond the tolerance, uses more in proportion.
 - Each goods line of a document covers only its own tariff code, up to its own mass.
-- If only some goods of a declaration need a kind of document, a document that names no goods is used by those alone.
-  Give it goods lines to have the others written off too.
+- A declaration may have wheat, which needs a certificate, and salt, which does not. A certificate that lists no goods
+  is then used only by the wheat. To have the salt written off too, list both in the certificate.
 - After an amendment, the documents must cover both the recognised and the present version of the goods.
 - The summary of a goods list does not say which producer made which item. In a mixed list, an unapproved producer can
   therefore go unnoticed.
 
 ### Which document it uses
 
-Documents for goods are used up in order, unless one names its truck by `mrn` in `issue` or `present`. No other truck
-can then use it, and that truck uses no other for those goods. If it stops being in force, only customs or the issuer
-can give the truck another.
+If several documents cover the same goods, trucks use them up one after another. A document can instead be reserved for
+one truck, by giving its `mrn` in `issue` or `present`. No other truck can then use that document, and this truck uses
+no other for those goods. If the document stops being in force, only customs or the issuer can give the truck another.
 
-A truck whose `shares` name its goods (`hs`) uses only the documents of those goods. No more of them can cross than were
-declared.
+A declaration may have wheat and barley, of which one truck takes only the wheat. State the tariff code of its load as
+`hs` in `shares`. The truck then uses only the documents for wheat, and no more wheat can cross than was declared.
 """
 
 from __future__ import annotations

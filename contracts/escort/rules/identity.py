@@ -2,11 +2,15 @@
 
 ### Poor readings
 
-Cameras and seal readers err, so one rule tells a lane's poor reading from a contradiction. **One value** that is
-unread, wrong in one character, or read besides the right ones goes into `poor_readings` and stops nobody. The mass and
-all other identifiers must agree, and one of those must have been read exactly, or two at a lane that does not weigh.
+Cameras and seal readers err, and a dirty plate should not need an officer. So a lane may get **one value** wrong: it
+may miss it, misread one character, or read one number too many. Such a *poor reading* is noted in `poor_readings`, and
+the truck goes on.
 
-These are always findings:
+The rest must show that it is the right truck. The mass and all other identifiers must agree, and at least one
+identifier must have been read exactly. A lane without a scale needs two. For example, a truck passes with an unread
+plate if its seal and its mass agree.
+
+The following are never excused as poor readings, and always open a finding:
 
 - an unread container at `weigh_in`, unless [a crane loads it](#containers), because it would count as goods;
 - a seal that is reported broken or missing;
@@ -15,15 +19,18 @@ These are always findings:
 - the same wrong value at two lanes;
 - any difference that a person reports, or a lane whose `strictness` is `strict`.
 
-A cut seal is unread too. So the next lane must read it intact, and an unread seal stops the sealing and the discharge.
-It also stops the entry, unless that lane is `lenient`. A seal with one wrong character counts as unread. A trailer is
-compared only if the plan names one.
+Seals are treated more strictly, because a reader that hears nothing cannot tell a missed seal from a cut one. If one
+lane misses a seal, or gets one character of it wrong, the next lane must read it intact. An unread seal always stops
+the sealing and the discharge. It also stops the truck at the entry lane, unless that lane is `lenient`.
 
-If a lane reads a vehicle's [radio tag](#the-register-of-vehicles), a poor reading of that vehicle's plate does not
-count at all, unless the lane is `strict`.
+A trailer's plate is compared only if the plan has a trailer.
 
-The finding of a poor reading closes by itself when a lane of that side reads the value exactly. What an officer has
-answered as `misread` does not stop the truck again at that lane.
+A [radio tag](#the-register-of-vehicles) identifies a vehicle as well as its plate does. So a lane that has read the tag
+may read that plate poorly, and still get one other value wrong. This does not apply to a `strict` lane.
+
+If poor readings have stopped a truck, for example because there were two, it can be read again. Each finding closes by
+itself when a lane of that side reads the value exactly. An officer can also answer `misread`, after which the same
+misreading does not stop the truck again at that lane.
 """
 
 from __future__ import annotations

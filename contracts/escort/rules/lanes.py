@@ -2,17 +2,23 @@
 
 ### Clearances
 
-A lane's statements have the field `passage`. The contract gives the lane a *clearance* when the movement has taken that
-lane's last step, whoever signed it, and nothing holds the truck. Each step has one clearance, so a second truck with
-the same plates passes no lane. For a step that somebody else has signed, the lane must ask within `offer_lapse_s` of
-the movement's last change.
+Before a lane opens its barrier, it needs the contract's permission, which is called a *clearance*. (This has nothing to
+do with clearing a declaration.) The lane asks for one with the field `passage` of its statement. It gets it if nothing
+holds the truck, and the movement has taken the last step that this lane signs, such as `offer` at an exit lane. Each
+step has only one clearance, so a second truck with copied plates passes no lane.
 
-An officer who signs a lane's step or a `read` can name the `lane` at which the truck stands. That lane then finds the
-movement without reading a plate, and for ten minutes no poor reading of a plate stops it. All else is still compared.
-This also replaces the last clearance, for a truck that must pass again.
+Somebody else, such as an officer, may already have signed that step. The lane must then ask within 30 minutes
+(`offer_lapse_s`) of the movement's last change. Otherwise a truck that was let through by hand would leave an unused
+clearance behind.
 
-A lane seals a load only if it reads the plan's `seal_count` of closed seals, or else its own usual number. Any other
-number is the finding `seal_count`, which the next `seal` closes.
+If a lane cannot tell which truck it has, an officer can identify it. The officer signs the lane's step or a `read`,
+with the lane's id in the field `lane`. That lane then finds the movement without reading a plate, and for ten minutes
+no poor reading of a plate stops the truck. Everything else is still compared. The same statement lets a truck pass its
+last barrier a second time, because it withdraws the used clearance.
+
+At a sealing lane, the reader may miss a seal, or hear that of a neighbouring truck. So the lane must read exactly as
+many closed seals as the plan's `seal_count` says. If the plan has none, the lane's `seals_per_container` applies. Any
+other number opens the finding `seal_count`, which the next `seal` closes.
 """
 
 from __future__ import annotations

@@ -2,10 +2,15 @@
 
 ### Goods that leave early
 
-An officer names goods that leave the vehicle early in `removed` of `amend`, with their `hs` if the load is mixed. A
-ruling that divides a mixed load names the goods too. If at least that much was already confirmed as lost, the removal
-explains that loss. Otherwise, or to be sure, add a weighing. The same removal is rejected a second time, unless
-`removals_before` states the movement's count of `removals`.
+Part of a load may leave the truck on the way, for example because customs seizes it. An officer records that in the
+field `removed` of `amend`. If the load has several kinds of goods, give the tariff code (`hs`) of those that left. The
+same applies to a joint ruling that divides such a load.
+
+A scale may have noticed first. If 2 t are already confirmed as lost, a removal of up to 2 t is taken to explain that
+loss, and is not deducted again. If further goods have left, or to be sure, add a new weighing to the amendment.
+
+An identical second removal is rejected, because it is probably a repeat. If it really happened, copy the movement's
+present count of `removals` into `removals_before`.
 """
 
 from __future__ import annotations

@@ -2,22 +2,27 @@
 
 ### Crossing on a pass
 
-An offline lane says in `passage.opened` whether its barrier opened. It signs `offer` or `accept` if so, and `read` if
-not. The statement counts as of its signing, and its readings are compared like any others. The exit lane's statement
-also reports the border, so a truck that came in time is not overdue.
+In an outage, a lane decides by the truck's [crossing pass](docs/reference/bridges.md#offline), and sends its statement
+afterwards. It signs `offer` or `accept` if its barrier opened, and `read` if not, and says which in `passage.opened`.
+The ledger judges the statement as of its signing, and compares its readings as usual. The exit lane's statement also
+shows when the truck reached the border, so a truck that came in time is not overdue.
 
-The acceptance names its offer in `passage.offer`. Custody passes if the departure side let the truck out with that
-offer, and has not withdrawn it. Otherwise the acceptance is the finding `out_of_place`, which needs a joint ruling.
+An offline entry lane opens on the exit lane's signed offer, and refers to it in `passage.offer`. Custody passes if the
+departure side let the truck out with that offer, and has not withdrawn it. Otherwise the acceptance is the finding
+`out_of_place`, which needs a joint ruling.
 
-**Nothing else keeps the crossing off the record.** After a suspension, a hold or a difference that the lanes did not
-know of, each side gets a finding to answer. So it does when a second barrier has opened for the same step.
+The offline lanes may not have known of a suspension, a hold or a difference. **The crossing is recorded anyway**,
+because it has happened, and each side gets a finding to answer. Both also get one if the same pass has opened two
+barriers for the same step.
 
 ### A barrier that stayed shut
 
-Online, a lane signs before it opens. If the truck then does not pass, a border lane signs a `read` with
-`passage.kept_back`, and no readings. If that visit has a clearance, or has passed custody without one, the clearance
-ends and the finding `reported` opens: for the departure side, and after the handover for both, even if the movement is
-discharged. Custody stays as recorded until a joint ruling. For any other visit, the report changes nothing.
+Online, a lane signs before it opens. If the truck then does not pass, the record shows a step that never happened. A
+border lane reports that with a `read` that has `passage.kept_back`, and no readings.
+
+The report withdraws the lane's clearance, and opens the finding `reported` for the departure side. If the handover is
+already recorded, both sides get the finding, even after the discharge, and only a joint ruling gives custody back. If
+the lane had neither obtained a clearance nor passed custody, the report changes nothing.
 """
 
 from __future__ import annotations

@@ -2,9 +2,12 @@
 
 ### Crossing against a hold
 
-If a hold was final before an offline barrier opened, the truck has the breach `held`. If a suspension was final before
-the entry barrier opened, it has the breach `unrecognised`. Answers, `resume` and a resumed recognition change neither.
-Only a joint ruling with `lift_breaches` does, and for a suspension only once the goods are recognised again.
+An offline lane may let a truck through that customs had already stopped. If the hold was final before the barrier
+opened, the truck gets [the breach](#breaches) `held`. If the recognition of its goods was suspended before the entry
+barrier opened, it gets the breach `unrecognised`.
+
+Lifting the hold or the suspension afterwards does not remove the breach, and neither does answering the findings. That
+takes a joint ruling with `lift_breaches`. After a suspension, the goods must first be recognised again.
 """
 
 from __future__ import annotations

@@ -5,21 +5,26 @@ The record follows a reading that agrees with it at once, and one that differs o
 
 ## Readings and findings
 
-No reading is rejected for what it saw, and `read` records one in any phase. A difference that no scale or camera shows
-goes in its field `found`. Each difference from the record, except [a poor reading](#poor-readings), is a finding, which
-blocks the handover and the clearance. The movement's `state` is then `held` or `disputed`.
+A *reading* is what a gate or an officer saw of a truck, such as its plates, seals and mass. It comes with a step such
+as `offer`, or at any time with `read`. The ledger records it even if it contradicts the record. A difference that no
+scale or camera shows, such as wet grain, is reported in the field `found`.
 
-An officer of the finding's `authority` answers it with `answer`; `resume` and `discharge` confirm it too. After a
-dispute, the receiving gate accepts again.
+Each difference from the record becomes a *finding*, unless it is only [a poor reading](#poor-readings). While a finding
+is open, the movement's `state` is `held` or `disputed`. The truck cannot be handed over, and the declaration of its
+goods cannot be cleared.
 
-- **Only the side that has the truck changes facts about it**, or either side at the border. The other side's
-  differences are findings for the side with custody.
-- **A statement that arrives over five minutes late counts as of when it was signed.** Its weighing replaces no newer
-  one. A late acceptance passes custody if an offer was open then. Otherwise it is the finding `out_of_place`.
-- **Weigh out before `unload`.** For two hours after the discharge, the lane that signed the arrival still stops a truck
-  whose net mass differs, but the guarantee is already released.
-- Parcels cross under one declaration with a `manifest`, and findings name its lines. The parcels' own declarations stay
-  in the national systems.
+Each finding says in `authority` which side must deal with it. An officer of that side sends `answer`, to confirm the
+difference or to dismiss it as `misread`. Sending `resume` or `discharge` also confirms it. If the finding began a
+dispute at the handover, the receiving gate must then accept the truck again.
+
+- **The other side reports a difference.** Only the side that has the truck can change facts about it, or either side at
+  the border. Otherwise the difference becomes a finding for the side with custody.
+- **A statement arrives over five minutes late.** It is judged as of its signing, so its weighing does not replace a
+  newer one. A late acceptance passes custody if an offer was open then. Otherwise it opens the finding `out_of_place`.
+- **The empty truck is weighed only after `unload`.** Avoid that, because the guarantee is already released. For two
+  hours after the discharge, the lane that signed the arrival still stops a truck whose net mass differs.
+- **The truck carries parcels.** They cross under one declaration, with a list of them (`manifest`), and a finding
+  refers to a line of that list. The parcels' own declarations stay in the national systems.
 """
 
 from __future__ import annotations

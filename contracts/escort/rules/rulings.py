@@ -9,8 +9,9 @@ get none of it, and the proven record stands in for it in their certificates.
 A dispute, or a wrong record of a crossing, needs a decision of both sides. An officer of each signs the same `rule`, in
 any phase. It says where the truck is (`departing`, `handed_over`, `delivered`, `returned` or `lost`), and since when.
 
-The first signature lapses after 5 days (`dispute_s`), or when anything else is decided. A ruling confirms the open
-findings, and so books a missing mass as lost, unless its `verdict` is `misread`.
+The second officer must sign within 5 days (`dispute_s`), and before anything else is decided on the movement. Otherwise
+the first signature lapses. A ruling confirms the open findings, and so books a missing mass as lost, unless its
+`verdict` is `misread`.
 
 `account` restates all the goods, and may add a declaration. It must add up to what was loaded and gained, or to a
 corrected `loaded_g`. If 0.4 t of 20 t came back, the result is `returned`, with this account:
@@ -28,9 +29,10 @@ contradicts a report is rejected, unless the ruling restates the time of that re
 
 ### Breaches
 
-The crossing is judged as of its own time. If it broke a rule, the ruling records a breach. Those goods use up their
-declaration but never count as exported, and the lawful part is cleared with `rest`. A ruling with `lift_breaches`
-judges the crossing again.
+A ruling may record a crossing that should not have happened, for example because the goods were not recognised at that
+time. The movement then gets a *breach*. Those goods reduce what is left of their declaration, but are not booked as
+exported. To clear the declaration's lawful part, customs gives `rest` in its `clear`. A later ruling with
+`lift_breaches` judges the crossing again.
 
 A late ruling may find that later trucks have used up the same declaration. The ruled truck then has the breach until
 the declaration is corrected. If they have used up the same document, no truck gets a breach. The document is

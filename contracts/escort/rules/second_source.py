@@ -2,7 +2,9 @@
 
 ### A second source
 
-One officer's answer lets a truck go at once. But it needs a second source if it sets aside one of these:
+A dishonest officer could dismiss a true finding as a misreading. So some answers must be supported by somebody else,
+who is called the *second source*. The truck does not wait for that, and goes on at once. A second source is needed when
+an officer overrules one of these:
 
 - a differing mass or quantity, or missing or undeclared goods;
 - a seal that was reported broken, or an incident that stopped the truck and that the officer undoes;
@@ -10,16 +12,26 @@ One officer's answer lets a truck go at once. But it needs a second source if it
 - what an inspection has found, or what somebody else has reported;
 - the tare on record, which the officer amends.
 
-Until then the crossing is `not_yet` in order, both sides have the task, and the goods count as under way, so that their
-declaration is not cleared. The truck is unloaded and discharged as usual.
+Until there is a second source, the certificate says that the crossing is "not yet" in order, and both sides have a task
+in their work queues. The truck is unloaded and discharged as usual. But its goods are still booked as under way, so
+their declaration cannot be cleared.
 
-The second source is a later agreeing reading by another [customs lane](#terminals-and-their-steps) or officer. Only a
-weighing of the empty vehicle supports a tare. No weighing supports a mass that was corrected as `data_error`, because
-every scale would show the same after a theft.
+Usually the next gate is the second source. Suppose that Kazakhstan's scale shows 29 t instead of 30 t, and an officer
+answers `misread`. If China's scale then shows 30 t, the matter is settled. Any later reading that agrees with the
+record will do, if it comes from another [customs lane](#terminals-and-their-steps) or officer.
 
-Or another officer of either side sends `answer` for the same finding, at any time. The same verdict settles it, and the
-opposite one opens a new finding. An officer who dismisses the same difference at a later lane counts too, and so does a
-joint ruling with the verdict `misread`.
+Weighing the loaded truck again proves nothing in two cases. A changed tare is supported only by a weighing of the empty
+vehicle. A mass that was corrected as `data_error` needs a second officer, because after a theft every scale would show
+the lower mass too.
+
+A second officer of either side can also be the source, at any time, by sending `answer` for the same finding. The same
+answer settles it, and the opposite one opens a new finding. It is also settled if another officer dismisses the same
+difference at a later lane, or if a joint ruling says `misread`.
+
+### The kinds of finding
+
+In this table, a value *follows* if the record takes it over from the reading. The last column has the statement that
+may be needed before the finding can be confirmed, or the truck can cross.
 """
 
 from __future__ import annotations

@@ -8,20 +8,23 @@ and an amendment need no rule of their own. The exception is what has been spent
 If goods come back, their mass is credited to the document again. These stay used:
 
 - the trip of a road permit, once the truck has crossed;
-- the documents of destroyed or seized goods, so replacements need further cover, even on the same truck;
+- the documents of destroyed or seized goods, so goods that replace them use up a further quantity, even on the same
+  truck;
 - the documents of goods that are refused or come back with the reason `health`, until an officer of either side sends
   `free_documents`.
 
-An amendment of the declaration frees nothing that has crossed or was destroyed, even if it names less, other goods or
-another document. Only a joint ruling on the movement does that: it writes off anew, by the declaration as it then
-stands. Goods that are cleared on other evidence than a movement are not written off.
+A declarant cannot win back a used document by amending the declaration. What has crossed or was destroyed stays written
+off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the
+write-off again, from the declaration's version at that time.
 
-An amendment of the goods is rejected (`too_many_movements_affected`) if more than 10,000 goods lines would have to be
-matched again. The lines are added up over the declaration's movements, with six more for each declaration on a
-movement.
+Customs may also clear a declaration on other evidence of the exit than a movement. Those goods are not written off.
 
-A loss that a weighing shows has no tariff code. So the account lists lost undeclared goods as declared ones, although
-they use no document.
+When a declaration's goods are amended, the ledger matches each of its trucks with the documents again. To bound that
+work, it rejects the amendment (`too_many_movements_affected`) if over 10,000 goods lines would have to be matched. The
+lines are added up over the declaration's movements, with six more for each declaration on a movement.
+
+A truck with undeclared goods may also lose part of its load. A scale cannot tell which goods were lost, so [the
+account](#the-account-of-the-goods) lists lost undeclared goods as declared ones. They still use no document.
 """
 
 from __future__ import annotations

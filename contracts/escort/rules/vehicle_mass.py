@@ -13,9 +13,12 @@ Snow, a spare wheel or a wrong stored tare may explain a finding about mass or t
 which leaves the mass of the goods unchanged. Each side may explain up to 1 t in this way (`vehicle_verdict_limit_g`),
 for its own scales only.
 
-A lane weighs the whole vehicle, so without a tare its weighing is the finding `tare`. The tare comes from the plan, the
-scale, a first weighing of the empty vehicle, or `amend`. Any other sender's mass without a tare counts as goods and
-containers. If a terminal sends such a mass for a part load, `balance.basis` is `assumed_tare`.
+A lane weighs the whole vehicle, so the ledger needs the tare to compute the mass of the goods. The tare comes from the
+plan, the scale, a first weighing of the empty vehicle, or `amend`. If none is known, the lane's weighing opens the
+finding `tare`.
+
+Anybody other than a lane may state a mass without a tare. It is then taken as that of the goods and their containers.
+If a terminal does so for a truck with only part of a declaration's goods, `balance.basis` says `assumed_tare`.
 
 A loaded truck must not be taken for an empty one. So `weigh_in` accepts at most 2 t above the tare on record, or 22 t
 without one, and 5 t more for each container. State the tare of a heavier vehicle in its plan.

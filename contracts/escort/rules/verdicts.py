@@ -2,14 +2,18 @@
 
 ### What an answer does
 
-The table below says what confirming each kind of finding does. Some kinds need another statement: if a gate saw another
-tractor, an officer amends the vehicle. An amendment of equipment closes its finding by itself.
+[The table of findings](#the-kinds-of-finding) says what confirming each kind of finding does. Some kinds need another
+statement: if a gate saw another tractor, an officer amends the vehicle. An amendment of equipment closes its finding by
+itself.
 
-A difference in mass that is confirmed before the handover with the reason `data_error` corrects the loaded mass. A
-lacking document that is confirmed after the handover is a breach.
+Ordinarily, a confirmed difference in mass is booked as a loss or a gain. But the loaded mass may simply have been
+recorded wrongly. Before the handover, an officer can therefore confirm the difference with the reason `data_error`,
+which corrects the loaded mass instead.
 
-The verdict `misread` changes nothing. A misread mass voids its whole weighing, and after a misread tare the weighing
-counts with the old one.
+If an officer confirms after the handover that a required document was lacking, the truck gets [a breach](#breaches).
+
+If the device was wrong, the officer answers `misread`, and the record stays as it was. If the mass was misread, that
+whole weighing is disregarded. If only the tare was, the weighing is used with the tare on record.
 """
 
 from __future__ import annotations

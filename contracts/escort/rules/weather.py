@@ -8,8 +8,9 @@ their side's scales, for at most 24 hours and up to 300 kg (`weather_limit_g`). 
 A truck that has started may then be heavier by that much, and may lose it again. What a side has once allowed for a
 truck stays allowed after that period. The certificate and the audit show it.
 
-The allowance never excuses less than the sealed mass, so snow that was on the truck at the sealing and then melts needs
-an officer. There is no allowance for a weigh-in, for the net mass at unloading, or at a lane that is offline.
+The allowance only excuses extra mass. If snow lay on the truck at the sealing and then melts, the truck is lighter than
+its record, and needs an officer. There is no allowance for a weigh-in, for the net mass at unloading, or at a lane that
+is offline.
 """
 
 from __future__ import annotations

@@ -2,17 +2,20 @@
 
 ## The summary
 
-A movement's `summary` says how much of each declaration is where now, when and on which vehicle it crossed, what stops
-it, and what stands against it. Lists, pages, figures and certificates all show this one result. In a movement's record
-it rests on that record alone. A certificate adds what its declarations and documents say.
+Lists, pages, figures and certificates all describe a trip from one `summary`. It says where the goods are now, when and
+on which vehicle they crossed, what stops the truck, and which facts keep it from being [in
+order](docs/explanations/in-order.md). The summary in a movement's record knows only that record. A certificate's also
+covers the truck's declarations and documents.
 
-The places in `masses_g` are the statuses of the account, and `sent_back` for goods on their way home. A declaration's
-page adds up the summaries of its movements.
+The summary's `masses_g` has a mass for each status of [the account](#the-account-of-the-goods), and `sent_back` for
+goods on their way home. A declaration's page adds up the summaries of its movements.
 
-The outcome counts, and not the order in which it was noticed. Another tractor, trailer or customs seal is in order once
-an officer has recorded it. A mass that one officer corrects as `data_error` is in order only after somebody else has
-weighed the same, and [a second officer has agreed](#a-second-source). A container that a gate found exchanged stays
-adverse.
+Suppose that a truck gets another tractor, trailer or customs seal. The crossing is in order once an officer has
+recorded the change, even if a gate noticed it first. Containers are the exception: if a gate finds one exchanged, the
+crossing is not in order, whatever is recorded afterwards.
+
+If an officer corrects the loaded mass as a `data_error`, the crossing is in order only after somebody else has weighed
+the same, and [a second officer has agreed](#a-second-source).
 """
 
 from __future__ import annotations

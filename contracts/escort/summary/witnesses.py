@@ -2,8 +2,8 @@
 
 ### Who witnessed a fact
 
-That nobody contradicted the plan does not mean that customs saw it. So `summary.witnessed` names a witness for the
-mass, the vehicle, the trailer, and each container and seal.
+A bank may want to know whether customs itself weighed the load, or only the exporter's yard. So `summary.witnessed`
+says who saw the mass, the vehicle, the trailer, and each container and seal.
 
 | `witness` | who weighed the load, or read exactly this number |
 | --- | --- |
@@ -12,14 +12,24 @@ mass, the vehicle, the trailer, and each container and seal.
 | `nobody` | nobody, or only a scale whose weighing was dismissed |
 | `not_shown` | somebody whose role the record does not show, such as a check scale, or a gate before `escort` 8 |
 
-A customs lane is one that offered or accepted the truck. An officer is known by an officer's step on this movement, or
-by an id that begins with the authority's name, so give no yard such an id. An unloading that repeats an earlier
-weighing witnesses nothing, and for any other the id is not enough, because a customs system may only pass on a yard's
-figures. So a certificate proves the signer's role, as of its own date, [unless that would reveal a
-name](docs/explanations/privacy.md). A plate has only *matched the plan*, because a lane may have completed it.
+A movement's record has its signers' ids, but not their roles. So the summary infers who belongs to customs:
 
-A truck that has crossed gets a notice if no weighing by customs stands. It gets another for each attested part that
-customs did not read, and its tare then counts as not attested. The audit lists both. Neither changes the verdict.
+- A lane does if it offered or accepted this truck.
+- Anybody does who took an officer's step on this movement, such as answering a finding.
+- If the steps show nothing, an id that begins with the authority's name does, such as `kz-kgd/officer-2`. So give no
+  yard such an id.
+
+At the unloading, a customs system may merely pass on a yard's figures. A mass that repeats an earlier weighing
+therefore adds no witness, and for a new mass, the signer's id is not enough. A certificate then includes the signer's
+present record to prove the role, [unless that would reveal a name](docs/explanations/privacy.md).
+
+Of a plate, a certificate says only that it *matched the plan*, because a lane may have [completed a partial
+reading](docs/reference/bridges.md#partial-plates).
+
+A truck may cross although customs never weighed it, or dismissed all its own weighings. Its certificate then has a
+*notice*: a remark that does not change the verdict. It also has one if the tare was attested, but customs did not read
+the number of the tractor, trailer or container. The tare is then shown as not attested, because another vehicle may
+have crossed. The audit lists both cases.
 """
 
 from __future__ import annotations

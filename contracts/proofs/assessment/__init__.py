@@ -23,18 +23,21 @@ The answer to "in order" is one of these:
 - `not_shown`: the file lacks a part of the record, such as a declaration that its maker may not see.
   The proof of a single statement lacks the whole record.
 
-The answer is read from the proven records, so a holder who leaves something out gets `not_shown` at best. An officer's
-reason counts by its code, and free text is not judged. A value that the verifier does not know counts as adverse.
-If a proven record has a field that it does not know, the file needs a newer release, and gets no answer.
+The answer is read from the proven records, so a holder who leaves something out gets `not_shown` at best. Of an
+officer's reason, the verifier judges only the code, and never the free text. It treats a value that it does not know as
+adverse. If a proven record has a field that it does not know, the file needs a newer release, and gets no answer.
 
-An event, such as a confirmed loss, stays adverse after the discharge. A condition, such as a stop, is marked as
-resolved when it ends. So is a reading that an officer declared wrong, and a loss after both sides have ruled that the
-whole load was `delivered`.
+Some adverse facts are permanent: a confirmed loss still gives `no` after the trip has ended. Others pass, and are then
+marked as *resolved*. A stop is resolved when it is lifted, and a differing reading when an officer has declared it
+wrong. A loss is resolved if both sides rule that the whole load was `delivered`.
 
-The order of events does not matter: another tractor, trailer or further seal is resolved once customs has recorded it,
-and so is an excess that was declared before the crossing. Another container stays adverse. A mass that one officer
-corrected as `data_error` is resolved only when somebody else has weighed the same. From `escort` 8 on, a second officer
-must also agree. The audit lists the correction either way.
+A gate may notice another tractor, trailer or further seal before customs has recorded the change. That is resolved once
+customs does record it. Excess goods are resolved if they were declared before the crossing. An exchanged container
+stays adverse.
+
+An officer may correct the loaded mass as a `data_error`, which could also hide a theft. So that is resolved only when
+somebody else has weighed the same. From `escort` 8 on, a second officer must also agree. The audit lists the correction
+either way.
 
 **An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. One that is out of
 date does so too, unless you add `--against` and `--require current`. A journey with bad news, and a pass that may not

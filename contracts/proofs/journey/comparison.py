@@ -4,8 +4,9 @@
 
 ## What is compared
 
-Importers, gateways and verifiers use the same rules. All that arrived is added up, and so is all that goes on, so there
-may be any number of trucks and declarations. Parties, values and descriptions are not compared.
+`comity import`, gateways and verifiers all compare two legs by the same rules. All that arrived is added up, and so is
+all that goes on, so there may be any number of trucks and declarations. Parties, values and descriptions are not
+compared.
 
 - **The mass that arrived** is the last weighing that nobody disputed, or that an officer confirmed.
 - **Tolerances** are those for two weighings on the earlier ledger. They are taken from its founding, because a
@@ -29,13 +30,13 @@ These kinds of difference are adverse:
 | `not_carried` | the cited goods did not cross |
 | `irregular` | a leg has adverse facts of its own |
 
-Three kinds count as not shown: `unweighed` for a truck that was not weighed, `hidden` for a declaration that its
-certificate leaves out, and `not_compared` if there are several codes and the net mass of one is not known for both
-legs.
+If the legs cannot be compared, the journey's verdict is at best "not shown". The kind is `unweighed` for a truck that
+was not weighed, and `hidden` for a declaration that its certificate leaves out. It is `not_compared` if there are
+several tariff codes, and the net mass of one is not known for both legs.
 
-The others are only information. They report a transshipment (`vehicle`, `tractor`, `trailer`, `containers`, `resealed`,
-`unsealed`), a divided or combined load (`split`, `merged`, `part`), or a count that one leg lacks
-(`quantity_not_compared`, `packages_not_compared`).
+All other kinds of difference leave the verdict as it is. They report a transshipment (`vehicle`, `tractor`, `trailer`,
+`containers`, `resealed`, `unsealed`), a divided or combined load (`split`, `merged`, `part`), or a count that one leg
+lacks (`quantity_not_compared`, `packages_not_compared`).
 """
 
 from __future__ import annotations

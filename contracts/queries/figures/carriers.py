@@ -2,10 +2,13 @@
 
 ### Carriers
 
-A trip's **loss** is its net mass at loading, less that at unloading. Its **excess** is the part beyond what at least
-three carriers usually lost on that UTC day, at those yards and with that heading of the tariff. A carrier is **listed**
-on a day if the mean excess or gain of its last 5 to 30 trips is beyond 40 kg plus three standard errors. With fewer
-carriers or trips, it is **not compared**. Read its mean loss then, because a heading's only carrier may be a thief.
+A trip's **loss** is its net mass at loading, less that at unloading. Some loss is normal, as when grain dries. So it is
+compared with the usual loss on that UTC day, at those yards and with that tariff heading, which needs at least three
+carriers. The rest is the trip's **excess**: if others lose 30 kg and this truck 130 kg, that is 100 kg.
+
+A carrier is **listed** if the mean excess of its last 5 to 30 trips is more than 40 kg plus three standard errors. A
+gain of that size lists it too. With too few carriers or trips, it is shown as **not compared**. Look at its mean loss
+yourself then, because the only carrier of some goods may still be a thief.
 """
 
 from __future__ import annotations

@@ -13,13 +13,16 @@ A crossing is **unaided** unless one of these causes is on its record, from the 
 | `hold` | An incident stopped the truck. |
 | `decision` | It was amended, ruled on, refused, sent back or ended early, or a step was undone. |
 
-A step that fell to [the officers' share](docs/reference/connect.md#the-officers-share) is listed apart, as
-`officers_share`, and leaves the crossing unaided. That, `called` and `not_routine` are on record from `escort` 8 on.
-Without a connector, planning, starting and unloading do not count. Nor does a truck that never crossed, or a call for
-a vehicle that the lane never identified.
+Some work of officers does not make a crossing aided. A random check from [the officers'
+share](docs/reference/connect.md#the-officers-share) is listed apart, as `officers_share`. On a side without a
+connector, officers always plan, start and unload, so those steps are ignored.
 
-Each cause is listed under the lane, or other sender, that reported it. So are the poor readings, as `poor_vehicle`,
-`poor_trailer`, `poor_container`, `poor_seal` and `poor_mass`. They show a dirty camera before it stops many trucks.
+The figure leaves out trucks that never crossed, and calls for a vehicle that the lane never identified. The causes
+`officers_share`, `called` and `not_routine` are recorded only from `escort` 8 on.
+
+To show where the trouble is, each cause is listed under the lane, or other sender, that reported it. So are the poor
+readings, as `poor_vehicle`, `poor_trailer`, `poor_container`, `poor_seal` and `poor_mass`. They show a dirty camera
+before it stops many trucks.
 """
 
 from __future__ import annotations

@@ -2,8 +2,9 @@
 
 ## Lanes
 
-A lane's **trucks** are the crossings that stood at it. Those with a poor reading there are **poorly read**. Its scale
-is compared as of the period's end.
+For each lane, **trucks** is the number of crossings that stopped at it. **Poorly read** is the number of those for
+which it [missed or misread a value](docs/reference/border-rules.md#poor-readings). The lane's row also shows [how its
+scale compares](#scales) with the others at the period's end.
 """
 
 from __future__ import annotations

@@ -2,11 +2,12 @@
 
 ## One post
 
-A movement belongs to its exit post and its entry post. A declaration belongs, with its whole mass, to each post that
-its goods pass. So the trade of the posts need not add up to the total.
+You can filter figures and lists by post. A movement then belongs to its exit post and its entry post. A declaration
+belongs, with its whole mass, to each post that its goods pass. So the trade of the posts need not add up to the total.
 
-Whatever has no post is listed at every post: an official document, a declaration whose goods no truck has taken or have
-all come back, and the alert of a gate that has no post and names no movement.
+Some records belong to no post. So that nobody overlooks them, they are listed at every post. These are official
+documents, and declarations whose goods are on no truck yet or have all come back. The same applies to a gate's alert if
+the gate has no post, and the alert concerns no movement.
 """
 
 from __future__ import annotations

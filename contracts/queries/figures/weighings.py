@@ -2,14 +2,19 @@
 
 ## Scales and carriers
 
-A trip is weighed empty and loaded at both yards, and at both gates. The last weighing at each place counts, whatever an
-officer answered. Trips with all six are compared once weighed out, unless the load or vehicle was amended, or the empty
-weighings differ by over 1.5 t. Only lanes count as scales.
+A scale that is slightly wrong, or a carrier that steals a little on every trip, stays within the tolerance. Comity
+finds both by comparing many trips, and *lists* the suspects.
 
-**A listing is a reason to look.** It changes no verdict and stops no truck, and only customs and auditors see it. The
-limits were tested on assumed noise, not on real weighings. The method cannot tell theft from spillage. It misses
-occasional theft, a scale rigged for one carrier, and neighbouring scales that err alike. A loss that all carriers share
-lists none of them, but may list a yard's scale. Where all loads dry out, an exit scale that reads 0.3 % high is missed.
+It uses trips with six weighings: empty and loaded at each of the two yards, and loaded at each of the two gates. If a
+truck was weighed twice at one place, the last weighing is used, even if an officer dismissed it. A trip is left out if
+its load or vehicle was amended, or if its two empty weighings differ by over 1.5 t. Only the scales of lanes are
+judged, and not masses that somebody else has stated.
+
+**A listed scale or carrier deserves a check, but nothing is proven.** The listing changes no verdict and stops no
+truck, and only customs and auditors see it. The limits were tested on assumed noise, not on real weighings. The method
+cannot tell theft from spillage. It misses occasional theft, a scale rigged for one carrier, and neighbouring scales
+that err alike. A loss that all carriers share lists none of them, but may list a yard's scale. Where all loads dry out,
+an exit scale that reads 0.3 % high is missed.
 """
 
 from __future__ import annotations

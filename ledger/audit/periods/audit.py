@@ -6,22 +6,27 @@ each statement, and `join_periods` compares them. States lie beside the archive,
 
 ## Audit one period
 
-The audit of a period (`--from`, `--to`) assumes one thing: that the state before it is right. Both authorities cosigned
-the root of that state, and the audit of the previous period ends by computing it. So periods add up, whoever supplied
-the states. Copy them from your authority's backup, or make them with `comity state export`. A state's file is named by
-its number of entries, which `--from` also takes.
+To audit one month without executing all earlier ones, give `--from` and `--to`. The audit then starts from a saved
+*state*, which has all records as they were before the period. You need not trust whoever supplied it: both authorities
+cosigned its hash, and the audit of the previous period ends by computing the same hash.
 
-**A period cannot show that a statement repeats one from another period**, or that the archive has stray files. `--join`
-checks both, hashes all files again, executes whatever follows the saved periods, and gives the verdict of a full audit.
-It needs the state at the end of each period. Where that is missing, as for an unfinished month, it executes the period
-again to get it.
+Copy the states from your authority's backup, or make them with `comity state export`. A state's file is named after the
+number of entries before it, and `--from` also takes that number.
 
-`--join` names a period that ends after the archive (exit status 2), or a first period that has other entries (1), and
-then audits nothing. The latter is of another ledger, or else history was rewritten. HTML reports in a folder of periods
-are skipped. An audit that stops with `error:` before its verdict writes no report, so an earlier HTML page stays.
+**The audit of one period cannot notice that a statement repeats one from another period**, or that the archive has
+stray files. So save each period's result with `--save`, and combine them with `--join`. That checks both, hashes all
+files again, executes whatever follows the saved periods, and gives the verdict of a full audit. It needs the state at
+the end of each period. Where that is missing, as for an unfinished month, it executes the period again to get it.
 
-A saved period vouches for its entries, so protect it like the trust file. It stays valid for any later release, and the
-joined report names the release that checked each period.
+`--join` audits nothing if the saved periods do not fit the archive. If a period ends after the archive does, it exits
+with 2: update the archive. If the first period has other entries than the archive, it exits with 1: that period is of
+another ledger, or history was rewritten.
+
+You may keep HTML reports in the folder of periods, because `--join` skips them. An audit that stops with `error:`
+before its verdict writes no report, so any HTML page that you find is from an earlier run.
+
+`--join` believes the result in a saved period's file, so protect that file against changes, like the trust file. It
+stays valid for any later release, and the joined report names the release that checked each period.
 """
 
 from __future__ import annotations

@@ -10,8 +10,9 @@ A trust file, such as `kz-kgd.trust`, contains the genesis record and every sign
 it from your own authority**, never from whoever shows you a proof. Every `--policy` option accepts it. A plain [policy
 file](docs/reference/formats.md#policy) covers the keys of only one period.
 
-[Retired keys](docs/reference/security.md#retired-keys) count only up to the last checkpoint of their period. A newly
-fetched proof of an old statement has the keys and times of a recent checkpoint.
+When validators are replaced, older proofs stay valid: the trust file accepts [retired
+keys](docs/reference/security.md#retired-keys) up to the last checkpoint of their time in service. If you fetch a new
+proof of an old statement, it has the signatures and times of a recent checkpoint.
 """
 
 from __future__ import annotations

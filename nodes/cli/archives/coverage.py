@@ -2,8 +2,9 @@
 
 ## The period that an answer covers
 
-An archive covers the time before its last block. It cannot show whether the ledger was quiet after that, or the copy is
-old. `audit`, `traffic`, `dwell`, `trade`, `find` and the export of tables name both periods:
+You may ask about all of November, although your archive ends on the 20th. The archive cannot show whether the ledger
+was quiet after that, or your copy is old. So `audit`, `traffic`, `dwell`, `trade`, `find` and the export of tables say
+which period you asked for, and which the archive covers:
 
 | the period up to `--to` | first line | exit status |
 | --- | --- | --- |
@@ -11,7 +12,8 @@ old. `audit`, `traffic`, `dwell`, `trade`, `find` and the export of tables name 
 | has not ended yet | `INCOMPLETE` | 0 |
 | is past, and the archive ends earlier | `INCOMPLETE` | 3; with `--allow-partial` or `--size`, 0 |
 
-With `--json`, that line goes to standard error, so that the figures equal a gateway's. An audit's JSON has `coverage`.
+With `--json`, the line about the covered period goes to standard error, so that the output equals a gateway's. An
+audit's JSON has the same facts in `coverage`.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     type=LOCAL_DAY,
     help=f"First day. Without --from and --to: the week up to the last block. {OFFSET_HELP}",
 )
-@click.option("--to", "last", type=LOCAL_DAY, help="Last day.")
+@click.option("--to", "last", type=LOCAL_DAY, help="The last day to include.")
 @utc_offset_option
 @index_options
 @partial_option

@@ -6,12 +6,13 @@ Gateways delete files by age. `comity erase` deletes the envelopes, goods lists,
 subject sooner. The gateway keeps a signed record of that. Requests and answers between the authorities are signed too,
 and never reach the ledger.
 
-A file belongs to the subject that is written inside it, or else to the subject whose statement first named it. Erasing
-another subject, or the uploader, leaves the file. `comity attachment delete` deletes one file by its hash.
+Several records may refer to one file, but it is erased only with the one that owns it. That is the declaration or
+movement whose id is written inside the file, or else the first whose statement referred to it. Erasing another record,
+or the participant who uploaded the file, leaves it. `comity attachment delete` deletes one file by its hash.
 
-Related files may name the same people: the originals of official documents that the subject cites, owns or has used,
-and the photos and tracks of a declaration's movements. Others may need those, so the command and the console name them
-and leave them. Erase each by its own id.
+When you erase a declaration or a movement, the same people may still appear in related files: the originals of official
+documents that the subject cites, owns or has used, and the photos and tracks of a declaration's movements. Others may
+need those, so the command and the console name them and leave them. Erase each by its own id.
 
 After an erasure:
 

@@ -7,17 +7,18 @@ signed. The ledger makes the decision; the commands only show the outcome.
 ## Proposals
 
 The authorities [decide together](docs/guides/governance.md) on parameters, contract versions, their keys, the legal
-basis and validators. [The contract `governance`](docs/reference/contracts.md) has every rule.
+basis and validators. [The contract `governance`](docs/reference/contract-governance.md) has every rule.
 
 - An approval names the exact statement that proposed the change, and a change names the value that it replaces. Of two
   conflicting proposals, the one that is approved first wins.
-- A change takes effect at its stated height, but at least `effect_lead_blocks` blocks after its approval. A change of
-  that parameter alone waits at most 10 blocks.
+- A change takes effect at the block number (*height*) that it states, but at least `effect_lead_blocks` blocks after
+  its approval. A change of that parameter alone waits at most 10 blocks.
 - An idle ledger makes the last `effect_lead_blocks` blocks by itself, about one a second. A later stated height is
   reached only by accepted statements.
-- `propose`, `approve` and the console sign no contract version that the validators which finality needs lack. They go
-  by the releases that the validators announce. One that is unreachable, or whose release this program does not know,
-  counts as lacking. `--without-release` overrides this. `approve-ahead` is offline, and only warns.
+- A new contract version would stop the ledger if too few validators had its code. So `propose`, `approve` and the
+  console refuse to sign it until enough validators for finality announce a release that has it. One that is
+  unreachable, or whose release this program does not know, counts as lacking. `--without-release` overrides this.
+  `approve-ahead` is offline, and only warns.
 - To cancel an approved proposal, both sides must `withdraw` it before its height. Do so if the release for a new
   contract version cannot be obtained.
 - An unanswered proposal lapses after `proposal_lapse_s`. Each side can have 16 open proposals.

@@ -20,9 +20,9 @@ The membership lists the validators, and [both registrars sign each change](docs
 A removed validator that can no longer reach any member that it knows does not learn of its removal, so stop it
 yourself.
 
-The membership has its own list of signing keys, because a validator must know its peers before it has a ledger. The
-list starts with the registrars' keys in the genesis record. Each authority has up to four, and any one of them is
-enough. Change the list with `--trust` and `--distrust`.
+The keys that may sign a change of validators are listed in the membership itself, and not on the ledger, because a new
+validator must know its peers before it has a ledger. The list starts with the registrars' keys in the genesis record.
+Each authority has up to four, and any one of them is enough. Change the list with `--trust` and `--distrust`.
 
 A proposal can carry a membership change, so that the ledger keeps its signatures. Propose it with
 `comity governance propose --membership FILE`. After the approval, `comity governance membership` writes the signed

@@ -3,7 +3,7 @@
 ## Backups
 
 The gateway remembers each folder that has had a backup. If that folder is empty later, as when its disk is not mounted,
-the run exits with 3 and writes nothing. `--new` begins again.
+the run exits with 3 and writes nothing. To start a new backup there on purpose, pass `--new`.
 
 **The archive** is verified as it grows, and each run checks a slice of its old files again. The first run of a month
 also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. The run
@@ -37,8 +37,9 @@ briefly.
 4. Run the command again and answer its last question, or run `comity backup confirm` with `--config`. If the database
    was behind the backup, nothing is deleted until then.
 
-If a database of a folder's backup is malformed, move it out of the backup. The restore then returns everything else,
-and exits with 1. Without `holds`, place every legal hold again. Without `index.sqlite`, repeat every erasure.
+The backup of a gateway's folder has two small databases, `holds` and `index.sqlite`. If one is damaged, move it out of
+the backup. The restore then returns everything else, and exits with 1. Without `holds`, place every legal hold again.
+Without `index.sqlite`, repeat every erasure.
 
 | what was lost | what is gone since the backup |
 | --- | --- |
@@ -46,8 +47,8 @@ and exits with 1. Without `holds`, place every legal hold again. Without `index.
 | the database | openings, and holds on trucks |
 | both | files, openings, all holds and erasures, so erased files come back |
 
-A deletion that may have overlooked a legal hold is suspended: the file returns, and the gateways delete it again unless
-a legal hold covers it.
+A gateway that had lost a legal hold may have deleted a file which it should have kept. The restore brings such a file
+back, although its deletion is recorded. The gateways then delete it again, unless a legal hold covers it.
 
 To return from shared storage to a folder, make a last backup, remove both storage tables from `gateway.toml`, and
 restore into an empty attachments folder. Also copy the backup's folder `shared`, which has the key for cursors and

@@ -240,7 +240,13 @@ def _append(path: Path, line: str) -> None:
 
 
 @validator.command("run")
-@click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="validator.toml")
+@click.option(
+    "--config",
+    "path",
+    required=True,
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="The validator's configuration file, validator.toml.",
+)
 def validator_run(path: Path) -> None:
     """Run one validator until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity._api.runtime.logs import silence_grpc
@@ -335,7 +341,13 @@ def gateway_init(
 
 
 @gateway.command("run")
-@click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="gateway.toml")
+@click.option(
+    "--config",
+    "path",
+    required=True,
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="The gateway's configuration file, gateway.toml.",
+)
 def gateway_run(path: Path) -> None:
     """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity._api.runtime.logs import capture_python_logs, configure_logs, silence_grpc

@@ -35,8 +35,9 @@ steps = [
 - `wait` names a state to wait for in real time, such as `overdue`.
 - `about` names another subject, `clock_s` offsets the device's clock, and `again = true` resends the statement.
 
-Declarations take `steps`, `ends` and `recognition`. `[[registrations]]` take `participant` and `steps`. `[[proposals]]`
-take `id`, `authority`, `title`, `changes`, `ends` and `steps`. The scenario `everything` has examples.
+Other records can be scripted in the same way. A declaration takes `steps`, with its expected final state in `ends` and
+`recognition`. `[[registrations]]` take `participant` and `steps`. `[[proposals]]` take `id`, `authority`, `title`,
+`changes`, `ends` and `steps`. The scenario `everything` has examples.
 """
 
 from __future__ import annotations

@@ -13,8 +13,8 @@ documents = [
 ]
 ```
 
-Before the release, each is issued for this export and its whole net mass, and the other side's officer recognises it.
-A plant's approval is for no single export, so the declarant presents it.
+The demo issues each listed document before the release, for this export and its whole net mass, and the other side's
+officer recognises it. A plant's approval covers many exports, so the declarant attaches it to this one with `present`.
 
 With `production_rules = true` in `[scenario]`, every statement must name its ledger, and every decision its version.
 """

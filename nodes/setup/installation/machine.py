@@ -7,7 +7,8 @@
 point `/opt/comity` at the new program, and start them. It fails unless they stay up for ten seconds. Earlier programs
 stay in `/opt` until you remove them.
 
-One rule covers every file that is not data, and each setting of a program's own file:
+Somebody may have edited a file on the machine since the last installation. `install.sh` decides by this table which
+version to keep, for every file that is not data, and for each setting in a program's configuration:
 
 | changed since the last installation | what happens |
 | --- | --- |

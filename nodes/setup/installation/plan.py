@@ -10,34 +10,45 @@
 | both sides have agreed | creates missing keys, and writes `machines/NAME` for each machine, and `contexts` |
 | a gateway answers | also signs missing enrolments and each lane's steps, and publishes a first envelope key |
 
-A new installation also signs `registry.require_steps`, once. Nothing deletes data, or changes anybody's roles or keys
-on the ledger: such a difference is a warning. So is a participant or a validator that has left the file but not the
-ledger. Neither command sees the machines, so carry a folder over whenever it has changed. `machines` is rewritten, and
-a key that you have replaced is kept in `replaced`. `applied.toml` records what the file has said before.
+`apply` never deletes data, and never changes anybody's roles or keys on the ledger. If your file differs from the
+ledger in those, you get a warning. You also get one for a participant or a validator that you have deleted from the
+file, but that is still on the ledger. On a new installation, `apply` signs `registry.require_steps` once, so that
+terminals may sign only their own steps.
+
+Neither command connects to your machines. `apply` rewrites their folders under `machines`, and you copy each to its
+machine whenever it has changed. A key that you have replaced is kept in `replaced`, and `applied.toml` records what
+your file has said before.
 
 A firm or an officer may have several keys. So if you replace a `public_key` under `participants`, the old key stays
 active without a warning. End it with `comity participant revoke ID --kid KID`.
 
-Every node gets your CA from `authorities/AUTHORITY/ca.pem`. A certificate from no CA in that file is refused, and so is
-one for HTTPS that `gateway_ca` does not cover, unless its gateway has a `url` or keeps it outside its folder.
+Every node gets your CA from `authorities/AUTHORITY/ca.pem`. A node's TLS certificate is refused unless a CA in that
+file has issued it. A gateway's certificate for HTTPS is checked against `gateway_ca` in the same way, unless that
+gateway has a `url`, or keeps the certificate outside its folder.
 
 The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. For hardware keys, run `comity network part`
 yourself before the first `apply`. A later validator [needs both sides](docs/guides/change.md#add-a-validator): create
 its folder in `FOLDER/validators`, and then add it to the file. Older validators dial it at the address in the
 membership, so if it moves, it must be able to dial them.
 
-A node starts without data only if it has the file `data/first-start`. Installing uses that file up, and `apply`
-removes the copies here once the node is seen to run. So a folder that is installed again on an emptied machine
-cannot make a validator vote twice, or a gateway forget its legal holds. Delete any other copy of a folder from before
-the first start.
+A node that has lost its data must not start as if it were new: a validator could vote twice, and a gateway would forget
+its legal holds. So a node starts without data only if it has the file `data/first-start`. Installing uses that file up,
+and `apply` removes it from your authority's folder once it sees the node run. Delete any other copy of a node's folder
+from before its first start.
 
 ## Adopting an installation
 
-Describe what runs, with its names and ports, and point `folder` at the folder from the founding. The nodes' folders
-need not be there. Give each lane and connector its `participant`. On its machine, stop it, and move its folder to
-`/var/lib/comity/lanes/NAME` with `lane.toml`, or to `connectors/NAME` with `connect.toml`. Apply while a gateway
-answers, so that no key is made for anybody who is enrolled. When you first replace such a key, `install.sh` asks for
-`--replace`. If the program's machine is lost, also delete `.adopted` from its folder here.
+If you have set up a post by hand, `comity install` can take it over:
+
+1. Describe what runs in the installation's file, with its present names and ports. Give each lane and connector its
+   `participant`.
+2. Point `folder` at the folder from the network's founding. The nodes' folders need not be there.
+3. Stop each lane and connector. On its machine, move its folder to `/var/lib/comity/lanes/NAME` with `lane.toml`, or to
+   `connectors/NAME` with `connect.toml`.
+4. Run `apply` while a gateway answers, so that it makes no new key for anybody who is already enrolled.
+
+When you first replace the key of an adopted program, `install.sh` asks for `--replace`. If that program's machine is
+lost, also delete `.adopted` from the program's folder inside `folder`.
 """
 
 from __future__ import annotations

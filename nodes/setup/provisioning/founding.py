@@ -19,8 +19,8 @@ record from the same three files, and reads a fingerprint of it to the other. If
 written. Compare the two previews line by line, and send the file that differs again, by another channel. `agree` also
 detects a part that was created twice, and a wrong clock.
 
-A ledger is for two authorities. Without a corridor file, the commands accept more, and warn: a declaration has only one
-partner, yet the outage of any authority stops them all.
+A ledger is designed for two authorities. The founding commands accept more if there is no corridor file, but warn
+against it. Each declaration would still concern only two of them, yet an outage of any one would stop them all.
 """
 
 from __future__ import annotations

@@ -23,8 +23,9 @@ After an upgrade, a repair or a snapshot, a validator may rebuild its look-up in
 returns 503. It shows the progress, as do `comity status`, `comity_index_fraction` and `comity_lists_fraction`.
 
 The validator still cosigns and takes statements. Its gateways ask another validator for searches, lists and figures, so
-do not stop that one until the rebuild is over. If there is none, they return 503 `index_incomplete`. A plate
-still finds its current and recent movements, so lanes keep working. They hold passes only for the recent ones.
+do not stop that one until the rebuild is over. If there is none, they return 503 `index_incomplete`. A plate still
+finds its current and recent movements, so lanes keep working. For an outage, they can collect the crossing passes of
+only the recent ones.
 """
 
 from __future__ import annotations

@@ -23,8 +23,9 @@ then the ledger goes on, but `comity trust update` fails, and `ComityWarning` fi
 - **A retired key signed a change.** Check with `comity membership show` that you wanted this change. Any later change
   that a valid key signs confirms it.
 
-If no trust file has a period's last checkpoint, because it was never signed, set `estimate_ends_up_to` to the number of
-that change. The validator then accepts what the other authority reports, or proposes the latest size that is possible.
+A validator may need the last checkpoint before a change of validators, although no trust file has it, because the key
+history was never signed. As a last resort, set `estimate_ends_up_to` in its `validator.toml` to the number of that
+change. The validator then accepts what the other authority reports, or proposes the latest size that is possible.
 Compare the result by telephone, and remove the setting.
 """
 

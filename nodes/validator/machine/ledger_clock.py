@@ -11,10 +11,14 @@ believes its machine, because it cannot tell a wrong clock from a long outage.
 
 If the ledger did leap, and the clocks are then corrected, validators report `ledger_time_ahead`. Nothing becomes final
 until the calendar has caught up, or both sides [set `clock_rejoins_s`](docs/guides/repair.md#when-the-ledger-is-ahead).
-Until that moment the ledger's time then runs at half speed, so it meets the true time after twice the leap. Meanwhile
-entries have dates in the future, time limits last twice as long, and statements are flagged as late. What expired in
-the leap stays expired. The contracts take no statement that is more than 30 days behind the ledger, so after a longer
-leap the border stands until only 30 days are left. Crossing passes are dated ahead too, so no lane opens offline.
+The ledger's time then runs at half speed until the true time has caught up. After a leap of one day, that takes two
+days. Meanwhile:
+
+- Entries have dates in the future, time limits last twice as long, and statements are flagged as late.
+- What expired in the leap stays expired.
+- Crossing passes are dated ahead too, so no lane opens offline.
+- The contracts take no statement that is dated over 30 days before the ledger's time. After a longer leap, no truck can
+  be processed until the ledger is only 30 days ahead.
 """
 
 from __future__ import annotations

@@ -6,18 +6,18 @@ Followers do not refuse it in the Raft log: what they have executed differs, so 
 
 ### Retired keys
 
-Once the replacement of a registrar's key without an overlap is approved, gateways refuse the old key's tokens within
-two seconds, and so its reads, exports, erasures and legal holds. This is so even if the proposal's height is far ahead.
-The old key can still sign statements until that height, and the new key works only from then.
+If a registrar's key is stolen, you replace it without an overlap. Within two seconds of that proposal's approval,
+gateways refuse the old key for reads, exports, erasures and legal holds. This is so even if the proposal's height is
+far ahead. The old key can still sign statements until that height, and the new key works only from then.
 
 A key that the ledger has replaced, revoked or suspended, or whose role it has taken away, stays on
 [the membership's list](#the-membership) until [you retire it](docs/guides/repair.md#retire-the-old-key).
 `comity status` and `comity membership status` show that step as pending, and `ComityWarning` fires after ten
 minutes. Sign that change with a key that was trusted before: your deputy's, or the old key.
 
-Meanwhile the old key may only distrust retired keys, trust the registrar's key that both authorities have approved, and
-add observers. Validators refuse any other change that it signs (`signer_retired`), even during an overlap. There are
-two exceptions:
+Until you have retired it, the old key may sign only membership changes that distrust retired keys, trust the
+registrar's key that both authorities have approved, and add observers. Validators refuse any other change that it signs
+(`signer_retired`), even during an overlap. There are two exceptions:
 
 - A [recovery](#recovery-of-an-authority) is still accepted, but trust files follow it only once a valid key has signed
   a later change.

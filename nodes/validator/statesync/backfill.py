@@ -10,7 +10,7 @@ authorities have cosigned. From then on it cosigns, and decides every statement 
 summary, it fetches all entries first.
 
 The old entries follow in the background. `comity status` shows the progress, and `comity_old_entries_missing` falls to
-0. Until then:
+zero. Until then:
 
 - Lanes work. A plate finds the vehicle's current movement, and those that the recent entries name. For a lane, so
   do a container, a seal and a pass.

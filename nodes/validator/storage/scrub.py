@@ -19,9 +19,9 @@ Every stored record has a checksum, and a background *scrub* reads them all agai
 with status 4 before it uses the data. Use disks that honour `fsync`: no write cache without a battery.
 
 [A repair](docs/guides/repair.md#check-and-repair-a-disk) moves the ledger to `data/ledger.damaged-1`, and the validator
-rebuilds it from its Raft log or a snapshot. It signs no size that it may have signed before (`never_sign_up_to` at
-`/storage`), so your other validators sign meanwhile. For a damaged Raft log there is
-[no repair and no override](docs/contribute/design.md#checksums-and-repair).
+rebuilds it from its Raft log or a snapshot. To rule out two contradictory signatures, it cosigns nothing until the
+ledger is longer than any that it may have signed before (`never_sign_up_to` at `/storage`). Your other validators sign
+meanwhile. For a damaged Raft log there is [no repair and no override](docs/contribute/design.md#checksums-and-repair).
 """
 
 from __future__ import annotations

@@ -14,8 +14,9 @@ The network uses the highest protocol version that every member supports. During
 `comity_protocol_effective` is therefore below `comity_protocol_highest` until the last validator has the new release.
 Two validators without a common version refuse each other, and report which one to upgrade.
 
-A member that has never responded counts as running the oldest version, and blocks the compaction of the Raft log. Start
-it or remove it. For an observer, this lasts only `unheard_observer_entries` blocks.
+If a validator was added but has never responded, the others assume that it runs the oldest protocol version. They then
+cannot discard old entries of the Raft log. Start it or remove it. For an observer, this lasts only
+`unheard_observer_entries` blocks.
 """
 
 from __future__ import annotations

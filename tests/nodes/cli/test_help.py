@@ -1,6 +1,7 @@
 """A user finds a command from the help, a suggestion or the shell, and writes quantities in one way."""
 
 import re
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -12,6 +13,7 @@ from click.shell_completion import BashComplete
 from comity._contracts.escort.summary.next_steps import _NEXT
 from comity._nodes.cli import comity, units
 from comity._nodes.cli.command_table import FIRST_COMMANDS
+from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.help.suggestions import _TASKS
 from comity._nodes.cli.next_commands import verbs
 from comity._nodes.cli.text import local_time
@@ -142,3 +144,35 @@ def test_all_advice_names_commands_that_exist():
     ):
         for first, second in re.findall(r"`comity ([a-z][a-z-]+)( [a-z][a-z-]+)?", path.read_text()):
             assert first + (second if isinstance(every.get(first), click.Group) else "") in every, path
+
+
+@pytest.mark.parametrize("path", [name for names in FIRST_COMMANDS.values() for name in names])
+def test_a_first_command_shows_an_example_that_it_can_parse(path):
+    shown = run_command(*path.split(), "--help").stdout.rpartition("Example: ")[2]
+    arguments = shlex.split(shown.partition(f"  comity {path} ")[2].replace("\\\n", ""))
+    assert arguments
+    command = comity
+    for name in path.split():
+        command = command.get_command(click.Context(command), name)
+    context = click.Context(command)
+    values, extra, _ = command.make_parser(context).parse_args(arguments)
+    assert extra == []
+    for parameter in command.params:
+        value = values.get(parameter.name)
+        if not isinstance(value, str | list | tuple):
+            assert not parameter.required or parameter.opts[0] in VARIABLES, f"{parameter.name} is missing"
+        elif not isinstance(parameter.type, click.Path | click.File):  # the example's files do not exist
+            parameter.type_cast_value(context, value)
+
+
+def test_the_help_of_every_option_says_more_than_its_name():
+    empty = []
+    for path, command in commands():
+        for option in command.params:
+            if isinstance(option, click.Option) and not option.hidden:
+                text = option.help or ""
+                first_sentence = text.partition(".")[0].lower()
+                repeats_name = f"--{first_sentence.replace(' ', '-')}" in option.opts
+                if repeats_name or len(text.split()) < 3:
+                    empty.append(f"{path} {option.opts[0]}: {text}")
+    assert empty == []

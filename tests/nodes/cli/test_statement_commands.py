@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 import shlex
 from contextlib import nullcontext
 from types import SimpleNamespace
@@ -25,6 +26,7 @@ from tests.contracts import corridor as c
 from tests.contracts.corridors_support import PILOT, pilot_with
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, SILK, STEPPE
 from tests.contracts.escort.v5.border_support import Border, under
+from tests.docs.tutorial_support import DOCS
 
 PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
 BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"
@@ -208,3 +210,12 @@ def test_a_request_is_enrolled_by_its_key_and_as_the_registrar_says(gateway):
     assert "asks for --participant kz-kgd/new" in gateway.refuses("kz-kgd/registrar", f"{enrol} kz-kgd/old")
     gateway.must("kz-kgd/registrar", f"{enrol} kz-kgd/new")
     assert gateway.sent == [{"key": wanted.cose_key, "roles": ["customs.officer"]}]
+
+
+def test_the_example_in_the_officers_guide_reverts_a_release(gateway):
+    guide = (DOCS / "guides/officer.md").read_text()
+    (example,) = re.findall(r"`comity (declaration reopen .*?) -c kz-officer`", guide)
+    ucr = gateway.ledger.declare(30)
+    assert gateway.declaration(ucr)["record"]["status"] == "released"
+    gateway.must(KZ, example.replace("WHEAT-3", ucr))
+    assert gateway.declaration(ucr)["record"]["status"] == "accepted"

@@ -18,10 +18,13 @@ nothing, and calls an officer, who identifies the truck or has it back off the s
   movement's plate differs in one character. A lane with neither believes its one camera, and `comity bridge check`
   warns of that.
 
-If two cameras disagree and none of these cases applies, the lane signs the plate that agrees with the record. If it has
-read all of the truck's own seals, it leaves out those that it knows to be another truck's. On a sealed truck that it
-weighs, it does the same with containers. If an officer has identified the truck, and the camera has read the front
-plate of another open movement, the lane signs the plate as unread.
+In other cases, the lane knows which truck it has, and only some readings belong to a neighbour:
+
+- If two cameras disagree, it signs the plate that agrees with the record.
+- If it has read all of the truck's own seals, it leaves out those that it knows to be another truck's. It does the same
+  with containers, if the truck is sealed and the lane weighs it.
+- If an officer has identified the truck, but the camera has read the front plate of another open movement, it signs the
+  plate as unread.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 ## What a lane signs
 
-`signs` lists some of these steps, in this order:
+The setting `signs` says which steps of a movement this lane records. List one or more of these, in this order:
 
 | step | when the movement is | what it records |
 | --- | --- | --- |
@@ -17,9 +17,9 @@
 
 The lane signs every plate, container number, customs seal and mass that it has read, and says what it could not read.
 [The contract](docs/reference/border-rules.md#poor-readings) judges them. If all agree with the record, the lane signs
-as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds. It waits as long
-for a photo, and for the truck's own report of the border. A vehicle without a key sends no such report, and needs no
-fleet bridge: customs plans it without `truck`.
+as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds. It also waits up
+to that long for a photo, and for the truck's computer to report that it is at the border. A vehicle without a key sends
+no such report, and needs no fleet bridge: customs plans it without `truck`.
 
 At a sealing lane, seals are closed one after another. The lane signs once it has read the expected number, unchanged
 for 3 seconds. That number is the plan's `seal_count`, or else `seals_per_container` (1) for each container or load
@@ -30,10 +30,12 @@ A lane without a scale signs the reason in `not_weighed` instead of a mass. The 
 truck's manifest, or else all the goods that its declarations have left. If the truck carries only part of those,
 customs must send `load` with an estimate, after the lane's `load` and before the start.
 
-A trailer or container may reach the entry lane without either side's customs having read it. If the lane has a reader
-for it and cannot read it either, it calls an officer, except in an outage. Reading its registered tag is enough. So is
-a reading by anybody of the lane's side, even a yard, because the record may not show who is an officer. The certificate
-and the audit still do not count a yard as customs.
+A trailer or container may reach the entry lane without either side's customs having read its number. If the lane has a
+reader for it and cannot read it either, it calls an officer, except in an outage.
+
+No officer is called if the lane reads its registered radio tag, or if anybody of the lane's side has read the number.
+That includes a yard, because the lane cannot always tell from the record who is an officer. The certificate and the
+audit still do not treat a yard's reading as one by customs.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ movement. The lane goes offline after 5 seconds in which it cannot record a stat
 
 **Before an outage**, a lane that signs `offer` or `accept` collects passes. It asks every 10 seconds which trucks have
 started or been stopped. It renews each pass when its movement changes, and at least every 5 minutes. A truck may also
-bring a pass of form 3.
+bring its own pass, if that is of [form 3](docs/reference/proofs.md#at-a-gate), which includes the mass.
 
 **During the outage**, the lane compares its readings with the pass, by the contract's own rules. A load that was never
 weighed is compared with its estimate. If they agree, the pass opens this barrier once. If they differ, the barrier
@@ -23,11 +23,12 @@ ledger, and one dated over 5 minutes ahead or 3 days back.
 reconnect first. An acceptance counts as of its signing, even if the offer has lapsed since. Rejected statements show in
 the console for a day. `let-through.jsonl` lists the vehicles that passed.
 
-If the barrier refuses its command, the lane records that it stayed shut. If the answer is lost or the power fails, the
-truck may have passed, so the lane records an opening.
+An offline lane's statement says whether its barrier opened. If the barrier refuses its command, the lane records that
+it stayed shut. If the answer is lost or the power fails, the truck may have passed, so the lane records an opening.
 
-Lanes that sign neither `offer` nor `accept`, and all lanes before `escort` 7, collect no passes. The truck must show
-one, in the state that the lane expects. They compare only its plate, containers and seals.
+A lane that signs neither `offer` nor `accept`, such as a yard's, collects no passes. Neither does any lane before
+`escort` 7. In an outage, the truck must then show its own pass, on which the movement is in the state that this lane
+expects. The lane compares only the plate, containers and seals.
 """
 
 from __future__ import annotations

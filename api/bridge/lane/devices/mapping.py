@@ -2,9 +2,10 @@
 
 ## Mapping a reader
 
-A reader with a `map` or a `preset` needs no `kind`. Each key of its map is a field of
-[the lane's message](#the-lanes-message). Its value is a path, a list of paths, or a table with `path` and options. A
-map beside a preset replaces single fields, and `reads` can leave some out.
+If a device sends its own JSON or XML, give its reader a `map` that says where each value is. A `preset` is a ready map
+for a known device. With either, the reader needs no `kind`. Each key of its map is a field of [the lane's
+message](#the-lanes-message). Its value is a path, a list of paths, or a table with `path` and options. A map beside a
+preset replaces single fields, and `reads` can leave some out.
 
 A path is names with dots between them. In XML it begins with the root element, `@name` is an attribute, and namespaces
 are left out. A path goes through every entry of a list, unless it picks one by number, as in `results.0.plate`, or by a
@@ -31,8 +32,8 @@ value, as in `results[label=owner].text`.
 | `heartbeat` | texts, of which one stands in every message that has no reading |
 | `encoding` | the encodings to try, such as `["utf-8", "gb18030"]`. By default UTF-8, or what the XML declares |
 
-A message that has none of the paths and is no heartbeat is an error, so a wrong path cannot pass for an empty lane. A
-mapped reader gets the status 200.
+A message that has none of the paths and is no heartbeat is an error, so a wrong path cannot pass for an empty lane. The
+lane answers a mapped reader's HTTP requests with 200, instead of 204.
 """
 
 from __future__ import annotations

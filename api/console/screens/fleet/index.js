@@ -10,8 +10,8 @@
 // **Movement history** has the verdict of each truck's crossing certificate, with its worst reason, and can list only
 // the trucks that need attention. The verdicts on screen are refreshed every minute. A truck's page has all reasons.
 //
-// The page of a pass renews it while it is open. **Movement history** downloads the crossing certificates of a period
-// as one ZIP file, [up to a limit](docs/reference/limits.md#files).
+// A crossing pass expires, so the console renews it for as long as its page is open. **Movement history** downloads the
+// crossing certificates of a period as one ZIP file, [up to a limit](docs/reference/limits.md#files).
 
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";

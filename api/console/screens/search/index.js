@@ -6,7 +6,8 @@
 // consignor and consignee, so look for the enrolled firm instead. Of a declaration, search covers the first 64
 // characters of the first 20 names, document numbers and descriptions. It does not cover a separate goods list.
 //
-// Customs and auditors see participants by their enrolled names, and agencies see the names of firms. Others see ids.
+// The console shows a participant's name only to those who may read it. Customs and auditors see all enrolled names,
+// and agencies see the names of firms. Everybody else sees ids, such as `kz/abai-agro`.
 
 import { useData } from "../../core/data.js";
 import { get, query } from "../../core/gateway.js";

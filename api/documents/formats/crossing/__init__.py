@@ -5,7 +5,7 @@
 `comity import` turns the crossing certificate of the previous leg into the onward declaration. That has the same
 parties, goods and documents, the vehicle and containers that crossed, the procedure `transit`, and the citation. Tariff
 codes are cut to six digits. The earlier number, offices, national fields and files are left out. If only a part of the
-goods arrived on this truck, so are the items' masses, quantities and values.
+goods arrived on this truck, the items' masses, quantities and values are left out too.
 
 Give the earlier ledger's trust file as `--other-ledger`, and the files that open the sealed fields as `--opened-by`.
 The import warns of each [difference](#what-is-compared), of adverse facts on the cited leg, and of goods that have

@@ -6,8 +6,9 @@ A draft has the elements of the form of August 2018. An element stays empty unle
 profile has its value. The list of missing fields also names values that must be replaced: a name in Cyrillic, the
 exporter's description, or 0 packages.
 
-Another country's tariff code, tariff unit, procedure, office or licence is never written as China's. DAP, FCA and the
-tenge have no Chinese code. The UCR is in `NoteS`: leave it there.
+A draft for China leaves out another country's tariff code, tariff unit, procedure, office and licence, because China
+has its own. China's code lists also have no entry for the delivery terms DAP and FCA, or for the tenge. The draft has
+the UCR in `NoteS`. Leave it there, because it links the import to its export.
 """
 
 from __future__ import annotations

@@ -3,8 +3,9 @@
 ## Fields
 
 The document is valid under GS1's JSON Schema, and uses the Core Business Vocabulary (CBV) 2.0. Every copy of the ledger
-gives the same bytes, and a longer one only appends events. Each entry gives at least one event. A deadline that passes
-is no entry, and gives none. An adverse inspection gives an event without an entry. A held truck is never `in_transit`.
+gives the same bytes, and a later export only adds events at the end. Each statement about the movement gives at least
+one event, and so does an inspection that found something. A missed deadline gives none. A held truck is never
+`in_transit`.
 
 | field | value |
 | --- | --- |
@@ -23,10 +24,12 @@ is no entry, and gives none. An adverse inspection gives an event without an ent
 | `comity:removed` | goods that left the vehicle early, each as UCR, fate and mass: `KZ-1 seized 5000000 g` |
 | `comity:account` | the account that a joint ruling states, in the same form, once both sides have signed |
 
-Some other fields of the statement also have the prefix `comity`, which is `urn:comity:epcis:`. No GS1 keys are used.
+Some fields of a statement have no equivalent in EPCIS. They are exported as extensions with the prefix `comity`, which
+stands for `urn:comity:epcis:`. No GS1 keys are used.
 
-Event ids match the examples that the algorithm's authors publish. Their Python program, version 1.9.3, sorts some lists
-differently, and agrees only on events without them.
+An event's id is a hash of its content. Comity's ids match the examples that the authors of that hash algorithm publish.
+Their Python program, version 1.9.3, sorts some lists differently, so it computes the same id only for events without
+such lists.
 """
 
 from __future__ import annotations

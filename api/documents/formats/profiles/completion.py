@@ -5,7 +5,8 @@
 Most of what a draft lacks is the same each time. A profile is a TOML file with those values, which you can edit.
 `comity export --profile`, the console and the connector complete drafts from it, and give the source of each value.
 
-Keys in lower case say when a section applies, and the other keys are elements of the form.
+A profile has the sections below. In each, the keys in lower case are conditions, which say to which consignments it
+applies. The other keys are elements of the national form, with the values to fill in.
 
 | section | applies to the same | has |
 | --- | --- | --- |

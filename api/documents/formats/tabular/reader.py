@@ -7,14 +7,16 @@ and the parties. Comity proposes one, and shows it as a grid with the resulting 
 part by a click in the console, or by [its key](#the-mapping) with `--answer`. Headings may be in any language, but the
 proposal knows only English, Russian and Chinese, from model-written lists.
 
-If a row, column or amount is in doubt, or a party or the invoice number has a rival reading, the file is not ready
-until you confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not put it in a script.
-A party's name that seems to include a street is in doubt too. A quantity of zero, a fraction of a piece, or a row whose
-figures are all merged with the row above needs the confirmation each time.
+If a row, column or amount is in doubt, or a party or the invoice number could be read from two different cells, the
+file is not ready until you confirm the layout with `--answer confirm=yes`. That accepts whatever is shown, so do not
+put it in a script. A party's name that seems to include a street is in doubt too. A quantity of zero, a fraction of a
+piece, or a row whose figures are all merged with the row above needs the confirmation each time.
 
-A description or a party that looks like a label, such as `GOODS:`, is in doubt as well. In a form with numbered boxes,
-a value may stand below its label. A numbered cell beside the label is skipped if it is a known label, such as
-`7 Invoice date`, or ends with a colon. Any other could be a name, such as `1. Maj AD`, so you are asked.
+Comity also asks you to confirm a description or a party that looks like a label, such as `GOODS:`.
+
+In a form with numbered boxes, a value may be below its label, with the next box's label to the right. Comity skips that
+neighbour if it is a known label, such as `7 Invoice date`, or ends with a colon. Any other numbered text could be a
+firm's name, such as `1. Maj AD`, so you are asked.
 
 **Size matrices, tables side by side and PDF are not read.**
 
@@ -48,9 +50,10 @@ These stop the import even if the layout is confirmed, and the report offers the
 - Two figures in one cell, or a tariff code such as `1.00199E+09`.
 - `#REF!` or a formula without a saved result, if an item needs it. Formulas are never evaluated.
 
-**Check the control totals.** A lone `Gross weight (kg)` is taken for the whole line's if it is over 60 kg and leaves at
-least 1 kg for each package. If it is really one drum's, only the totals show the mistake. A note in another language is
-not read, nor is a colour that marks goods as not shipped.
+**Check the control totals.** A column `Gross weight (kg)` may mean the whole line, or one package. If nothing else
+decides, Comity takes it for the whole line if it is over 60 kg, and gives each package at least 1 kg. If it is really
+the mass of one drum, only the totals show the mistake. A note in another language is not read, nor is a colour that
+marks goods as not shipped.
 
 A file has at most 16 MiB and 999 items. Oversized or highly compressed workbooks are refused, and so are XML entities.
 Save these as plain `.xlsx` first: `.xlsb`, workbooks with a password, and web pages or XML that are named `.xls`.

@@ -14,7 +14,7 @@ Stop all gateways that have run, and bring their `attachments` folders to one ma
 `comity gateway move-in`, the main gateway's first. It also reads backups of folders. Exit status 1 means that some
 files have no intact copy, and that everything else is stored; `--json` lists them.
 
-Where the gateways differ, these rules apply:
+The gateways that you merge may disagree about legal holds and erasures. These rules then apply:
 
 - A lift ends only the legal holds that it names. Another gateway's legal hold on the same subject stands.
 - An erasure request that is open at one gateway is open.

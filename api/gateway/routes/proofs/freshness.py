@@ -18,8 +18,9 @@ The asker gets no value, and no answer about any other record. But a hash is not
 sees when a record changes again, and can test a guess of its whole new value, such as the same record in another state.
 This remains possible after their access to the record has ended.
 
-A gateway refuses a proof of absence, because anybody can derive one for some keys, and use it to watch for new records.
-An operator who wants no such questions can block `/v1/freshness-proofs` at the proxy.
+A gateway does not answer this question for a proof that a record does not exist. Anybody can derive such a proof for
+some identifiers, and could then watch for a new record to appear. An operator who wants no such questions can block
+`/v1/freshness-proofs` at the proxy.
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ and its report counts for 30 seconds.
 | The vehicle has a plan that has not started. | The carrier starts that trip, or an officer cancels it. |
 | No route is agreed, the receiver is not listed, or anything else. | An officer plans or declines it. |
 
-Only customs get the connector's own wording, because it can name other firms' records. `comity connect status` has it
-too, even if so many requests wait that the report has no room for all their causes.
+A carrier sees only the kind of cause. Customs also see the connector's full explanation, which can mention other firms'
+records. If very many requests wait, the gateway lacks some of the causes, but `comity connect status` has them all.
 """
 
 from __future__ import annotations

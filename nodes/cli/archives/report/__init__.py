@@ -2,14 +2,19 @@
 
 ## The report
 
-[Figures](docs/reference/figures.md) are as of the period's end, in UTC days. An invalid archive gets none. A period
-compares scales and carriers on its own trips only, so prefer a month to a day. On a screen, the first page's
-figures open their crossings, up to 1,000 a list. Unlike the audit, the page needs memory for each crossing.
+With `--html`, the audit of a valid archive writes a page with [the figures](docs/reference/figures.md) as of the
+period's end, in UTC days. Click a figure on its first page to see up to 1,000 of the crossings behind it. Scales and
+carriers are compared only on the period's own trips, so audit a month rather than a day. Making the page needs memory
+for each crossing, which the audit alone does not.
 
-`--values` compares each declaration that changed in the period, but totals a gap only when it first appears. A gap
-can be totalled twice if its import is cancelled, and declared again in a later month. The thresholds are assumed.
-A partial import is listed only if it is worth less than the cheapest part of the export with its mass.
-That needs the import's net mass and, if the export has several items, the mass and value of each.
-An import with mass and value equally understated counts as not compared.
-Neither the page nor `--tables` gets sealed values.
+An importer may declare a lower value than the exporter did. `--values` looks for such gaps in each declaration that
+changed in the period. Its thresholds are assumptions, and come from no real data. Sealed values are never written to
+the HTML page or to `--tables`.
+
+A gap is added to the total only in the period in which it first appears. It can be added twice if its import is
+cancelled, and declared again in a later month.
+
+An import may cover only part of the export, such as 10 t of 30 t. It is then listed only if it is worth less than the
+cheapest 10 t of the export. That needs the import's net mass and, if the export has several items, the mass and value
+of each. An import that understates mass and value equally looks like such a part, and is reported as not compared.
 """

@@ -1,7 +1,10 @@
 """The follower gives one event for each statement of any contract, with the record as the validators had it."""
 
 import json
+import re
 from contextlib import closing
+from dataclasses import replace
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import pytest
@@ -18,6 +21,7 @@ from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import parse_entry
 from tests.api.tables.log_support import archive, entries_of, played
 from tests.contracts.timelines_support import eventful_day
+from tests.docs.tutorial_support import DOCS
 
 
 def eventful_entries():
@@ -73,3 +77,16 @@ def test_a_log_that_does_not_continue_the_one_read_before_is_refused(tmp_path):
     with pytest.raises(Untrue, match="log_differs"):
         follow(tmp_path, [entries[0], entries[2], entries[1], *entries[3:]], events)
     assert len(events) == before
+
+
+def test_a_release_becomes_the_cloud_event_that_the_manual_shows(tmp_path):
+    page = (DOCS / "reference/connect.md").read_text()
+    (example,) = re.findall(r'(?s)```json\n(\{\s+"specversion".*?)```', page)
+    shown = json.loads(example)
+    release = next(each for each in follow(tmp_path, eventful_entries(), []) if each.kind == "declaration.release")
+    time_ms = int(datetime(2026, 11, 16, 8, 30, tzinfo=UTC).timestamp()) * 1000
+    release = replace(release, subject="WHEAT-3", index=412, time_ms=time_ms)
+    renderer = Renderer(None, SimpleNamespace(genesis_sha256=bytes(32)), None, None)
+    made = json.loads(re.sub(r"[0-9a-f]{32,}", "...", renderer.unopened(release).body.decode()))
+    made["data"] = {name: made["data"][name] for name in shown["data"]}
+    assert made == shown
