@@ -12,6 +12,7 @@ from comity._contracts.declaration.views import declaration_view
 from tests.api.documents.formats.decmessage.support import NUMBER, example, receipt
 from tests.contracts import corridor as c
 from tests.contracts.declaration.v3.samples import lodged, wheat
+from tests.contracts.lots.returns_support import return_file
 from tests.contracts.today import PARTNER
 
 ACCEPTED = lodged(wheat(), "accept")
@@ -146,3 +147,27 @@ def test_a_kazakh_import_is_read_and_its_release_number_is_not_taken_for_a_decis
 def test_a_file_without_usable_figures_is_refused(data, message):
     with pytest.raises(FormatError, match=message):
         groups(data, number=NUMBER)
+
+
+def test_a_header_that_contradicts_its_items_is_reported_also_if_the_items_are_already_recorded():
+    ledger = ACCEPTED.copy()
+    contradictory = IMPORT.replace(b"<NetWt>33000", b"<NetWt>23000")
+    warning = "the net mass in kg is 23000, but the items add up to 33000"
+
+    def detail_of(file):
+        (group,) = groups(file, number=NUMBER)
+        (step,) = plan(group, recorded(ledger))
+        return step.detail
+
+    assert "WARNING" not in detail_of(IMPORT)
+    assert warning in detail_of(contradictory)
+    record(ledger, IMPORT, number=NUMBER)
+    assert warning in detail_of(contradictory)
+
+
+def test_a_release_that_is_dated_after_a_direct_return_does_not_revive_it():
+    ledger = ACCEPTED.copy()
+    record(ledger, return_file(), number=NUMBER)
+    later = receipt("P").replace(b"2026-11-03", b"2027-11-03")
+    assert record(ledger, later) == ["no_decision"]
+    assert recorded(ledger)["state"] == "cancelled"
