@@ -40,15 +40,15 @@ LANES = 1000
 SAMPLE_S = 0.1
 
 
-def make_archives(directory: Path, sizes: Sequence[int], lanes: int = LANES) -> Iterator[tuple[Path, Path]]:
+def make_archives(directory: Path, sizes: Sequence[int], lanes: int = LANES, block_statements: int = BLOCK_STATEMENTS) -> Iterator[tuple[Path, Path]]:
     """Yield (archive, policy) of a ledger of at least each size in turn. `lanes`: so many trucks cross at a time."""
     network: Network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
     workload = Workload(network, lanes, seed=3)
     ledger = InProcessLedger(network, directory / "store")
 
     def append(raws: list[bytes]) -> None:
-        for start in range(0, len(raws), BLOCK_STATEMENTS):
-            ledger.append([parse_statement(raw) for raw in raws[start : start + BLOCK_STATEMENTS]])
+        for start in range(0, len(raws), block_statements):
+            ledger.append([parse_statement(raw) for raw in raws[start : start + block_statements]])
 
     for waves in (workload.enrolments(), workload.to_their_places()):
         for wave in waves:

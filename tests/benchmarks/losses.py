@@ -1,7 +1,7 @@
 """Recovery time after each kind of loss: ``python -m tests.benchmarks.losses --entries 50000``.
 
-It builds a ledger of signed and executed crossings, then times each procedure of docs/guides/repair.md on four
-validators:
+It builds a ledger of signed and executed crossings. As at a real post, each block has one statement, and so adds two
+entries. It then times each procedure of docs/guides/repair.md on four validators:
 
 - `audit`: both authorities have lost everything, and read the old ledger from an archive.
 - `restore`: an authority has lost all its validators, and restores a new one from an archive.
@@ -51,7 +51,7 @@ LIMIT_S_AN_ENTRY = 0.02
 LEAST_LIMIT_S = 300.0
 LOST = "kz-kgd-2"
 # Trucks are enrolled and brought to their places first.
-LEAST_ENTRIES_A_LANE = 50
+LEAST_ENTRIES_A_LANE = 100
 # Written when the ledger is whole.
 MADE = "made.json"
 
@@ -180,7 +180,7 @@ def prepare(entries: int, directory: Path) -> dict[str, Any]:
         return known
     archives: list[tuple[Path, Path]] = []
     lanes = min(LANES, max(1, entries // LEAST_ENTRIES_A_LANE))
-    took = timed(lambda: archives.extend(make_archives(directory, [entries], lanes=lanes)))
+    took = timed(lambda: archives.extend(make_archives(directory, [entries], lanes=lanes, block_statements=1)))
     ((archive, policy),) = archives
     (directory / "store").rename(directory / "ledger")
     known = {
@@ -223,6 +223,7 @@ def run(entries: int, directory: Path, kept: Path | None = None) -> dict[str, An
         "load_average": os.getloadavg(),
         "bare_check_us": [round(each, 1) for each in bare_us],
         "entries": size,
+        "statements": (size - 1) // 2,  # the genesis is an entry too
         "ledger_mb": round(folder_bytes(source / "ledger") / 2**20),
         "archive_mb": round(folder_bytes(archive) / 2**20),
         "seconds": {name: round(each.seconds, 1) for name, each in took.items()},

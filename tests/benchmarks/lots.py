@@ -7,8 +7,10 @@ import statistics
 import sys
 import tempfile
 import time
+from contextlib import closing
 from pathlib import Path
 
+from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity.verify import Context, verify_file
 from tests.contracts.crossings import POLICY
 from tests.contracts.lots.lot_support import Lot
@@ -50,21 +52,31 @@ def measure(lot, readers, trucks):
     }
 
 
+def compare(lot, readers, trucks):
+    tenth = measure(lot, readers, 10)
+    for name, last in measure(lot, readers, trucks).items():
+        sys.stdout.write(f"{name}: {tenth[name]:.0f}, then {last:.0f} ({last / tenth[name]:.1f} times)\n")
+
+
+def print_profile(work):
+    with cProfile.Profile(time.process_time) as profile:
+        work()
+    pstats.Stats(profile).strip_dirs().sort_stats("cumulative").print_stats(25)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--trucks", type=int, default=1_000)
     parser.add_argument("--profile", action="store_true", help="also profile one further trip and its certificate")
     options = parser.parse_args()
-    lot = Lot(0, 30 * (options.trucks + options.profile), ChainedBorder(9))
-    with tempfile.TemporaryDirectory() as folder, readers_of(lot.post, Path(folder)) as readers:
-        tenth = measure(lot, readers, 10)
-        for name, last in measure(lot, readers, options.trucks).items():
-            sys.stdout.write(f"{name}: {tenth[name]:.0f}, then {last:.0f} ({last / tenth[name]:.1f} times)\n")
-        for work in (lambda: readers.certificate(lot.trucks[-1]), lambda: send_truck(lot)) if options.profile else ():
-            with cProfile.Profile(time.process_time) as profile:
-                work()
-            pstats.Stats(profile).strip_dirs().sort_stats("cumulative").print_stats(25)
-    assert lot.post.clear(lot.ucr) == "accepted"
+    with tempfile.TemporaryDirectory() as folder, closing(open_checksummed(Path(folder, "ledger"))) as store:
+        lot = Lot(0, 30 * (options.trucks + options.profile), ChainedBorder(9, store=store))
+        with readers_of(lot.post, Path(folder)) as readers:
+            compare(lot, readers, options.trucks)
+            if options.profile:
+                print_profile(lambda: readers.certificate(lot.trucks[-1]))
+                print_profile(lambda: send_truck(lot))
+        assert lot.post.clear(lot.ucr) == "accepted"
 
 
 if __name__ == "__main__":
