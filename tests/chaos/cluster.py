@@ -160,6 +160,18 @@ class Cluster:
             raise ClusterFailed(f"network init: status {done.returncode}: {done.stderr.strip()}")
         self.network = load_network(self.directory / "network")
         self._machines = self._name_machines()
+        self._check_thresholds()
+
+    def _check_thresholds(self) -> None:
+        """The checks of finality use the network's own policies, so these must demand what the run claims to test."""
+        needed = self.shape.validators // 2 + 1
+        if not self.shape.majority or needed == 1:
+            return
+        threshold = "all" if needed == self.shape.validators else needed
+        for authority in self.network.authorities:
+            for side in self.network.authorities:
+                if f"\ngroup {side.country.lower()} {threshold} " not in authority.policy.read_text():
+                    raise ClusterFailed(f"{authority.policy} does not demand {needed} cosignatures of {side.name}")
 
     def _keep_a_short_order(self) -> None:
         """Keep the Raft log short, so that a few seconds offline force a catch-up by snapshot."""
