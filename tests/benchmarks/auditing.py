@@ -40,7 +40,9 @@ LANES = 1000
 SAMPLE_S = 0.1
 
 
-def make_archives(directory: Path, sizes: Sequence[int], lanes: int = LANES, block_statements: int = BLOCK_STATEMENTS) -> Iterator[tuple[Path, Path]]:
+def make_archives(
+    directory: Path, sizes: Sequence[int], lanes: int = LANES, block_statements: int = BLOCK_STATEMENTS
+) -> Iterator[tuple[Path, Path]]:
     """Yield (archive, policy) of a ledger of at least each size in turn. `lanes`: so many trucks cross at a time."""
     network: Network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
     workload = Workload(network, lanes, seed=3)

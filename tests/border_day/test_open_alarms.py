@@ -63,6 +63,35 @@ async def test_an_alarm_takes_back_the_go_of_another_truck(tmp_path):
     assert lane.lane.director.sign().action == "go"
     lane.hear("portal", answer="alarm", plate=BEHIND)
     assert lane.lane.director.sign().action == "wait"
+    await lane.after(120)
+    await close_alarm(lane)
+    assert await lane.order("read_again") == "done"
+    lane.see(plate=[PLATE])
+    assert await lane.after(5) == ["go"]
+
+
+@pytest.mark.parametrize("plate", [BEHIND, PLATE])
+async def test_a_truck_that_is_held_after_an_alarm_took_back_its_go_is_not_left_as_offered(tmp_path, plate):
+    lane = Scene(tmp_path)
+    lane.other_trip()
+    assert await drives_in(lane, lane.mrn)
+    lane.hear("portal", answer="alarm", plate=plate)
+    await lane.after(120)
+    assert await lane.order("hold") == "done"
+    await lane.after(120)
+    assert lane.ledger.view(lane.mrn)["state"] == "held"
+
+
+async def test_a_lane_that_has_lost_its_alarms_stays_shut_until_an_officer_has_looked(tmp_path):
+    lane = Gate(Ledger(), tmp_path, EXIT)
+    mrn = trip(lane.ledger, "started")
+    lane.hear("portal", answer="alarm", plate=BEHIND)
+    (lane.folder / "state.json").write_text("{")
+    for _ in range(2):  # the second start reads an intact file
+        lane.start()
+    assert (await drives_in(lane, mrn), lane.why()) == (False, "open_alarm damaged state.json")
+    await close_alarm(lane)
+    assert await opens(lane)
 
 
 @pytest.mark.parametrize("presence", ["whole", "occupied"])
@@ -109,6 +138,7 @@ async def test_an_alarm_is_closed_on_the_lanes_machine_during_an_outage(tmp_path
     reason = ("--reason", "Searched\nby shift 2")
     for wrong in (truck, reason, (*truck, *reason, "--no-truck"), ("--truck", "", *reason)):
         run_command(*close, *wrong, status=2)
+    assert "stays open" in run_command(*close, "--truck", "KZ/787ABC18", *reason, status=1).output
     (lane.folder / "closed-alarms").mkdir()
     (lane.folder / "closed-alarms" / f"{alarm['alarm']}.json").write_text("{")
     assert not await opens(lane)
@@ -125,6 +155,17 @@ async def test_an_alarm_is_closed_on_the_lanes_machine_during_an_outage(tmp_path
         await lane.finish_background_work()
     assert (ledger.open(guilty), ledger.open(innocent)) == (["reported"], [])
     lane.device.close()
+
+
+async def test_a_plate_that_the_lane_does_not_know_closes_an_alarm_once_it_is_confirmed(tmp_path):
+    file = written(tmp_path)
+    lane = Gate(Ledger(), tmp_path, EXIT, "lane")
+    lane.hear("portal", answer="alarm", plate=BEHIND)
+    (alarm,) = listed(file)
+    close = ("bridge", "close-alarm", str(alarm["alarm"]), file, "--truck", "CN/新G12345", "--reason", "Searched")
+    run_command(*close, status=1)
+    run_command(*close, "--unknown-plate", status=0)
+    assert listed(file) == []
 
 
 @pytest.mark.parametrize(("result", "exit_status"), [("done", 0), ("gone", 1), (None, 3)])

@@ -16,7 +16,7 @@ from tests.border_day.__main__ import FLEETS
 from tests.border_day.day import trucks_of
 from tests.border_day.outage import PassGate, PassLedger, both_days, outage_wrongs, stopped
 from tests.border_day.post import ENTRY, EXIT
-from tests.border_day.single_trucks import PLATE, drives_in, opens, trip
+from tests.border_day.single_trucks import PLATE, close_alarm, drives_in, opens, trip
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, MINUTE, WHY, grams
 from tests.contracts.escort.v5.border_support import EMPTY
@@ -376,6 +376,8 @@ async def test_a_damaged_file_does_not_make_a_used_pass_new(x, file):
     await x.leaves(mrn)
     (x.exit.folder / file.format(mrn)).write_bytes(b"\x01")
     x.exit.start()
+    if file == "state.json":
+        await close_alarm(x.exit)
     assert not await drives_in(x.exit, mrn)
     x.exit.scan(shown)
     assert not await opens(x.exit)

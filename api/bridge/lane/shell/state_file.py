@@ -28,6 +28,7 @@ class StateFile:
     def __init__(self, data: Path) -> None:
         self._path = data / "state.json"
         self._saved = b""
+        self.was_damaged = False
 
     def load(self, now_ms: int, say: Callable[[str], None]) -> LaneState:
         """Read the state without changing any file."""
@@ -39,7 +40,11 @@ class StateFile:
         except FileNotFoundError:
             return migration.read_earlier_files(self._path.parent, say)
         except (ValueError, KeyError, TypeError):
-            say(f"{self._path}: cannot be read; unsigned alarms are lost, and trucks aside must be called back by hand")
+            say(
+                f"{self._path}: cannot be read; its alarms are lost, so the lane starts with a new one, "
+                "and trucks aside must be called back by hand"
+            )
+            self.was_damaged = True
             return LaneState(lost_s=now_ms // 1000)
 
     def save(self, state: LaneState) -> bool:
