@@ -16,12 +16,13 @@ The connector may be killed at any moment.
 - **To the ledger**, a message is stored before it is acknowledged. The ledger takes each of its statements once, even
   if `data` is lost. Messages about one record are decided in the order of their arrival, and only [an early
   answer](#early-answers) is overtaken.
-- **A connector of customs or of an auditor** verifies and executes the whole log. Nothing can be withheld from it, and
-  each `record` is as the event left it.
-- **Anybody else's connector** verifies each statement's proof, and gets the proven record as of the entry
-  `record_as_of`. `version`, `state`, and that no event is missing, are reported by the gateway and not verified. It
-  gets no `affected` events. Of a joint ruling on several movements, it gets only the resulting certificates. It learns
-  of a missed deadline only if the record still shows its effect.
+- **A connector of customs or of an auditor** verifies and executes the whole log. So a gateway cannot hide an event
+  from it, and the `record` in each message shows the state right after that event.
+- **A firm's connector** cannot read the whole log, so it guarantees less. It verifies each statement's proof. The
+  record in a message is proven too, but is that of the entry `record_as_of`, which may be later than the event. It must
+  believe the gateway about `version` and `state`, and that no event is missing. It gets no `affected` events, which
+  report that a statement changed another record. Of a joint ruling on several movements, it gets only the resulting
+  certificates. It learns of a missed deadline only if the record still shows its effect.
 
 An output sends one message at a time, so a receiver that takes 10 ms gets at most 100 a second. Several outputs with
 different `kinds` or `subjects` send in parallel.

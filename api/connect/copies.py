@@ -2,12 +2,13 @@
 
 ### Erasure
 
-[An erasure](docs/reference/sealed-data.md#erasure) reaches the connector's tables, and every message that is sent or
-replayed afterwards. A received message is overwritten in `data` within seconds of its decision.
+[An erasure](docs/reference/sealed-data.md#erasure) at the gateway also removes the erased values from the connector's
+tables, and from every message that is sent or replayed afterwards. A received message is overwritten in `data` within
+seconds after the connector has finished with it.
 
-**Messages that were sent, dead letters, `openings` and received messages that still wait remain.**
-`comity connect copies` lists them, so that you can delete them or ask their receivers to. It counts every message that
-a receiver has not confirmed as possibly sent.
+**An erasure does not remove** messages that were already sent, dead letters, the files in `openings`, or received
+messages that still wait. `comity connect copies` lists them, so that you can delete them or ask their receivers to. It
+counts every message that a receiver has not confirmed as possibly sent.
 """
 
 from __future__ import annotations

@@ -14,13 +14,14 @@ Every five seconds, the connector notes its progress in the file `.data.mark` be
 file. By it, the connector notices a folder that was lost or restored, and says so in the log, `status`, `reconcile` and
 the metric `data_loss`. After a loss or a restore:
 
-- Webhooks and queues get their messages again, with the same ids, from their `from` or from the backup's position.
-  After a loss, the log's warning names an entry to which you can raise `from`.
-- A folder resumes at the mark: before its oldest waiting message or dead letter, and at most five seconds back. If its
-  path, format or filters were ever changed, it begins again like a webhook. Drop repeats by file name. To get all files
-  again, use `replay --from 0`.
-- `from = "now"` resumes at the mark. Without the mark, it means the present end of the log, and the log says so. Use
-  `replay` for the entries between.
+- Webhooks and queues get their messages again, with the same ids, so their receivers must drop repeats. After a
+  restore, they begin where the backup was. After a loss, they begin at the entry in the output's setting `from`. To
+  avoid most repeats, raise `from` to the entry that the warning in the log names.
+- An output to a folder resumes at the position in `.data.mark`. It may write the files of the last five seconds again,
+  and those since its oldest waiting message or dead letter. If its path, format or filters were ever changed, it goes
+  back as far as a webhook does. Drop repeats by file name. To get all files again, use `replay --from 0`.
+- An output with `from = "now"` resumes at the position in `.data.mark`. If that file is lost too, it skips to the
+  present end of the ledger, and logs that. Use `comity connect replay` to send the skipped entries.
 - Received messages that were waiting are gone, and so are the references of files received since the backup. Send those
   messages again, and the declarations that they refer to, oldest first. Nothing is signed twice. Until then, answers by
   reference wait.

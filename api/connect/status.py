@@ -4,7 +4,7 @@
 
 [The commands](docs/reference/commands.md#comity-connect) check, run and inspect a connector. `check` sends no message,
 so it cannot test a webhook's secret. `replay`, `reconcile`, `copies` and a new output read the log again from its
-start. `examples/requirements/connect.txt` pins the connector's dependencies.
+start, so they take longer as the ledger grows. `examples/requirements/connect.txt` pins the connector's dependencies.
 
 A message that cannot be processed or delivered is saved in `data/dead-letters`. Such a *dead letter* has a file
 `.reason.json` beside it. A reason may quote sealed fields, so only that file, `status` and `--dry-run` show it, and the

@@ -8,8 +8,9 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 - A lane reports every three seconds, and every second while it has a stopped truck. After eight seconds without a
   report it is silent: its trucks, photos and instructions are no longer shown. After 30 seconds it is in the
   officers' queue, and after a day it is forgotten.
-- A photo of at most 2 MiB is kept while its truck is stopped or stands aside. One that has been erased is neither taken
-  nor shown. The photo that the lane signs is kept with its statement, like any other.
+- The gateway keeps a truck's photo, of at most 2 MiB, for the screen only while the truck is stopped or stands aside.
+  It neither accepts nor shows a photo that has been erased. A photo that the lane names in a signed statement is stored
+  separately, for as long as other attachments.
 - An order that the lane has not fetched within ten seconds expires.
 """
 

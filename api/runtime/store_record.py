@@ -11,7 +11,8 @@ file. An existing folder is adopted as it is. From then on the program exits wit
 empty or another one. You may move or copy a folder with its contents.
 
 A gateway that loses its folder while it runs reports `store_missing`. Stop it before you bring the folder back. If the
-folder has lost both `holds` and `journal`, the gateway starts with deletion paused.
+folder has lost both `holds` and `journal`, the gateway no longer knows its legal holds, so it starts with deletion
+paused.
 
 If the record in `store-ids` was emptied, the program accepts any folder that has a `store-id`, and no other. A gateway
 on shared storage records only that it has used such storage. If it later finds a new, empty database, it treats the

@@ -6,8 +6,11 @@ or is erased, they are simply written again.
 ## Sealed values and goods lists
 
 Names, descriptions and values are often [sealed](docs/explanations/privacy.md), and the items of a large declaration
-are in a goods list. An archive has neither, so those cells are empty and those `goods` rows are missing.
-`versions.sealed_fields` is `none`, `sealed`, `opened` or `erased`.
+are in a goods list. Both are files beside the ledger, which an archive does not have. Unless you supply them as
+described below, the sealed cells are empty, and a large declaration has no rows in `goods`.
+
+The column `versions.sealed_fields` says why a cell is empty. It is `none` if nothing was sealed, `sealed` if the values
+have not been decrypted, `opened` if they are in the tables, and `erased` if their file was deleted.
 
 - `export` takes the files from `--attachment` or `--gateway`. It opens sealed fields only with `--envelope-key`, and
   forgets them when you run it without.

@@ -11,9 +11,9 @@
 - In CSV, texts are quoted. So that no spreadsheet runs a text as a formula, an apostrophe comes before `=`, `+`, `-` or
   `@` at its start, and after a semicolon, tab or line end in it. Parquet has every text unchanged.
 
-`export` checks no signatures, and trusts the SQLite file that it keeps beside the folder, so an edit to that file
-reaches the next export. `comity audit --tables` checks everything, and always builds the tables anew, without sealed
-values.
+Use `comity audit --tables` if the tables must serve as evidence. It verifies everything, and always builds them anew,
+without sealed values. `export` checks no signatures, and continues from an SQLite file that it keeps beside the output
+folder, so an edit to that file would reach the next export.
 """
 
 from __future__ import annotations

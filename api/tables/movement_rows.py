@@ -2,16 +2,20 @@
 
 ### Movements
 
-- `loads` has [the account of the goods](docs/reference/border-rules.md#the-account-of-the-goods). `crossed_g` was
-  handed over lawfully, and `breach_g` against the rules. Goods that were destroyed abroad are in one of these, and in
-  `destroyed_g` too. `returned_g` is 0 for goods that never started. A declaration counts its loads only when their
-  movements have ended. `missing_g` was declared but never loaded; what was lost on the way is in `balances`.
+- `loads` says [what became of each declaration's goods](docs/reference/border-rules.md#the-account-of-the-goods) on
+  each truck. For all that was handed over, add `crossed_g` (lawfully) and `breach_g` (against the rules). Do not add
+  `destroyed_g` to that, because goods that were destroyed abroad would count twice.
+- In `loads`, `missing_g` is what was declared but never loaded. For goods that were lost on the way, use
+  `balances.lost_g`. `returned_g` is 0 if the truck never started.
+- `declarations.exported_g` includes a load only once its movement has ended. While trucks are still on the road abroad,
+  it is therefore less than the sum of `loads.crossed_g`.
 - In `balances`, `loaded_g` and `gained_g` add up to the six other masses. `basis` is `weighed`, `assumed_tare` or
   `not_weighed`.
 - In `movements`, `exit_code` and `entry_code` are the posts without their positions. `vehicle` is the present one,
   which may not be the one that crossed.
-- Goods that were seized, destroyed or lost abroad stay in `crossed_g` of `movements` and `loads`, but leave that of
-  `balances`. Goods on their way back are in all three until they are taken back.
+- Three tables have a column `crossed_g`. If 30 t cross and 1 t is then seized, destroyed or lost abroad, `movements`
+  and `loads` still say 30 t, and `balances` says 29 t. Goods that are being sent back count in all three until the
+  departure side has taken them back.
 - `causes` has [the causes by lane](docs/reference/figures.md#crossings-that-needed-no-person), with `none` for no lane.
 - In `findings`, `authority` is the side that must answer. `second_source` is `awaited`, or who bore the record out.
 - `movements.in_order` is the certificate's verdict. It and `second_source` may be newer than their row's `entry`.

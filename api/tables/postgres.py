@@ -22,10 +22,10 @@ schema = "comity"
 - Put the password in libpq's password file. The database must be in UTF8, and the connector's user must own the tables.
   PgBouncer works in transaction mode.
 - `comity_progress` says how many entries the tables have.
-- PostgreSQL is filled again, with a warning in the log, if the SQLite file was lost or restored, or a table or column
-  was dropped. Your views and grants stay.
-- A schema has one writer. A second connector is refused until the first has been stopped for 15 minutes, or until you
-  run its `reconcile --repair`.
+- The connector copies all rows to PostgreSQL again, with a warning in its log, if `tables.sqlite` was lost or restored,
+  or a table or column was dropped. Your views and grants stay.
+- Only one connector may write to a PostgreSQL schema. To replace it, stop it and wait 15 minutes, or run
+  `comity connect reconcile --repair` for the new one, which is refused until then.
 """
 
 from __future__ import annotations

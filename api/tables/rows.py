@@ -6,8 +6,9 @@
 - An export of a period has all versions, goods and imports of the declarations that were lodged in it.
 - In `trade`, `flow` is `bilateral` or `transit`. `declarations` is 0 for a heading that only the importer uses.
 - In `controls`, an order has no `result`, and a control that could not be done has `not_done`.
-- `participants.valid_keys` is as of the row's `recorded_at`, because no entry records an expiry. `keys_expire_at` is
-  when the last active key expires. It is empty if a key never expires, or none is active.
+- `participants.valid_keys` is not updated when a key expires, because no entry records that. To find who can still sign
+  today, also compare `keys_expire_at` with the date. That is when the last active key expires, and is empty if a key
+  never expires or none is active.
 """
 
 from __future__ import annotations

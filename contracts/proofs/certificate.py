@@ -42,9 +42,10 @@ and documents also name the other movements that use them; `--without-declaratio
 Officers can decide on many movements in one joint ruling. Its statements would reveal other firms' trips, so they are
 **withheld** from the certificate. The movement's own record still proves the ruling's result, time and signers.
 
-In `--json`, `block_time_ms` says when a statement was recorded. `happened_ms` differs if it was signed offline, or if a
-joint ruling states the true time. If a finding closed by itself, for example because a second scale contradicted it,
-its `answered_by` is the word `rule`. A document's status is that at the checkpoint.
+In `--json`, `block_time_ms` says when a statement was recorded. `happened_ms` says when the event took place, which
+differs if the statement was signed offline, or if a joint ruling states the true time. If a finding closed by itself,
+for example because a second scale contradicted it, its `answered_by` is the word `rule`. A document's status is that at
+the checkpoint.
 """
 
 from __future__ import annotations

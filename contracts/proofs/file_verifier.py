@@ -34,8 +34,8 @@ status is 3, and only the checks are shown. This applies to every kind but `.cos
 and disclosures. Evidence of a kind of contradiction that this release does not know is invalid.
 
 A crossing pass from a newer release may have a later content type, or facts that this release does not know. It opens
-no gate until the gate's software is updated. Both are signed, so a forger cannot make a pass merely look newer: an
-edited one is invalid.
+no gate until the gate's software is updated. The content type and the facts are signed, so a forger cannot make a pass
+merely look newer: an edited one is invalid.
 """
 
 from __future__ import annotations

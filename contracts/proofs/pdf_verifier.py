@@ -12,8 +12,9 @@ verdict and boxes instead, and those count. In Python, `comity.verify.proven_box
 | `no_proof` | a scan, a copy from "print to PDF", or a PDF from before release 0.8.0 | 1 |
 | `unreadable` | it is damaged, needs a password, has two proofs, or has over 24 MiB or 256 attachments | 1 |
 
-Merging PDFs usually keeps only the first proof. The verdict and the exit status cover only the movements that the
-verifier names. `--against` sends only the proof, and no disclosure.
+Send certificates as separate PDFs. Merging them usually keeps only the first one's attached proof, and the verdict and
+the exit status then cover only the movements that the verifier names. If you check a PDF with `--against`, its
+disclosed names and prices are not sent to the gateway.
 """
 
 from __future__ import annotations

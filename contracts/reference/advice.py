@@ -250,8 +250,8 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.SEALED_FIELD_OPENED: Advice(
         "The content shows a field that the declarant has hidden. The ledger would keep it readable for ever.",
-        "Copy the commitments and the hash of their envelope without changes. For a field that changes, make "
-        "a new commitment and envelope with `comity envelope seal`.",
+        "To keep the sealed fields as they are, copy `commitments` and `envelope_sha256` from the declaration's "
+        "present content. To change a sealed field, seal the new content with `comity envelope seal`.",
     ),
     O.NOTHING_CHANGES: Advice(
         "The declaration already has what the statement says, or a later receipt of the national system.",
@@ -454,13 +454,13 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.REPORT_TOO_LATE: Advice(
         "The truck's part of this journey ended too long ago: late reports are accepted for `late_report_s`.",
-        "Keep the report: its signature proves it without the ledger. For later journeys, the two "
-        "authorities can agree on a longer time.",
+        "The ledger will not take this report, so keep the signed file: its signature still shows who made it. For "
+        "later journeys, the two authorities can raise `late_report_s`, which is three days by default.",
     ),
     O.GOODS_OR_EMPTY: Advice(
         "The plan must either name declarations or say that the vehicle is empty. It does neither, or both.",
-        "Name the declarations, and leave `tare_g` for the loading. For an empty vehicle, name none, and add `empty` "
-        "and `partner`, the authority to which it goes.",
+        "For a loaded vehicle, name its declarations, and report `tare_g` with the loading instead. For an empty "
+        "vehicle, name no declaration, set `empty`, and give the authority to which it goes as `partner`.",
     ),
     O.PARTNER_UNKNOWN: Advice(
         "The authority in `partner` is not the other authority of this network.",
@@ -473,10 +473,11 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.DECLARED_MASS_EXCEEDED: Advice(
         "The vehicle carries more goods than its declarations still allow, also with the tolerance.",
-        "Unload what is too much, or have the declaration amended and recognised again. If the vehicle was weighed "
-        "with the goods, report the loading (`escort.load`) with `tare_g`, also at the border and after a change of "
-        "the vehicle; if only containers were weighed, with `container_types`, as written on them. If nobody can weigh "
-        "a small rest, say in `estimate_g` how much it is.",
+        "Unload what is too much, or have the declaration amended and recognised again. The excess may also be the "
+        "vehicle's or the containers' own mass. If the vehicle was on the scale, send `escort.load` with its empty "
+        "mass as `tare_g`, which is possible also at the border and after a change of vehicle. If only containers "
+        "were weighed, give their `container_types`, as written on them. If a small remaining load cannot be weighed, "
+        "estimate it in `estimate_g`.",
     ),
     O.MASS_UNEXPLAINED: Advice(
         "The mass differs from the one on record, and the statement gives no reason.",
@@ -503,8 +504,9 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.FINDINGS_ON_RECORD: Advice(
         "Differences are on record, so the movement cannot be unloaded as declared, or handed over by `resolve`.",
-        "Unload with `as_declared` false. Then explain the differences, and discharge the movement. "
-        "In place of `resolve`, both sides record the handover with `rule`.",
+        "If you were unloading, send the statement again with `as_declared` false. Then explain the differences, and "
+        "discharge the movement. If you sent `resolve`, an officer of each side must instead record the handover in a "
+        "joint ruling (`escort.rule`).",
     ),
     O.DECISION_STANDS: Advice(
         "You can revert only the last decision on a movement, and only if custody has not passed with it. "

@@ -22,8 +22,8 @@ Batch signature verification is not used, because it accepts signatures that sin
   belonged to the issuer at that time.
 - After the first untrustworthy entry or wrong state root, later state roots are not compared (`not_comparable_from`).
   Everything else still is.
-- A growing archive may still have an outdated partial tile of hashes. Check 16 only remarks on it, provided that the
-  present tile begins with the same bytes.
+- When an archive grows, its last file of hashes (a *partial tile*) is replaced by a longer one, and the old file may
+  remain. That is harmless if the new file begins with the same bytes, so check 16 then only mentions it.
 - A cosigned archive that needs a later release gives exit status 3, unless another check fails.
 - A membership change without a proposal is valid, and is listed as `membership_undecided`.
 

@@ -38,8 +38,8 @@ Prefer a trust file as `policy`. A plain policy file does not identify the ledge
 gateway about that.
 
 Chinese trackers may send positions in GCJ-02, which is shifted against WGS 84. Say which yours use in `jt808.datum`.
-Without it, positions are signed as they are sent, and the corridor is widened by that shift whenever status bit 5 is
-set.
+Without that setting, positions are signed as they are sent. If a tracker marks them as shifted (status bit 5), the
+bridge then lets the truck stray further from its route by that shift.
 """
 
 from __future__ import annotations

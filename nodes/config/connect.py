@@ -77,8 +77,9 @@ mappings = "suppliers"                # saved answers about spreadsheets
 sheet_fields = { destination_country = "KZ" }   # as `comity import --set`
 ```
 
-**Whoever can write to an input decides in your name.** An input signs anything but `registry` and `governance`
-statements, unless `kinds` lists others or fewer.
+**Whoever can write to an input decides in your name.** By default, the connector signs any kind of statement that
+arrives there, except those of `registry` and `governance`. Set the input's `kinds` to exactly the kinds that it may
+sign.
 
 Under `paths`, you say where each value is in your system's messages. In XML, a path starts below the root element. If
 it begins with `/`, it includes the root, and matches only messages with that root.

@@ -32,8 +32,9 @@ hand.
 **Names and types.** Times end in `_ms` (Unix milliseconds) or `_s` (Unix seconds), masses in `_g`, positions in
 `_udeg`. Bytes in JSON are lower-case base16, except `statement`, which is base64.
 
-**Misspelt filters.** A parameter that resembles one of its operation, or an unknown state, role or authority, gives 400
-with the nearest right one. Other parameters are ignored, except by figures and events.
+**Misspelt filters.** If you misspell a query parameter, a state, a role or an authority, the answer is 400, and
+suggests the right spelling. A parameter that resembles none of the route's is ignored, except that the routes for
+statistics and events refuse it.
 
 **Too many requests.** Above the rate limit, or under overload, the response is 429 or 503 with `Retry-After`.
 

@@ -28,10 +28,11 @@ Who may do what, and in which state, under the versions that a new network runs.
 [earlier versions](earlier-contracts.md), whose page is only in the site that `make docs` builds. `make generate` writes
 this page from the contracts; do not edit it by hand.
 
-A statement is either accepted, and becomes an entry of the ledger, or rejected with one outcome, and changes nothing.
-Validators check it in this order, and the first fault is the outcome: kind, subject and payload; issuer; key;
-signature; role; side; `iat`; the record; the state; the conditions (*guards*) of the row, left to right. If a deadline
-has passed by the time of a block, it takes effect before the first statement of that block.
+A statement is either accepted, and becomes an entry of the ledger, or rejected, and changes nothing. A rejection names
+only the first fault, as its *outcome*. Validators check in this order: the statement's kind, subject and payload; its
+issuer, key and signature; the issuer's role and side; the time of signing (`iat`); the record and its state; and last
+the conditions (*guards*) that the contract's table lists for this event, from left to right. If a deadline has passed
+by the time of a block, it takes effect before the first statement of that block.
 
 In the tables, the state `-` means that there is no record yet. *Who* is a role, and the authority to which the
 participant must belong. Every payload has a [JSON Schema](../schemas). [Outcomes](outcomes.md) says what each outcome
@@ -233,8 +234,8 @@ def _contract(contract: Contract) -> Iterator[str]:
     yield ""
     where = contract.record.key("X").removesuffix("X")  # a key may escape other characters than letters
     yield (
-        f"{contract.title}. A statement says which record it is about by its *subject*, which here is the "
-        f"{contract.subject.noun}. In proofs, the record has the key `{where}…`."
+        f"{contract.title}. When you sign a statement of this contract, give the record's {contract.subject.noun} as "
+        f"its *subject*. The ledger stores the record under `{where}` and that subject, which is its name in proofs."
     )
     yield ""
     newest = CONTRACTS[(contract.name, newest_versions()[contract.name])]
@@ -333,7 +334,8 @@ def _payloads(contracts: Iterable[Contract]) -> Iterator[str]:
             yield f"### `{contract.name}.{event}`{version}"
             yield ""
             general = " or ".join(map(str, schema.superseded_by))
-            yield f"{schema.meaning} Only for earlier programs: use {general}." if general else schema.meaning
+            advice = f"This event is still accepted, so that earlier programs work. In a new program, use {general}."
+            yield f"{schema.meaning} {advice}" if general else schema.meaning
             yield ""
             yield from _schema(schema)
             maps.update(schema.maps())
@@ -414,7 +416,8 @@ def outcome_lines() -> Iterator[str]:
             yield "Every kind of statement can have this outcome."
             yield ""
         elif outcome in kinds:
-            yield f"Possible for {', '.join(f'`{kind}`' for kind in kinds[outcome])}."
+            listed = ", ".join(f"`{kind}`" for kind in kinds[outcome])
+            yield f"These kinds of statement can have this outcome: {listed}."
             yield ""
 
 

@@ -16,11 +16,12 @@
 - **A refused login** is tried once more, and then alerts the officers. The lane sends nothing for ten minutes, because
   cameras lock an account after a few failures. Correct the password file, and restart the lane.
 - **A command whose answer was lost** is never repeated, because a second opening could let the next truck through. The
-  officers are asked to look at the barrier. This also holds for MQTT, OPC UA, a redirect, and 500, 502 and 504.
+  officers are asked to look at the barrier. The same applies over MQTT and OPC UA, and to an HTTP redirect or the
+  status 500, 502 or 504, after which the barrier may have opened too.
 - **A command that broke off before its Digest login** is repeated. So set `username` only if the device demands it.
-- **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until that truck moves.
-  It shows `wait` for `aside` and `back_out` unless these have words, which suits a traffic light. `{place}` in a word
-  is replaced by the place. A faulty sign is reported, and delays nobody.
+- **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until that truck moves. If you
+  configure no text for `aside` and `back_out`, it shows `wait` for them, which suits a traffic light. In a text,
+  `{place}` is replaced by the place to which the truck is sent. A faulty sign is reported, and delays nobody.
 - **A lane that stops** sets its sign to `wait`. One that loses its power cannot, so set the sign to fall back to `wait`
   after five seconds without a command. The lane repeats every other state each two seconds.
 """

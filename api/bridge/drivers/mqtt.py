@@ -23,8 +23,8 @@ max_inflight_messages 1000
 EMQX keeps only 1,000 messages, and keeps a 3.1.1 session for two hours. Raise `mqtt.max_mqueue_len` and
 `mqtt.session_expiry_interval`, and leave `mqtt.mqueue_store_qos0` on.
 
-A topic or an `interface` may be a shared subscription, such as `$share/bridges/uagv`. Have the broker send all messages
-of one truck to the same bridge.
+To divide a large fleet among several bridges, a topic or an `interface` may be a shared subscription, such as
+`$share/bridges/uagv`. Have the broker send all messages of one truck to the same bridge.
 """
 
 from __future__ import annotations

@@ -2,8 +2,10 @@
 
 ## The fleet's message
 
-An adapter for any tracker or lock publishes this to one of `messages.topics`. Only `device` is required. It is a
-truck's `device`, or a key of its `seals`. [The JSON Schema](docs/schemas/fleet-message.json) has the limits.
+To connect a tracker or an electronic lock that has no driver, write an adapter that publishes this message to one of
+the MQTT topics in `messages.topics`. Only `device` is required. It identifies the sender, and must equal a truck's
+`device` in the fleet's file, or a name in that truck's `seals`. [The JSON Schema](docs/schemas/fleet-message.json) has
+the limits.
 
 ```json
 {"device": "tracker-7", "time": "2026-12-19T21:04:05Z", "latitude": 46.672, "longitude": 82.735, "speed_kmh": 18,
@@ -14,11 +16,14 @@ Positions are in WGS 84. `at_border` needs `movement`.
 
 ### Traccar
 
-Traccar decodes Wialon IPS, EGTS, JT/T 808 and many other protocols. Set its `forward.type` and `event.forward.type` to
-`mqtt`, their `url` to the broker, and their `topic` to those in `traccar.topics`. A truck's `traccar`, or a key of its
-`seals`, is the device's unique id. A position that Traccar calls invalid is left out, but its alarm is not. Traccar
-does not report the border, so the exit lane first waits `reread_s` for that report. It also drops the door alarm
-of JT/T 808, so connect such terminals through the fleet's own `jt808`.
+Traccar is a tracking server that you can put in front of the bridge. It decodes Wialon IPS, EGTS, JT/T 808 and many
+other protocols. Set its `forward.type` and `event.forward.type` to `mqtt`, their `url` to the broker, and their `topic`
+to those in `traccar.topics`. In the fleet's file, give a tracker's unique id from Traccar as its truck's `traccar`, and
+list a lock's id in `seals`.
+
+A position that Traccar calls invalid is left out, but its alarm is not. Traccar does not report the border, so the exit
+lane first waits `reread_s` for that report. Traccar also drops the door alarm of JT/T 808, so connect such terminals
+through the fleet's own `jt808`.
 
 An electronic lock that is listed in a truck's `seals` can raise two more alarms. `rope_cut` comes from Traccar's
 `powerCut`. `unlocked` means that Traccar's `blocked` has turned false, as with a Jointech JT701. Both are signed as

@@ -26,8 +26,8 @@ seconds, and one report that the truck has reached the border.
 - An unusable field is logged, and the rest of its message is used. `null` counts as absent.
 - A time without a zone is in UTC. For JT/T 808 it is in GMT+8, and for customs seals in `seals.zone`. Unix times work
   too.
-- A time that is unreadable, in the future or over 30 days old is replaced by the time of arrival. An incident's `note`
-  says so, except for a future time.
+- If a device reports a time that is unreadable, in the future or over 30 days old, the bridge uses the time at which
+  the message reached it. For an incident, it mentions that in the `note`, unless the time was in the future.
 - The bridge prints each rejection. It stops signing when a journey ends, and resumes within minutes if the truck is
   sent back.
 """

@@ -10,9 +10,10 @@ identifies. Otherwise it sets the message aside, as a [dead letter](#operate).
   reference of the file that you sent. Once a declaration has a second version, it must do so. Only a clearance, an
   import and steps about the whole declaration need not.
 - `version` takes precedence over a reference, because a system may know a declaration by its first reference for ever.
-- If two different files or drafts have the same reference, it identifies neither. With `decides_on_newest_file = true`,
-  it means the newest accepted file. An import declaration with such a reference is recorded for the last of those
-  drafts.
+- If two different files or drafts have the same reference, the connector cannot tell which version a decision with that
+  reference is about. If your system always decides on the latest, set `decides_on_newest_file = true`, and the
+  reference means the newest accepted file. An import declaration with such a reference is recorded for the last of
+  those drafts.
 - If the connector does not know a reference, the decision waits for that file, even if it also has a `subject` or a
   number. A decision with a `version` does not wait. If your references never pass through the connector, set
   `ignore_unknown_references = true`.

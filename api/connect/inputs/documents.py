@@ -10,8 +10,9 @@ An input recognises each message by its content:
   answers](docs/reference/spreadsheets.md#the-next-consignment).
 - An import declaration, or one of China's receipts, becomes [the import's
   steps](docs/reference/national-formats.md#record-the-import), and then the statements of the receipt's code.
-- A decision that `paths` describes becomes the statements of its code. Other paths fill the fields of the same name,
-  which are **readable for ever**.
+- A decision in your system's own format is read with the input's `paths`. The table `codes` says which statements its
+  code stands for. Any further value that `paths` reads goes into the statement's field of the same name, where it is
+  **readable for ever**.
 - `{"id": "7", "kind": "declaration.release", "subject": UCR, "payload": {}}` becomes that statement. `code` may replace
   `kind`, and `reference` may replace `subject`.
 

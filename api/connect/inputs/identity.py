@@ -28,8 +28,9 @@ you really want to make a decision a second time, give the message a new id.
   with the same id, kind and subject for a repeat, and notices no conflict.
 - When you change a file's parties, transport, documents or goods, keep its id. If it has no customs number or UCR, a
   new id would make it a second declaration. After a rejection, a corrected file is lodged anew under either id.
-- An unchanged file under a new id is taken for a repeat. If a decision then gives that id another customs number, it
-  was really another declaration, and every decision by that id becomes a dead letter.
+- An unchanged file under a new id is taken for a repeat. If it was really a second consignment, that shows only when a
+  decision gives the new id another customs number. Every decision with that id then becomes a dead letter, so that none
+  is applied to the first declaration.
 - Send a declaration's files in order. If the original arrives after a changed file, it requests an amendment back to
   the old content, which customs can refuse. Decisions on the original wait meanwhile.
 

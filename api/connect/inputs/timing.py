@@ -7,16 +7,17 @@ version and what it waits for has visibly begun or has never happened.
 ### Early answers
 
 Messages can arrive out of order: your system's release may come before its acceptance, or before the declaration
-itself. The connector keeps such an early answer for up to `patience_hours`, until the missing steps are recorded. It
-also keeps the result of a declaration's first control until that control is ordered, and an amendment until a pending
-amendment or control has ended.
+itself. The connector keeps such an early answer for up to `patience_hours` (72 by default), until the missing steps are
+recorded. It also keeps the result of a declaration's first control until that control is ordered, and an amendment
+until a pending amendment or control has ended.
 
 If an answer says which version or file it is about, it also waits in these cases:
 
 - A decision on a later version waits for that version.
 - A release waits for the result of a control, or for the answer to a pending amendment.
-- An answer to an amendment waits for the result of a control, and for the file that it names. If it names only a
-  `version`, it waits only for the declaration's first amendment.
+- An answer to an amendment waits until a pending control has its result, and until the amended file that it names has
+  arrived. An answer that names only a `version`, and no file, waits for a missing amendment only if that is the
+  declaration's first.
 
 Any other answer that does not fit becomes a dead letter. It may be late rather than early, and if it waited, an old
 control's result could close the next control. These answers are therefore not kept:

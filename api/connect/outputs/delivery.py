@@ -6,8 +6,8 @@ Only a 2xx status or the broker's confirmation counts as delivered. After any fa
 message is taken.
 
 - If the receiver cannot be reached, the connector tries for ever, at least every 30 seconds.
-- If it breaks off, or answers a status that is not listed here, the connector tries that record for ever, at least
-  every five minutes. Other records go on.
+- If the receiver breaks the connection, or answers a status that is not listed here, the connector tries that record
+  for ever, at least every five minutes. Other records go on.
 - If it sends `Retry-After`, the connector waits that long, up to a day. With 429, 502, 503 or 504 the whole output
   waits, also across a restart. `reconcile --repair` ends the wait.
 - If it answers 410, the output pauses for an hour, or until a restart.

@@ -35,8 +35,9 @@ their carrier. A declaration has one carrier at a time, so a declarant who uses 
 turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier may take goods
 whose declaration has none.
 
-Such a plan has no guarantee. It also leaves the tare to the scale, unless the vehicle's attested tare is near or above
-22 t, at which the scale would take it for loaded.
+A plan that the connector makes names no customs guarantee. It states no tare either, because the yard's scale weighs
+the empty truck. The exception is a vehicle whose attested tare is near or above 22 t. Its plan states the tare, or it
+would be taken for a loaded truck.
 
 To record the unloading, the connector needs the net mass at the destination. That comes from a lane's `weigh_out`, or
 from a terminal's `read` with `mass_g` and `tare_g` after the arrival.
@@ -57,9 +58,10 @@ An officer must also start these trucks:
   lightest that this tractor and trailer have had;
 - with `needs_attested_tare = true`, every one whose tare is not attested;
 - one with a new container of [unusual tare](docs/reference/border-rules.md#containers);
-- one that was *kept back* under another plan, so that a new request cannot evade a check. That other plan never
-  started, and has an open finding, a step that an officer undid, or an officer's cancellation. The reasons
-  `trader_request`, `data_error`, `equipment_fault`, `vehicle_fault` and `outage` make a cancellation harmless.
+- one that customs *kept back* under an earlier plan, so that its carrier cannot evade a check with a new request. A
+  truck counts as kept back if that plan never started, and has an open finding, a step that an officer undid, or an
+  officer's cancellation. A cancellation does not count if its reason is `trader_request`, `data_error`,
+  `equipment_fault`, `vehicle_fault` or `outage`.
 
 For availability, you can run several copies of the connector, each with its own `data` and the same sections. The
 ledger takes each step once.

@@ -7,8 +7,8 @@ connector leaves that step to an officer for about one record in twenty. The sel
 so nobody can predict it without the secret. Give every copy of the connector the same `secret_file`, and keep it while
 selected trucks wait.
 
-The connector never selects a plan for an officer, because the carrier could withdraw its request and ask again until it
-is not selected. A carrier learns of the selection only when its truck is sealed.
+The random sample never applies to the step of planning, because the carrier could withdraw its request and ask again
+until it is not selected. A carrier learns of the selection only when its truck is sealed.
 
 A carrier whose truck was selected, or [kept back](#routine-steps), might try to avoid the officer with a new plan. So
 the connector starts no other trip with that tractor, that trailer or one of those containers. This lasts until an

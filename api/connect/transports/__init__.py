@@ -8,6 +8,7 @@
 - **A webhook** may be posted to any path, and is signed as Standard Webhooks specifies. It is answered with 202, or
   with 503 if it cannot be stored. A CloudEvent, structured or binary, has its message in `data` or `data_base64`. A
   batch gets 415.
-- **A queue** is not consumed while the connector cannot write. A failure or a kill costs up to 16 messages one delivery
-  each. RabbitMQ's quorum queues discard a message after 20 deliveries, so give the queue a dead-letter exchange.
+- **A queue** is not consumed while the connector cannot write. If the connector fails or is killed, the broker delivers
+  up to 16 unacknowledged messages again. RabbitMQ's quorum queues discard a message after 20 deliveries, so give the
+  queue a dead-letter exchange.
 """

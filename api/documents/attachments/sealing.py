@@ -11,8 +11,9 @@ Needs neither grpc nor fastapi.
 
 ## How it is done
 
-A commitment is the SHA-256 of the deterministic CBOR array `[salt, name, value]`, as in SD-JWT (RFC 9901). The salt has
-16 fresh random bytes, and the name ties the commitment to one field. An envelope has a libsodium sealed box (X25519,
+For each sealed field, the ledger has only a *commitment*. That is the SHA-256 of the deterministic CBOR array
+`[salt, name, value]`, as in SD-JWT (RFC 9901). The salt has 16 fresh random bytes, and the name ties the commitment to
+one field. The values and salts are in a file beside the ledger, the *envelope*. It has a libsodium sealed box (X25519,
 XSalsa20-Poly1305) for each authority, padded to a multiple of 512 bytes.
 
 A gateway refuses a declaration without its envelope. `comity envelope open` and `comity envelope show` exit with 1 if

@@ -16,11 +16,12 @@ goods prove nothing. A file is compared with each lodged declaration as follows:
 - If they share an invoice or a waybill, or are the same file, nothing is sent. If fields or the files of `--document`
   differ, the command fails and names them. Use `--amend REASON` then.
 - If the load is equal and nothing readable tells them apart, the command fails with `possibly_already_lodged`. So it
-  does if a spreadsheet has the same seller's invoice on another truck. Give the earlier `--ucr`, with `--amend` for a
-  correction, or a new one for another truckload.
-- Comity may have taken the wrong cell of a spreadsheet for the invoice number. So unless somebody has confirmed that
-  cell, the command opens the lodged file, and fails likewise if that has other numbers above its table. If that file
-  cannot be opened, the command warns. The console never opens it, so it says only that the consignment may be lodged.
+  does if a spreadsheet has the same seller's invoice on another truck. If it is the same consignment, give the earlier
+  `--ucr`, with `--amend` to correct it. If it is another truckload, give a new `--ucr`.
+- Comity may have taken the wrong cell of a spreadsheet for the invoice number, so that two invoices look like one.
+  Unless somebody has confirmed that cell, the command therefore compares your sheet with the lodged one. It fails with
+  `possibly_already_lodged` if they have different numbers above their tables. If that file cannot be opened, the
+  command warns. The console never opens it, so it says only that the consignment may be lodged.
 
 Prices and parties are sealed on the ledger, so the command can compare them with your file only if it can open them. It
 needs the earlier `.openings` in `--out`, or a gateway that opens them for you. Otherwise the report says that they were

@@ -15,10 +15,10 @@ faults and uncarried values first, and `omitted` counts the rest.
   not the sum of the items, or a quantity times a price that is not the value. Rounding is allowed for.
 - The ledger counts whole grams and the smallest unit of a currency. Finer values are rounded, and the report says so.
 - A country code that is not in ISO 3166-1 gets a warning, except `EU` and `XK`. It is kept, because national lists have
-  codes of their own. In a spreadsheet it is refused. An optional Chinese code without an equivalent is kept for China
-  only, with a note.
-- `--goods LIST` fills the gaps of a declaration from a spreadsheet. Figures that differ get a warning. So does a list
-  with other items, which then replace the declaration's.
+  codes of their own. In a spreadsheet it is refused. If an optional field of a Chinese file has a code with no
+  international equivalent, it is kept as a national field for China, and the report says so.
+- `--goods LIST` fills the gaps of a declaration from a spreadsheet. You get a warning if their figures differ. If the
+  spreadsheet has other items than the declaration, its items replace the declaration's, also with a warning.
 
 `POST /v1/import` returns the same report and an unsealed payload. The gateway seals, signs and keeps nothing.
 """

@@ -15,9 +15,9 @@ element that changes with each lot.
 With a profile from a complete declaration, a repeated consignment of one item still needs these fields:
 
 - In China: the date of arrival, the container's type and the signature.
-- In Kazakhstan: the customs value of the item and of the whole, the statistical value, the duties and the waybill's
-  date. Each further item or document adds its own. An item from China also needs its gross mass and packages, which
-  `DecMessage` does not state.
+- In Kazakhstan, the importer adds the customs value of the item and of the whole, the statistical value, the duties and
+  the waybill's date. Each further item or document needs its own values too. An item from China also needs its gross
+  mass and packages, which `DecMessage` does not state.
 """
 
 from __future__ import annotations

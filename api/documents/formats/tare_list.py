@@ -2,8 +2,9 @@
 
 ### Lists of tares
 
-A list has one tractor, trailer or container in each row, and is refused if a second column has plates. A column of the
-firm's inventory numbers is ignored. The headings may also be Russian, Kazakh or Chinese.
+To attest the empty masses of many vehicles at once, an officer uploads a spreadsheet. It has one tractor, trailer or
+container in each row, and is refused if a second column has plates. A column of the firm's inventory numbers is
+ignored. The headings may also be Russian, Kazakh or Chinese.
 
 | column | content |
 | --- | --- |

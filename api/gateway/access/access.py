@@ -17,8 +17,8 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   the terminals of the departure side until the border, those of both sides there, and those of the destination side
   after the handover. While a finding about its mass, a plate or something unread stops it, the terminals of that side
   see it for a second reading. So does a lane that an officer has named.
-- A lane sees the movements for which it has a clearance. The destination side's terminals see such a movement until it
-  is unloaded, so that any of them can weigh it out.
+- A lane sees the movements for which the contract has allowed it to open its barrier. The destination side's terminals
+  see such a movement until it is unloaded, so that any of them can weigh the empty truck.
 - To prepare for an outage, the terminals on a movement's route get its plates while it is open, and its pass from the
   start to the handover. A terminal that is bound to no post is on every route.
 - A participant's record is seen by that participant. That of a terminal is proven to the other side's terminals too.

@@ -6,10 +6,10 @@ A verdict rests on the truck's declarations and documents, and most of those bel
 `certificate_evidence` therefore adds them to the certificate of a truck, once its goods have been handed over:
 
 1. Whoever may read a declaration gets the documents that this truck used for it.
-2. The truck's carrier and receiver get those too, with the declaration's record, if every party and price in that
-   record is sealed. This includes a pending amendment and the figures of its imports. An AEO number cannot be sealed,
-   so one of the buyer or the consignee also keeps the record hidden. They get none of its statements, which contain
-   its earlier versions.
+2. The truck's carrier and receiver get those documents too, with the declaration's record, if every party and price in
+   that record is sealed. This includes a pending amendment and the figures of its imports. An AEO number cannot be
+   sealed, so one of the buyer or the consignee also keeps the record hidden. The carrier and the receiver get none of
+   the declaration's statements, which contain its earlier versions.
 3. Whoever thus has all the truck's declarations gets its road permit and its inspection results.
 4. A permit for goods, such as a quota, is added only if it was issued for one declaration, and has no name, no details
    and no holder but the declarant, because those can reveal the sealed buyer. Every kind of document for goods counts

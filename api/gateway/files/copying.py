@@ -23,9 +23,10 @@ If your side accepts no connections from abroad, add `push = true` to each of th
 `[[attachments.copy.sources]]`. Your gateway then also sends them the files that they lack. They need
 `[attachments.copy]`, but do not list your gateway as a source, and may have no sources at all.
 
-On a slow link, set `rate_bytes_per_s` to at most half of the link's rate. Watch `comity_gateway_copy_source_up`,
-`comity_gateway_copy_queued` and `comity_gateway_copy_failures_total`, whose `reason` is `source` (no response),
-`bad_copy`, `no_room`, `push` or `abandoned`.
+On a slow link, set `rate_bytes_per_s` to at most half of the link's rate, so that copying leaves room for the
+validators. Watch `comity_gateway_copy_source_up`, `comity_gateway_copy_queued` and
+`comity_gateway_copy_failures_total`, whose `reason` is `source` (no response), `bad_copy`, `no_room`, `push` or
+`abandoned`.
 """
 
 from __future__ import annotations

@@ -24,8 +24,9 @@ two every ten seconds, and at each deletion. They differ after an old dump was l
 a copy of the database, or the bucket was rolled back. If both were rolled back, the next backup notices. A gateway with
 its own folder notices at its start if an older `index.sqlite` or `holds` was put back.
 
-The gateways then bring back what is missing, and pause deletion. Erasures get 503, backups remove nothing,
-`comity doctor` fails, and `ComityError` fires. To resume:
+When the database and the journal differ, the gateways complete each from the other. A legal hold might still be lost,
+so they pause all deletion. Erasures get 503, backups remove nothing, `comity doctor` fails, and `ComityError` fires. To
+resume:
 
 1. Make sure that all gateways use one database (`ComityDatabasesDiffer`).
 2. [Restore](#restore) the backup. If you have none, run `comity backup confirm`.

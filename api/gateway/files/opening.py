@@ -17,14 +17,18 @@ directory = "attachments"
 envelope_keys = ["kz-envelope-2027.key", "kz-envelope.key"]
 ```
 
-The gateway opens for the officers and the customs system of its own authority, and for the declarant and its
-successors. The other authority's officers use their own gateway. Auditors, registrars and carriers are refused.
+The gateway decrypts sealed fields and documents for the officers and the customs system of its own authority, and for
+the declarant and its successors. The other authority's officers use their own gateway. Auditors, registrars and
+carriers are refused.
 
 Before each opening, the gateway permanently logs the time, the reader, the key, the UCR and the hash. Its authority's
 customs and auditors read that log with `comity document openings`.
 
-To rotate the key, add the new one to `envelope_keys` and restart the gateway before you publish it. Files are served as
-downloads, and are **not scanned for malware**.
+To rotate the key, add the new one to `envelope_keys` and restart the gateway before you publish it. Earlier files are
+not encrypted again, so the example above lists the previous key too. Once officers no longer need those files in the
+console, remove the old key from the gateway and keep it offline. It still opens them with `--envelope-key`.
+
+Opened files are served as downloads, and are **not scanned for malware**.
 
 A reader who gets no file is told why:
 

@@ -139,8 +139,9 @@ authority), `genesis_sha256` (as in `GET /v1/status`; binds it to this ledger), 
 later). `comity token` prints one. Without a token the answer is 401. If you may not see
 something, the answer is 404, as if it did not exist.
 
-Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address. If a route ignores a filter that another
-has, it says so in the header `Comity-Ignored-Filters`, and in JSON as `ignored_filters`.
+Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address. Not every route supports every filter.
+If you pass one that only other routes support, the answer is not filtered by it. The ignored filters are then named
+in the header `Comity-Ignored-Filters`, and in JSON as `ignored_filters`.
 """
 
 

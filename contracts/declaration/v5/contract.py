@@ -2,8 +2,9 @@
 
 ## Recognition
 
-The partner decides on one version of a declaration that the home authority has accepted. Each decision names that
-version and a legal basis. The partner may add its own number.
+By recognising a declaration, the other country's customs (the *partner*) relies on the home authority's acceptance of
+it. Each decision of the partner names one version of the declaration, and the agreement that is its legal basis. The
+partner may add its own national number.
 
 | recognition | follows | may goods cross? |
 | --- | --- | --- |

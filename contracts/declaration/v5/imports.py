@@ -21,11 +21,11 @@ three cases, and the cancellation's view then has a `question`:
 | the last release is unassigned, and releases outnumber the unrefused trucks or cover the export | assign it |
 | unassigned releases outnumber the trucks that no release or refusal names | assign the extra release |
 
-The table's third case considers only releases that came after the refusal. If the export has several trucks, a new
-release could belong to any of them, so the task appears only once the others are released too. If you know that the
-refused goods were released, take their truck off the cancellation's list without waiting. The console and
-`comity inbound assign` also ask when you name a refused truck on an import in force. A program that does so gets no
-task, and must change the cancellation's list itself.
+The queue may ask late. In the table's last row, only releases after the refusal are counted. In an export with several
+trucks, such a release could belong to any of them, so the question appears only once all other trucks are released too.
+If you know that the refused goods were released, take their truck off the cancellation's list without waiting. The
+console and `comity inbound assign` also ask when you name a refused truck on an import in force. A program that does so
+gets no task, and must change the cancellation's list itself.
 
 If the trip that was assigned to an import is given up, the import has no truck again. A refused truck that turns back
 stays refused. If the same goods come again on a new trip, the record cannot tell that, so the importing side must add

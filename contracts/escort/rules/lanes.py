@@ -7,9 +7,9 @@ do with clearing a declaration.) The lane asks for one with the field `passage` 
 holds the truck, and the movement has taken the last step that this lane signs, such as `offer` at an exit lane. Each
 step has only one clearance, so a second truck with copied plates passes no lane.
 
-Somebody else, such as an officer, may already have signed that step. The lane must then ask within 30 minutes
-(`offer_lapse_s`) of the movement's last change. Otherwise a truck that was let through by hand would leave an unused
-clearance behind.
+An officer or somebody else may already have signed the step that a lane would sign. The lane must then ask for its
+clearance within 30 minutes (`offer_lapse_s`) of the movement's last change. Otherwise a truck that was let through by
+hand would leave an unused clearance behind.
 
 If a lane cannot tell which truck it has, an officer can identify it. The officer signs the lane's step or a `read`,
 with the lane's id in the field `lane`. That lane then finds the movement without reading a plate, and for ten minutes

@@ -20,9 +20,10 @@ barriers for the same step.
 Online, a lane signs before it opens. If the truck then does not pass, the record shows a step that never happened. A
 border lane reports that with a `read` that has `passage.kept_back`, and no readings.
 
-The report withdraws the lane's clearance, and opens the finding `reported` for the departure side. If the handover is
-already recorded, both sides get the finding, even after the discharge, and only a joint ruling gives custody back. If
-the lane had neither obtained a clearance nor passed custody, the report changes nothing.
+A report that the truck was kept back withdraws the lane's permission to open (its clearance), and opens the finding
+`reported` for the departure side. If the handover is already recorded, both sides get the finding, even after the
+discharge, and only a joint ruling gives custody back. If the lane had neither obtained a clearance nor passed custody,
+the report changes nothing.
 """
 
 from __future__ import annotations

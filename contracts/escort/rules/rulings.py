@@ -13,8 +13,9 @@ The second officer must sign within 5 days (`dispute_s`), and before anything el
 the first signature lapses. A ruling confirms the open findings, and so books a missing mass as lost, unless its
 `verdict` is `misread`.
 
-`account` restates all the goods, and may add a declaration. It must add up to what was loaded and gained, or to a
-corrected `loaded_g`. If 0.4 t of 20 t came back, the result is `returned`, with this account:
+If the goods did not all end up in one place, the ruling's field `account` says where each part is. It may also add a
+declaration. It must add up to what was loaded and gained, or to a corrected `loaded_g`. If 0.4 t of 20 t came back, the
+result is `returned`, with this account:
 
 ```json
 [{"ucr": "KZ-1", "status": "crossed", "mass_g": 19600000}, {"ucr": "KZ-1", "status": "returned", "mass_g": 400000}]
@@ -23,21 +24,22 @@ corrected `loaded_g`. If 0.4 t of 20 t came back, the result is `returned`, with
 ### After a time on paper
 
 Trucks may have crossed with paper forms while the ledger was unavailable, and must be recorded afterwards. Plan each
-new movement with `on_paper`, and sign one ruling with the true times and masses. `also` lists up to 99 further
-movements. Only customs and auditors can read that list, so name none of them in the reason. A crossing time that
-contradicts a report is rejected, unless the ruling restates the time of that report or `denies` it.
+new movement with `on_paper`, and sign one ruling with the true times and masses. One ruling can cover up to 99 further
+movements, in its field `also`. Each carrier can read the ruling's reason but not that list, so name no other firm's
+trip in the reason. A crossing time that contradicts a report is rejected, unless the ruling restates the time of that
+report or `denies` it.
 
 ### Breaches
 
 A ruling may record a crossing that should not have happened, for example because the goods were not recognised at that
 time. The movement then gets a *breach*. Those goods reduce what is left of their declaration, but are not booked as
-exported. To clear the declaration's lawful part, customs gives `rest` in its `clear`. A later ruling with
-`lift_breaches` judges the crossing again.
+exported. Customs can still clear the lawful part of the declaration, by saying why the remainder will not leave, in the
+field `rest` of `clear`. Once the cause is mended, a later ruling with `lift_breaches` judges the crossing again.
 
-A late ruling may find that later trucks have used up the same declaration. The ruled truck then has the breach until
-the declaration is corrected. If they have used up the same document, no truck gets a breach. The document is
-*overdrawn*, and lets no further truck cross. It leads both work queues until each side acknowledges that, or it is
-replaced.
+A ruling may record a crossing so late that other trucks have meanwhile used up the declared mass. The truck in the
+ruling then has a breach until the declaration is corrected. If they have used up the same document, no truck gets a
+breach. The document is *overdrawn*, and lets no further truck cross. It stays at the top of both work queues until each
+side acknowledges that, or it is replaced.
 """
 
 from __future__ import annotations

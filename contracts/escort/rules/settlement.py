@@ -23,8 +23,9 @@ When a declaration's goods are amended, the ledger matches each of its trucks wi
 work, it rejects the amendment (`too_many_movements_affected`) if over 10,000 goods lines would have to be matched. The
 lines are added up over the declaration's movements, with six more for each declaration on a movement.
 
-A truck with undeclared goods may also lose part of its load. A scale cannot tell which goods were lost, so [the
-account](#the-account-of-the-goods) lists lost undeclared goods as declared ones. They still use no document.
+A truck with undeclared goods may also lose part of its load. A scale cannot tell which goods were lost, so
+[the account](#the-account-of-the-goods) lists lost undeclared goods as declared ones. Their mass is nevertheless not
+deducted from any certificate or permit.
 """
 
 from __future__ import annotations

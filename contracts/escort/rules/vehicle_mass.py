@@ -18,13 +18,15 @@ plan, the scale, a first weighing of the empty vehicle, or `amend`. If none is k
 finding `tare`.
 
 Anybody other than a lane may state a mass without a tare. It is then taken as that of the goods and their containers.
-If a terminal does so for a truck with only part of a declaration's goods, `balance.basis` says `assumed_tare`.
+If a terminal does so for a truck with only part of a declaration's goods, the record marks the mass as less certain:
+`balance.basis` says `assumed_tare`.
 
 A loaded truck must not be taken for an empty one. So `weigh_in` accepts at most 2 t above the tare on record, or 22 t
 without one, and 5 t more for each container. State the tare of a heavier vehicle in its plan.
 
 A truck may also leave the yard still empty. If a lane's `load` is within 500 kg of the tare (`empty_tolerance_g`), the
-movement stays planned, unless its planned load is itself at most twice that much.
+truck is taken to be empty, and the movement stays planned. This check is skipped if the planned load is at most twice
+that tolerance, because so light a load could be mistaken for none.
 
 A truck must not refuel between its two weighings at a terminal, because that fuel would count as goods. One that leaves
 a container of [unknown tare](#containers) at the destination needs an officer at `weigh_out`.

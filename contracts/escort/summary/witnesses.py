@@ -16,12 +16,13 @@ A movement's record has its signers' ids, but not their roles. So the summary in
 
 - A lane does if it offered or accepted this truck.
 - Anybody does who took an officer's step on this movement, such as answering a finding.
-- If the steps show nothing, an id that begins with the authority's name does, such as `kz-kgd/officer-2`. So give no
-  yard such an id.
+- If a signer's steps do not show its role, it is taken for customs if its id begins with the authority's name, as in
+  `kz-kgd/officer-2`. So never enrol a private yard under such an id.
 
-At the unloading, a customs system may merely pass on a yard's figures. A mass that repeats an earlier weighing
-therefore adds no witness, and for a new mass, the signer's id is not enough. A certificate then includes the signer's
-present record to prove the role, [unless that would reveal a name](docs/explanations/privacy.md).
+At the unloading, a customs system may merely pass on a yard's figures. So if it repeats an earlier weighing, the
+certificate does not say that customs saw that mass. A new mass is attributed to customs only if the signer's role is
+proven. For that, the certificate includes the signer's record from the registry,
+[unless that would reveal a name](docs/explanations/privacy.md).
 
 Of a plate, a certificate says only that it *matched the plan*, because a lane may have [completed a partial
 reading](docs/reference/bridges.md#partial-plates).

@@ -27,10 +27,12 @@ record in the file.
 - A source can withhold its newest checkpoint. Read the time in the answer, or refuse an old one with `--max-age`. Only
   new entries make a new checkpoint, so allow for quiet nights.
 - A source that is older than the file, or signed with retired keys, gives exit status 3.
-- A proof of absence can be compared only with an archive, and so can records under a policy that requires national
-  signatures. `--against` takes no file of evidence.
-- An archive that is newer than the file is executed from its first entry. One with the file's own checkpoint gives
-  `yes` even if its entries are damaged, because that checkpoint is proof enough. `comity audit` finds such damage.
+- Give `--against` an archive instead of a gateway in two cases: for a proof that a record does not exist, and to
+  compare records if your trust file requires national signatures. Evidence of conflicting histories cannot be checked
+  with `--against` at all.
+- If the archive is newer than the file, the command executes it from its first entry, which takes long for a large
+  ledger. If the archive ends at the file's own checkpoint, nothing can have changed, and the answer is `yes` even if
+  its entries are damaged. Use `comity audit` to check the archive itself.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 

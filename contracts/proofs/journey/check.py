@@ -21,8 +21,8 @@ dispatch to that of destination.
 | `fails` | a certificate is invalid |
 
 `comity verify` exits with 0 only for the result `holds`. Such a journey may still have a leg that has not ended, or
-whose documents are not shown; `--require in-order` then exits with 1. With the last two results, no journey file or PDF
-is written.
+whose documents are not shown; `--require in-order` then exits with 1. If the result is `not_checked` or `fails`, no
+journey file or PDF is written.
 
 A journey file cannot show what happened between two legs, such as whether customs watched a transshipment. Nor can it
 show that a declaration outside it cites the same goods: only the next ledger's gateways see that.

@@ -9,10 +9,11 @@ all that goes on, so there may be any number of trucks and declarations. Parties
 compared.
 
 - **The mass that arrived** is the last weighing that nobody disputed, or that an officer confirmed.
-- **Tolerances** are those for two weighings on the earlier ledger. They are taken from its founding, because a
-  certificate proves no later parameters. Pieces and packages have none.
-- **Declarations are compared with declarations** if the whole load arrived: at least nine tenths of its declared mass,
-  with no other truck on record. Of a part, only the tariff codes and the gross mass are known.
+- **Masses may differ** by as much as two weighings may on the earlier ledger. The tolerances are those with which that
+  ledger was founded, because a certificate proves no later change. Counts of pieces and packages must agree exactly.
+- **The two legs' declarations are compared in detail** only if the whole load arrived: at least nine tenths of its
+  declared mass, with no other truck on record. If only a part arrived, just its tariff codes and gross mass can be
+  compared.
 - **Trucks are paired** by their customs seals, or else by their containers, trailer or vehicle.
 
 These kinds of difference are adverse:
@@ -30,9 +31,9 @@ These kinds of difference are adverse:
 | `not_carried` | the cited goods did not cross |
 | `irregular` | a leg has adverse facts of its own |
 
-If the legs cannot be compared, the journey's verdict is at best "not shown". The kind is `unweighed` for a truck that
-was not weighed, and `hidden` for a declaration that its certificate leaves out. It is `not_compared` if there are
-several tariff codes, and the net mass of one is not known for both legs.
+If the legs cannot be compared, the journey's verdict is at best "not shown". The reported kind of difference gives the
+reason. It is `unweighed` for a truck that was not weighed, and `hidden` for a declaration that its certificate leaves
+out. It is `not_compared` if there are several tariff codes, and the net mass of one is not known for both legs.
 
 All other kinds of difference leave the verdict as it is. They report a transshipment (`vehicle`, `tractor`, `trailer`,
 `containers`, `resealed`, `unsealed`), a divided or combined load (`split`, `merged`, `part`), or a count that one leg

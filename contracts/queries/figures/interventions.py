@@ -13,9 +13,9 @@ A crossing is **unaided** unless one of these causes is on its record, from the 
 | `hold` | An incident stopped the truck. |
 | `decision` | It was amended, ruled on, refused, sent back or ended early, or a step was undone. |
 
-Some work of officers does not make a crossing aided. A random check from [the officers'
-share](docs/reference/connect.md#the-officers-share) is listed apart, as `officers_share`. On a side without a
-connector, officers always plan, start and unload, so those steps are ignored.
+A crossing still counts as unaided if officers did only their routine work. A random check from
+[the officers' share](docs/reference/connect.md#the-officers-share) is listed apart, as `officers_share`. On a side
+without a connector, officers always plan, start and unload, so those steps are ignored.
 
 The figure leaves out trucks that never crossed, and calls for a vehicle that the lane never identified. The causes
 `officers_share`, `called` and `not_routine` are recorded only from `escort` 8 on.

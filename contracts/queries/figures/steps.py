@@ -8,8 +8,9 @@ But the truck has yet to be admitted, so for figures the ruling annuls the hando
 A [joint ruling](docs/reference/border-rules.md#joint-rulings) on a truck that was handed over changes the figures:
 
 - `returned`, dated after the handover: the crossing stays, with the goods that stayed abroad.
-- `departing`, dated after the handover: the handover is annulled. It ends `answer`, but `border` runs on until the next
-  handover. Until then, the movement is a crossing only if goods stayed abroad.
+- `departing`, dated after the handover: the handover is annulled. The wait for the destination side (`answer`) still
+  ends at that handover, but the time at the border (`border`) runs on until the next handover. Until then, the movement
+  is a crossing only if goods stayed abroad.
 - Either of these, dated before the handover: the handover never happened.
 - `handed_over` replaces every earlier handover, with its period of custody and its `answer`.
 - `delivered`, after a return: the crossing moves to the arrival or the delivery, unless the ruling states

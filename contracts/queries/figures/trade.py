@@ -7,11 +7,12 @@
   nothing. A mass that is stated only for several headings together is under `several`.
 - **Transit** is the same for declarations of the procedure `transit`, or whose country of dispatch or destination is a
   third one.
-- **Mirror statistics** divide trade into recognised, undecided and contested. `imported_g` is what the partner's
-  importers declared, under their own headings, and `compared_g` is what the same declarations export. So a consignment
-  that is only partly imported shows a difference. Cancelled imports are left out, and so are declarations whose export
-  or import omits a net mass. The total of a goods list counts as complete. An amendment makes a suspended declaration
-  undecided again.
+- **Mirror statistics** compare the two sides' views of the same trade. They divide it by the partner's decision into
+  recognised, undecided and contested goods. `imported_g` is what the partner's importers declared, under their own
+  headings, and `compared_g` is what the exporters declared for those same consignments. So a consignment that is only
+  partly imported shows a difference. Cancelled imports are left out, and so are declarations whose export or import
+  omits a net mass. The total of a goods list counts as complete. An amendment makes a suspended declaration undecided
+  again.
 - **Trucks that arrived**, in `comity trade --goods`, reached their destination with goods of the declaration. Trucks
   whose goods were lost or all came back do not count.
 - **Written off** is what movements [have used of a document](docs/reference/border-rules.md#official-documents). What

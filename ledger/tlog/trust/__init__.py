@@ -5,52 +5,69 @@ validators signed. docs/reference/formats.md#trust-file has the format.
 
 ## Retired keys
 
+A *period* is the part of the ledger's history in which one set of keys was valid. When keys are replaced, an updated
+trust file records the period's last checkpoint, and accepts the retired keys only up to it.
+
 Suppose that one authority is dishonest, and also has every retired key of the other. No update alters the last
 checkpoint of a period, so a true proof stays valid. What the attacker can forge depends on the verifier:
 
-- **With an updated trust file and `--against`:** only a pass that is dated in that period, because passes are not on
-  the ledger. The tree of any other file must be a prefix of the period's last checkpoint.
-- **With an updated trust file, offline:** backdated files of an invented history that is shorter than that checkpoint.
-  Their blocks can be dated at most a minute after the period, and their statements 30 days.
-- **With an updated trust file, at a gate:** a pass that is dated in that period, and expires within a day of it.
-  Barriers, devices and checks of envelope keys accept retired keys only for their last checkpoint.
-- **With an outdated trust file, or that period's policy file:** anything, including a key history that hides the
-  change. Trust files do not expire.
+- **With an updated trust file and `comity verify --against`,** the attacker can forge only a crossing pass that is
+  dated in the retired keys' period. Every other file is compared with the real ledger, and a forgery fails. Passes are
+  not on the ledger, so they cannot be compared.
+- **With an updated trust file, offline,** the attacker can forge backdated proofs and certificates. Their invented
+  history must be shorter than the period's last checkpoint. Their blocks can be dated at most a minute after the
+  period, and their statements at most 30 days after it. Use `--against` to detect them.
+- **With an updated trust file, at a gate,** the attacker can forge a crossing pass, but it must be dated in the retired
+  keys' period, and is useless a day after that ended. A forged proof opens no barrier, because lanes accept retired
+  keys only on the period's true last checkpoint. So do other devices, and programs that check an envelope key.
+- **With an outdated trust file, or that period's policy file,** the attacker can forge anything, even an update that
+  hides the change of keys. A trust file does not expire by itself, so
+  [update it daily](docs/reference/proofs.md#update-it-daily).
 
 A trust file learns of each kind of retired key at another moment:
 
 - **A validator's key,** with the membership change.
 - **A log key,** when its overlap is over. It never counts without cosigners of both sides.
-- **A registrar's key,** when the proposal takes effect. It signs statements until then. Afterwards, a membership change
-  that it signs counts only if a valid key of its authority confirms it.
-- **A deputy's key,** only when a membership change [retires it](docs/guides/repair.md#retire-the-old-key). Until
-  then it can fork a trust file offline, although validators refuse every change by it but its own retirement.
+- **A registrar's key,** when the proposal that replaces it takes effect. The old key can sign statements until then.
+  Afterwards, a membership change that it signs counts only if a valid key of its authority confirms it.
+- **A deputy registrar's key,** only when a membership change [retires it](docs/guides/repair.md#retire-the-old-key).
+  Until then, an attacker can use it to sign a false change of validators that a trust file accepts. The real validators
+  refuse every change by that key, except its own retirement.
 - **An extra cosigner's key,** when the verifier confirms the new agreement. It still counts for earlier checkpoints.
-- **An envelope key,** never. A dishonest gateway can show it, with a true proof, as the current key. So encrypt through
-  your own authority's gateway.
+- **An envelope key,** never, because trust files do not list the keys for which prices are encrypted. A dishonest
+  gateway can present a retired one as current, with a true proof that it was once published. So encrypt through your
+  own authority's gateway.
 
 These risks remain:
 
-- Whatever a thief enrolled while a key was valid stays enrolled until it is revoked. Such a registrar cannot take over
-  the membership, unless the authority's new registrar key is not Ed25519.
-- A source can hide the latest change, and an authority can refuse to sign the key history. An honest gateway reports
-  the second. `--max-age` limits the first only if the checkpoint is old too.
-- A replaced log key, CA or extra cosigner counts until the change takes effect, by default after about ten seconds.
-  That wait has no limit if the proposal states a later height, or while a lying leader withholds blocks. Revoking a
-  participant's key has no such wait.
+- A thief with a registrar's key can enrol participants, even another registrar. They stay enrolled after the stolen key
+  is replaced, so revoke them. The thief's registrar cannot gain the right to change validators, provided that the
+  authority's new registrar key is an Ed25519 key.
+- A trust file can miss a change of keys in two ways. An authority can refuse to sign the key history, which an honest
+  gateway reports. Or the gateway from which you update can hide the latest change. `--max-age` detects that only if the
+  gateway's checkpoint is old too, so update from your own authority.
+- A replaced log key, CA or extra cosigner can still be misused until the change takes effect, by default about ten
+  seconds after its approval. That wait has no limit if the proposal states a later height, or while a lying leader
+  withholds blocks. Revoking a participant's key has no such wait.
 - Until a membership change has retired a replaced registrar's key, a lying leader can commit a change with it, and so
-  disrupt the network. Honest validators sign no key history for that change.
+  disrupt the network. Honest validators sign no key history for that change, so trust files do not follow it.
 - The ledger records when replaced validators' keys stopped counting. A dishonest leader can move that time back by one
-  block, so that the passes issued since then must be fetched again. If a voter claims an old protocol version, the
-  signers' clocks give that time, and two key histories may differ in it. A verifier keeps the first.
-- The last checkpoint of a period comes from the Raft log, so an audit confirms only that its root is in the ledger. An
-  operator who allows an estimate of it relies on the other authority.
-- A verifier that knows of one replaced registrar key, and then misses both the next replacement and that of all the
-  authority's validators, may refuse the true history. It needs a new trust file.
-- The first agreement on extra cosigners reaches a trust file on Ed25519 signatures alone, so compare its fingerprint
-  with your authority. Whoever can forge Ed25519 can make a file reject later proofs, but cannot lift the requirement.
-- Passes and checkpoints name only the log's origin. Validator or log keys that are reused under the same origin, as
-  after a rehearsal, make them valid on both ledgers.
+  block, so that the passes issued since then must be fetched again. If a validator claims to run an old protocol
+  version, the time comes from the clocks of those who sign the key history instead. Two valid key histories may then
+  differ in that time, and a verifier keeps the one that it got first.
+- An audit confirms that a period's last checkpoint is part of the ledger, but not that the keys were retired exactly
+  there. Only the Raft log shows that, and an archive does not have it. An operator who lets a validator
+  [estimate that checkpoint](docs/reference/keys.md#when-the-key-history-is-not-signed) relies on the other authority's
+  word.
+- A trust file that is rarely updated may refuse a true update. That can happen if it knows of one replacement of a
+  registrar's key, and then misses both the next one and the replacement of all that authority's validators. Get a new
+  trust file from your authority then.
+- Extra cosigners such as ML-DSA guard against a break of Ed25519. But the first agreement on them reaches a trust file
+  with Ed25519 signatures alone, so compare its fingerprint with your authority. After that, a forger of Ed25519 can
+  make the trust file reject true proofs, but cannot make it do without the extra cosigners.
+- Passes and checkpoints identify their ledger only by its name, the *origin*. If a rehearsal and the live network share
+  that name and their validator or log keys, a pass from the rehearsal is valid at the real border. So make new keys for
+  the live network.
 """
 
 from comity._ledger.tlog.trust.file import MAX_TRUST_BYTES, TrustFile, parse_trust_file, signed_changes_of

@@ -11,9 +11,9 @@ later ones read only new entries. The index is built anew if it is damaged or an
 changed what it holds. It contains ledger data, so delete it with the archive.
 
 A `.checkpoint` file beside the index remembers how far the archive was read, also when the index is rebuilt or deleted.
-An archive that is shorter than that, or has another history, is refused with exit status 1. To read an older copy
-on purpose, pass `--no-index`. If your policy shares no key with the earlier ones, the folder now holds another ledger,
-and the index is built anew.
+An archive that is shorter than that, or has another history, is refused with exit status 1. To read an older copy on
+purpose, pass `--no-index`. If your trust file shares no key with those used before, the command assumes that the folder
+now holds another ledger, and builds a new index.
 
 If the archive needs a newer release, these commands and the exports say "Not verified", with exit status 3.
 """

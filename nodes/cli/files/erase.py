@@ -2,9 +2,13 @@
 
 ## Erasure
 
-Gateways delete files by age. `comity erase` deletes the envelopes, goods lists, documents, telemetry and photos of one
-subject sooner. The gateway keeps a signed record of that. Requests and answers between the authorities are signed too,
-and never reach the ledger.
+A gateway deletes each file a fixed time after it was stored, unless a legal hold covers it. By default, tracks are kept
+for 400 days (`telemetry_days`), and envelopes, goods lists, documents and photos for 1,830 days, or five years
+(`envelope_days`). Each authority sets these under [`[attachments]`](docs/reference/configuration.md#attachments) in its
+`gateway.toml`.
+
+`comity erase` deletes the envelopes, goods lists, documents, telemetry and photos of one subject sooner. The gateway
+keeps a signed record of that. Requests and answers between the authorities are signed too, and never reach the ledger.
 
 Several records may refer to one file, but it is erased only with the one that owns it. That is the declaration or
 movement whose id is written inside the file, or else the first whose statement referred to it. Erasing another record,
@@ -23,7 +27,8 @@ After an erasure:
 - Disclosures, downloads, printouts and [a connector's copies](docs/reference/connect.md#erasure) remain with those who
   have them. Unsigned drafts stay in officers' browsers until they are signed or cancelled.
 - A declaration that was rejected after ordering, for example for a taken UCR, leaves its readable part in both sides'
-  Raft logs for `order_tail_entries` blocks. One with invalid content is refused earlier, and is never stored.
+  Raft logs for `order_tail_entries` blocks (100,000 by default), where no erasure reaches it. One with invalid content
+  is refused earlier, and is never stored.
 """
 
 from __future__ import annotations

@@ -12,13 +12,14 @@ basis and validators. [The contract `governance`](docs/reference/contract-govern
 - An approval names the exact statement that proposed the change, and a change names the value that it replaces. Of two
   conflicting proposals, the one that is approved first wins.
 - A change takes effect at the block number (*height*) that it states, but at least `effect_lead_blocks` blocks after
-  its approval. A change of that parameter alone waits at most 10 blocks.
-- An idle ledger makes the last `effect_lead_blocks` blocks by itself, about one a second. A later stated height is
-  reached only by accepted statements.
+  its approval. That is 10 by default. A proposal that changes only `effect_lead_blocks` itself waits at most 10 blocks.
+- A ledger ordinarily makes blocks only when it accepts statements. So that an approved change does not wait for
+  traffic, an idle ledger makes the last `effect_lead_blocks` blocks before it by itself, about one a second. If you
+  state a height further ahead, the change does wait for traffic.
 - A new contract version would stop the ledger if too few validators had its code. So `propose`, `approve` and the
   console refuse to sign it until enough validators for finality announce a release that has it. One that is
   unreachable, or whose release this program does not know, counts as lacking. `--without-release` overrides this.
-  `approve-ahead` is offline, and only warns.
+  `comity governance approve-ahead` signs offline, so it cannot ask the validators, and only warns.
 - To cancel an approved proposal, both sides must `withdraw` it before its height. Do so if the release for a new
   contract version cannot be obtained.
 - An unanswered proposal lapses after `proposal_lapse_s`. Each side can have 16 open proposals.

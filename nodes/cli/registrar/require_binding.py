@@ -10,8 +10,8 @@ other roles, and finally for `all`. To allow a role again, propose another value
 - Wait until a role's programs bind, or their queued statements will be rejected.
   `comity_statements_without_ledger_total` and `comity_gateway_tokens_without_ledger_total` should stay constant for
   `iat_skew_hard_s`.
-- Name the ledger with `--ledger` or `COMITY_LEDGER`, as a trust file, `genesis.cbor` or that file's SHA-256. Otherwise
-  commands trust their gateway, and offline they sign unbound statements, with a warning.
+- Tell commands which ledger to sign for with `--ledger` or `COMITY_LEDGER`, as a trust file, `genesis.cbor` or that
+  file's SHA-256. Otherwise commands trust their gateway, and offline they sign unbound statements, with a warning.
 """
 
 from __future__ import annotations

@@ -6,9 +6,9 @@ The gateway remembers each folder that has had a backup. If that folder is empty
 the run exits with 3 and writes nothing. To start a new backup there on purpose, pass `--new`.
 
 **The archive** is verified as it grows, and each run checks a slice of its old files again. The first run of a month
-also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. The run
-reads as the participant in `[attachments.copy]`. If there is none, add `--as` and `--key`.
-The [timers](docs/guides/repair.md#scheduled-backups) read `OPTIONS` from `/etc/comity/backup-NAME.conf`.
+also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. To read
+the log, the backup uses the id and key in the gateway's `[attachments.copy]`. If there are none, give `--as` and
+`--key`. The [timers](docs/guides/repair.md#scheduled-backups) read `OPTIONS` from `/etc/comity/backup-NAME.conf`.
 `comity install` writes that file, with all your gateways and their CA.
 
 **The attachments** are copied with their legal holds, erasures and log of openings, and with the holds on trucks,
@@ -18,8 +18,9 @@ which a restore lists for review. The copy queue, waiting vehicles and enrolment
 - Erased and expired files leave the backup at its next run, unless a legal hold stands on their subject or sender.
 - A file that the gateway has merely lost stays in the backup, and the run fails.
 - The run also fails for a folder or a database that was started anew, which would replace the saved legal holds.
-- A read, a backup or the daily scan notices a vanished file, but only a read notices damage. `comity doctor` then fails
-  until you restore the file, upload it again, or give it up as the doctor advises.
+- The gateway notices that a stored file has vanished when somebody reads it, at a backup, or in its daily scan. It
+  notices a damaged file only when that is read. `comity doctor` then fails until you restore the file, upload it again,
+  or give it up as the doctor advises.
 
 Dumps and log archives of PostgreSQL contain names from enrolment requests and parts of files, so keep them only
 briefly.
@@ -34,8 +35,9 @@ briefly.
 3. If legal holds may be lost, start the gateways without `[attachments.copy]`, and
    [repeat the legal holds and erasures](docs/reference/sealed-data.md#a-gateway-without-its-attachments) since the
    backup. The command names the subjects to erase again.
-4. Run the command again and answer its last question, or run `comity backup confirm` with `--config`. If the database
-   was behind the backup, nothing is deleted until then.
+4. Confirm that all legal holds are back. Either run the restore again and answer its last question, or run
+   `comity backup confirm` with `--config`. If the database was behind the backup, the gateways delete no file until you
+   confirm.
 
 The backup of a gateway's folder has two small databases, `holds` and `index.sqlite`. If one is damaged, move it out of
 the backup. The restore then returns everything else, and exits with 1. Without `holds`, place every legal hold again.
@@ -50,9 +52,9 @@ Without `index.sqlite`, repeat every erasure.
 A gateway that had lost a legal hold may have deleted a file which it should have kept. The restore brings such a file
 back, although its deletion is recorded. The gateways then delete it again, unless a legal hold covers it.
 
-To return from shared storage to a folder, make a last backup, remove both storage tables from `gateway.toml`, and
-restore into an empty attachments folder. Also copy the backup's folder `shared`, which has the key for cursors and
-derived UCRs.
+To return from shared storage to a folder, make a last backup, remove `[attachments.database]` and
+`[attachments.bucket]` from `gateway.toml`, and restore into an empty attachments folder. Also copy the backup's folder
+`shared`, which has the secret from which the console's UCRs and the cursors of lists are derived.
 """
 
 from __future__ import annotations

@@ -29,9 +29,10 @@ steps = [
   event of another contract, as in `declaration.suspend_recognition`.
 - `by` is a participant id, `truck`, `declarant` or `seal NUMBER`. It may also be `home` or `partner`, followed by
   `gate`, `weighbridge`, `officer`, `system` or `registrar`.
-- `with` overrides the payload. An empty text removes a field, a `sha256` takes text to hash, and a `key` or `kid` takes
-  any name. The times of a `rule` count from the crossing's first statement, and may be negative. Without
-  `happened_ms`, it happens when the first officer signs.
+- `with` sets fields of the step's payload, and an empty text removes one. You need no real hashes or keys: for a
+  `sha256`, give any text to hash, and for a `key` or `kid`, any name. In a joint ruling (`rule`), times count from the
+  crossing's first statement, and may be negative. Without `happened_ms`, the ruled event is dated when the first
+  officer signs.
 - `wait` names a state to wait for in real time, such as `overdue`.
 - `about` names another subject, `clock_s` offsets the device's clock, and `again = true` resends the statement.
 

@@ -23,7 +23,8 @@ version to keep, for every file that is not data, and for each setting in a prog
 - `/etc/comity/installed.toml` records what was installed. The script refuses the folder of another machine or ledger,
   and a program whose folder has vanished, as when its disk is not mounted.
 - Backups that the user `comity` cannot write, as when it had another id on a lost machine, are handed over to it.
-- A lane that is new on a machine whose gateway waits for its restore stops all trucks, until you have
+- When you rebuild a lost machine, the backup lacks the latest holds on trucks. So a lane that is installed beside a
+  gateway which awaits its restore stops all trucks, until you have
   [repeated the latest holds](docs/guides/repair.md#when-a-gateway-is-lost).
 """
 

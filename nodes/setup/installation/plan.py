@@ -26,10 +26,10 @@ Every node gets your CA from `authorities/AUTHORITY/ca.pem`. A node's TLS certif
 file has issued it. A gateway's certificate for HTTPS is checked against `gateway_ca` in the same way, unless that
 gateway has a `url`, or keeps the certificate outside its folder.
 
-The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. For hardware keys, run `comity network part`
-yourself before the first `apply`. A later validator [needs both sides](docs/guides/change.md#add-a-validator): create
-its folder in `FOLDER/validators`, and then add it to the file. Older validators dial it at the address in the
-membership, so if it moves, it must be able to dial them.
+The founding validators are `AUTHORITY-1`, `AUTHORITY-2` and so on. To keep their keys in a hardware token, run
+`comity network part` yourself before the first `apply`. A later validator
+[needs both sides](docs/guides/change.md#add-a-validator): create its folder in `FOLDER/validators`, and then add it to
+the file. Older validators dial it at the address in the membership, so if it moves, it must be able to dial them.
 
 A node that has lost its data must not start as if it were new: a validator could vote twice, and a gateway would forget
 its legal holds. So a node starts without data only if it has the file `data/first-start`. Installing uses that file up,
@@ -47,8 +47,9 @@ If you have set up a post by hand, `comity install` can take it over:
    `connectors/NAME` with `connect.toml`.
 4. Run `apply` while a gateway answers, so that it makes no new key for anybody who is already enrolled.
 
-When you first replace the key of an adopted program, `install.sh` asks for `--replace`. If that program's machine is
-lost, also delete `.adopted` from the program's folder inside `folder`.
+An adopted program has a key that `comity install` did not make. The first time that you replace that key, `install.sh`
+overwrites it only if you pass `--replace`. If the program's machine is lost, also delete the marker `.adopted` from the
+program's folder inside your authority's `folder`.
 """
 
 from __future__ import annotations

@@ -22,10 +22,10 @@ Only the executing thread may call `additions` and `catch_up`. Any thread may ca
 After an upgrade, a repair or a snapshot, a validator may rebuild its look-up index and its lists. Meanwhile `/readyz`
 returns 503. It shows the progress, as do `comity status`, `comity_index_fraction` and `comity_lists_fraction`.
 
-The validator still cosigns and takes statements. Its gateways ask another validator for searches, lists and figures, so
-do not stop that one until the rebuild is over. If there is none, they return 503 `index_incomplete`. A plate still
-finds its current and recent movements, so lanes keep working. For an outage, they can collect the crossing passes of
-only the recent ones.
+During a rebuild, the validator still cosigns and takes statements. Its gateways ask another validator for searches,
+lists and figures, so do not stop that one until the rebuild is over. If there is none, they return 503
+`index_incomplete`. A plate still finds its current and recent movements, so lanes keep working. But lanes can collect
+crossing passes only for movements with a recent statement, so they are less prepared for an outage.
 """
 
 from __future__ import annotations

@@ -20,11 +20,12 @@ Finality never waits for extra cosignatures, but verifiers may require them. By 
 There are three kinds ([reasons](docs/contribute/design.md#extra-cosignatures)):
 
 - ML-DSA-44, in case Ed25519 is broken. Two such cosigners add up to 22 MB a day.
-- SM2 or GOST R 34.10-2012, for national law. Install the extra `sm2` for SM2, and Botan for GOST (Debian:
-  `libbotan-2-19`, or set `COMITY_BOTAN_LIBRARY`). Otherwise signing uses plain Python, with a warning about timing
-  leaks.
-- Outside witnesses, so that even both authorities together cannot rewrite the ledger. Give a witness the origin, and a
-  verifier key from the policy's `log` line.
+- SM2 or GOST R 34.10-2012, where national law requires them. They sign only checkpoints, and never a participant's
+  statement. Install the extra `sm2` for SM2, and Botan for GOST (Debian: `libbotan-2-19`, or set
+  `COMITY_BOTAN_LIBRARY`). Otherwise signing uses plain Python, with a warning about timing leaks.
+- Outside witnesses, so that even both authorities together cannot rewrite the ledger. These are third parties' servers,
+  which cosign a checkpoint only if it extends the last one that they saw. Give their operators the ledger's name (its
+  origin), and the public key from the `log` line of your policy file.
 
 `comity status` and `GET /v1/further` show who has signed, and the newest checkpoint is at `/log/further/checkpoint`.
 Remove a validator's extra keys when it leaves.

@@ -15,11 +15,13 @@ then the ledger goes on, but `comity trust update` fails, and `ComityWarning` fi
 `comity status` gives the reason:
 
 - **A validator of each authority must sign it.** Check that both sides can be reached, and can use their keys.
-- **It did not see the end of a period**, which is that period's last checkpoint. Set `policy` in its `validator.toml`
-  to your authority's updated trust file, or to the file `trust` of your own archive, and restart it. A new validator
-  takes these checkpoints only from its own authority, and its promotion waits for them (`not_caught_up`).
-- **Another key history, or another end.** The validators disagree about a period's last checkpoint. Both sides set
-  `policy` to the trust file that verifiers have, whose checkpoints then prevail.
+- **It did not see the end of a period.** The validator lacks the last checkpoint that the replaced keys signed, which
+  the key history must state. Set `policy` in its `validator.toml` to your authority's updated trust file, or to the
+  file `trust` of your own archive, and restart it. A new validator takes these checkpoints only from its own authority,
+  and its promotion waits for them (`not_caught_up`).
+- **Another key history, or another end.** The validators disagree about a period's last checkpoint. On both sides, set
+  `policy` in `validator.toml` to the trust file that verifiers already use. The validators then adopt the checkpoints
+  in that file.
 - **A retired key signed a change.** Check with `comity membership show` that you wanted this change. Any later change
   that a valid key signs confirms it.
 

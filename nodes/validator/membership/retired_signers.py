@@ -21,8 +21,9 @@ registrar's key that both authorities have approved, and add observers. Validato
 
 - A [recovery](#recovery-of-an-authority) is still accepted, but trust files follow it only once a valid key has signed
   a later change.
-- If the approved key is not an Ed25519 key, it cannot sign changes. The old key may then trust any enrolled registrar's
-  key. A thief may have enrolled that one, so confirm it with the other authority before you sign.
+- If the registrar's new key is not an Ed25519 key, it cannot sign membership changes. The old key may then pass that
+  right to the key of any enrolled registrar. A thief may have enrolled that one, so confirm it with the other authority
+  before you sign.
 """
 
 from __future__ import annotations

@@ -12,12 +12,13 @@ summary, it fetches all entries first.
 The old entries follow in the background. `comity status` shows the progress, and `comity_old_entries_missing` falls to
 zero. Until then:
 
-- Lanes work. A plate finds the vehicle's current movement, and those that the recent entries name. For a lane, so
-  do a container, a seal and a pass.
-- A record that began within the recent entries has its page. A crossing has its certificate if its declarations began
-  there too, as soon as the first 256 old entries have arrived.
+- Lanes keep working. A search by plate finds the vehicle's current movement, and any that the recent entries mention. A
+  lane can also find these by a container, a seal or a pass.
+- The console can show a record that began within the recent entries. A crossing certificate can be fetched if the
+  movement and its declarations all began there, and the first 256 old entries have arrived.
 - Other look-ups, dwell times, the history of an older record and exports go to your other validator, or get 503.
-- So do the proof of an old statement, and the reply to a repeat of one. That entry is then fetched first, so try again.
+- A request for an old statement's proof also goes to your other validator, or gets 503, and so does an old statement
+  that is sent again. The new validator then fetches that entry ahead of the others, so try again shortly.
 - The authority's last running validator with all entries cannot be removed (`not_caught_up`). That lasts until the new
   one has also [built its index](#rebuilding-an-index). Keep the archive, and the data of stopped validators.
 

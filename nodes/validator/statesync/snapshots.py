@@ -9,8 +9,8 @@ from the leader's Raft log, which by default covers some days of a border post's
 those blocks, it fetches a [snapshot](docs/contribute/design.md#snapshots), and verifies it against a checkpoint that
 both authorities have cosigned. `comity_catch_up_fraction` shows the progress.
 
-- A snapshot needs disk space for a second ledger, or for twice the new part. Otherwise the validator reports how much
-  to free, and waits. Delete nothing in `data`.
+- A snapshot needs disk space for a second copy of the ledger. If the validator fetches only what has changed, it needs
+  twice the size of that. Otherwise the validator reports how much to free, and waits. Delete nothing in `data`.
 - `comity_snapshots_refused` above 0 means that a peer sent invalid data. The validator logs it, and tries another.
 - `comity_snapshot_unconfirmed` means that only the other authority has confirmed the snapshot's position in the Raft
   log. Start another of your validators. If that one disagrees, this one halts.

@@ -17,9 +17,11 @@ The setting `signs` says which steps of a movement this lane records. List one o
 
 The lane signs every plate, container number, customs seal and mass that it has read, and says what it could not read.
 [The contract](docs/reference/border-rules.md#poor-readings) judges them. If all agree with the record, the lane signs
-as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds. It also waits up
-to that long for a photo, and for the truck's computer to report that it is at the border. A vehicle without a key sends
-no such report, and needs no fleet bridge: customs plans it without `truck`.
+as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds.
+
+Before it signs, the lane also waits up to `reread_s` seconds for a photo, and for the truck's own computer to report
+that it is at the border. An ordinary truck needs no such computer. Customs then leaves the field `truck`, which names
+that computer, out of the plan, and the carrier needs no fleet bridge.
 
 At a sealing lane, seals are closed one after another. The lane signs once it has read the expected number, unchanged
 for 3 seconds. That number is the plan's `seal_count`, or else `seals_per_container` (1) for each container or load
@@ -33,9 +35,9 @@ customs must send `load` with an estimate, after the lane's `load` and before th
 A trailer or container may reach the entry lane without either side's customs having read its number. If the lane has a
 reader for it and cannot read it either, it calls an officer, except in an outage.
 
-No officer is called if the lane reads its registered radio tag, or if anybody of the lane's side has read the number.
-That includes a yard, because the lane cannot always tell from the record who is an officer. The certificate and the
-audit still do not treat a yard's reading as one by customs.
+An unread trailer or container needs no officer if the lane reads its registered radio tag, or if anybody of the lane's
+side has read its number earlier. That includes a yard, because the lane cannot always tell from the record who is an
+officer. The certificate and the audit still do not treat a yard's reading as one by customs.
 """
 
 from __future__ import annotations

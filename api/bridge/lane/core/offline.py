@@ -19,9 +19,10 @@ exactly.
 `exit_lanes` signed on opening, or a pass that was issued after the offer. It refuses an offer of another post or
 ledger, and one dated over 5 minutes ahead or 3 days back.
 
-**After the outage**, the lane sends what it has signed. The entry lane sends the offer first, so either gate may
-reconnect first. An acceptance counts as of its signing, even if the offer has lapsed since. Rejected statements show in
-the console for a day. `let-through.jsonl` lists the vehicles that passed.
+**After the outage**, the lane sends what it has signed. The entry lane sends its copy of the exit lane's offer before
+its own acceptance, so either gate may reconnect first. An acceptance counts as of its signing, even if the offer has
+lapsed since. Rejected statements show in the console for a day. The lane's file `let-through.jsonl` lists the vehicles
+that passed.
 
 An offline lane's statement says whether its barrier opened. If the barrier refuses its command, the lane records that
 it stayed shut. If the answer is lost or the power fails, the truck may have passed, so the lane records an opening.

@@ -5,7 +5,8 @@
 A scale can drift or freeze, and a presence sensor can stick. The lane never corrects their readings. It reports these
 faults to the officers:
 
-- The empty scale shows 100 kg or more. A load of under 2 t counts as no vehicle. Clear the deck, and set it to zero.
+- The empty scale shows 100 kg or more, but less than the 2 t from which the lane assumes a vehicle. Clear the scale's
+  deck, and set it to zero.
 - The `presence` sensor has contradicted the scale for 5 seconds.
 - The scale still shows the last truck's mass, although the next truck is known to stand on it. Have that truck drive
   off and on again.

@@ -17,9 +17,9 @@ another vehicle is read or weighed, or for 10 seconds after it has left the scal
 readings, so that an early reading of the next truck is not lost.
 
 Two trucks can weigh the same. So when the lane restarts, loses its scale, or sees the load fall by 2 t, it no longer
-assumes that the same truck is there. We call this a *gap*. The lane fires its `trigger`, and signs and opens nothing
-until a camera reads the truck again, or an officer identifies it. If the camera reads the plate of another open
-movement, a new visit begins, even if the plates differ in only one character.
+assumes that the same truck is there. We call this a *gap*. The lane asks the cameras to read again (`trigger`), and
+signs and opens nothing until a camera reads the truck again, or an officer identifies it. If the camera reads the plate
+of another open movement, a new visit begins, even if the plates differ in only one character.
 """
 
 from __future__ import annotations

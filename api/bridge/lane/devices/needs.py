@@ -19,8 +19,8 @@ portal's place, so check those two yourself.
 | a plate in that yes, if it reads plates | `yes_needs_plate = true` | an unread truck's yes counts for another |
 | the portal at the deck, after the signal | | a follower's misread yes can replace a no |
 
-The entry signal admits a truck only when the deck is empty, and keeps the next one out of the cameras' view. The site's
-own controller drives it.
+The entry signal is a light or a barrier before the scale. It must admit a truck only when the scale is empty, and keep
+the next one out of the cameras' view. Comity does not operate it, so the site's own controller must.
 """
 
 from __future__ import annotations

@@ -7,10 +7,12 @@
 //   masses are read as in [spreadsheets](docs/reference/spreadsheets.md). You must correct an unknown spelling, or a
 //   mass with two readings such as `1,250 t`.
 // - A total follows its items until you type another figure into it.
-// - *Use codes from your earlier declarations* knows your last 200, except those with a separate goods list. It skips a
-//   description that had two codes.
-// - Changing a party's name, the first six digits of a code, or a value removes the particulars that depended on it.
-//   The form lists what it has removed, and one button puts it back.
+// - *Use codes from your earlier declarations* fills in the tariff code that you gave the same description before. It
+//   looks at your last 200 declarations, except those with a separate goods list, and skips a description for which you
+//   have used two codes.
+// - A declaration can have details that depend on a party's name, the first six digits of a tariff code, or a value. If
+//   you change one of those, the form removes its details, which may no longer be right. The form lists what it has
+//   removed, and one button puts it back.
 
 import { countryName, countryOptions } from "../../core/countries.js";
 import { decimal, mass } from "../../core/format.js";

@@ -7,8 +7,8 @@ samples of 2017 to 2019 and on code lists of 2019. The examples are model-writte
 
 - the order and lengths of the elements, the limit of 50 items, and which elements are required;
 - that `OriginCountry` and `DestinationCountry` swap their meaning on an export;
-- the receipts `C`, `K`, `B`, `I`, `F`, `R`, `D`, `A`, `W` and `M` and the failure codes, which are known only from
-  other programs;
+- the meaning of the single window's receipt codes `C`, `K`, `B`, `I`, `F`, `R`, `D`, `A`, `W` and `M` and the failure
+  codes, which are known only from other programs;
 - that `NOTICE_DATE` is Beijing time;
 - that `NoteS` may carry the UCR;
 - that an import declaration with `TradeMode` 4500 is a direct return (直接退运), whose release sends the goods back.

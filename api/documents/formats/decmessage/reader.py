@@ -2,8 +2,9 @@
 
 ### Reading a DecMessage
 
-An item has a net mass if one of its three units is a mass, or if it is the only item. Elements that only China needs
-are kept as sealed national fields, and come back on export.
+China's `DecMessage` states up to three quantities for an item. Comity takes the item's net mass from one that is a
+mass, or from the header if there is only one item. Otherwise the item has no net mass. Elements that only China needs
+are kept as sealed national fields, and are written again when you export a `DecMessage`.
 
 Files of before August 2018 lack the foreign party. Give it with `--set consignee.name=NAME`, or `consignor.name` for an
 import.

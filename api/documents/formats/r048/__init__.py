@@ -5,9 +5,9 @@
 In the EAEU, goods in transit have the declaration R.048, like this model-written
 [sample](docs/examples/transit-r048.xml). Import that instead, with one `--cites` for each truck that brought the goods.
 
-An R.048 names no office of departure. Its country is taken from the first of these that is known: `--set country=KZ`,
-the home authority, and the country in which the cited goods arrived. Otherwise it is inferred from the file, with a
-warning if the file leaves a doubt.
+An R.048 names no office of departure. So Comity takes the country of departure from the first of these that is known:
+`--set country=KZ`, the home authority, and the country in which the cited goods arrived. Otherwise it is inferred from
+the file, with a warning if the file leaves a doubt.
 """
 
 from comity._api.documents.formats.interface import Format

@@ -10,7 +10,8 @@ once, draft the file with `--write-mapping`.
 - `items` and `skip_rows` are the rows to read and to leave out, as in `"5-20,22"`.
 - `[cells]` gives the cell of the `invoice_number`, the `consignor` and the `consignee`, as `"B3"` or `"none"`.
 - `currency` (ISO 4217), `unit` (`"pcs"`, or any code of UN/ECE Recommendation 20) and `mass_unit` (`"kg"`, `"t"`,
-  `"g"`, `"lb"`, `"jin"`) apply to figures that have none. `amounts`, `quantities` and `masses` overrule the sheet's.
+  `"g"`, `"lb"`, `"jin"`) apply to figures that have none. If the sheet states a wrong currency or unit, overrule it
+  with `amounts`, `quantities` or `masses` instead.
 - A key for one of several files or sheets begins with its number, as in `file2.items` or `sheet3.columns.value`.
   Without one, `items` and `[cells]` are for the first table, and other keys for all.
 - `decimal` is `"."` or `","`. `encoding` is the code page of a CSV file, such as `"windows-1251"`.
@@ -21,19 +22,22 @@ once, draft the file with `--write-mapping`.
   `"none"`.
 - `[rows]` says what a label or a place (`"#7-9"`, `"#Invoice!7"`) is: `"item"`, `"total"`, `"charge"`, `"tare"`,
   `"total_with_tare"`, `"continuation"`, `"same_goods"` or `"skip"`.
-- `[multiply]` says that `gross_mass`, `net_mass`, `quantity` or `value` is for one of the `"packages"` or of the
-  `"quantity"`, that it is in units of `"1000"`, `"10000"` or `"1000000"`, or `"none"` of these.
+- `[multiply]` is for a column that does not show the whole line's `gross_mass`, `net_mass`, `quantity` or `value`. For
+  example, `gross_mass = "packages"` multiplies the mass of one package by their number. The factor may also be
+  `"quantity"`, `"1000"`, `"10000"`, `"1000000"` or `"none"`.
 - `sheets` says whether sheets that look alike list the `"same"` goods, or `"more"` goods, which are added up.
 - `[same]` gives, for a name in the second list, the name in the first. `order = "same"` pairs the rest in order.
-- `[lists]` settles lists that disagree. `invoice = "same"` makes one consignment with the first header. `quantities` is
-  `"first"` (the invoice's) or `"second"`. `unmatched` is `"keep"` or `"absent"` (not on this truck). `second = "none"`
-  leaves the second list out.
+- `[lists]` says what to do if the invoice and the packing list disagree. `invoice = "same"` treats them as one
+  consignment, with the invoice's header. `quantities` takes those of the invoice (`"first"`) or of the packing list
+  (`"second"`). `unmatched` says whether to `"keep"` goods that have no match, or to leave them out as `"absent"` from
+  this truck. `second = "none"` ignores the packing list.
 - `masses = "stated"` accepts an unlikely mass. `tare` is that of the `"vehicle"` or of the `"packaging"`.
 - `consignment` is the invoice or consignee whose rows are read, or `"all"`.
 - `[codes]` has tariff codes for items that have none, and `[fields]` has fields as for `--set`.
 - `[units]` and `[countries]` add spellings, such as `"bale" = "XBL"` (UN/ECE Recommendation 20) or `"Peru" = "PE"`.
-- In a supplier's file, `supplier` and `buyer` are the names on its sheets. `[[layouts]]` has the answers for each kind
-  of sheet, with its headings (`match`) and the evidence (`basis`, `confirmed`).
+- Comity writes further keys when it saves a supplier's answers, to recognise the next invoice. `supplier` and `buyer`
+  are the names on the sheets. `[[layouts]]` has the answers for each kind of sheet, with its headings (`match`), and
+  what the sheet looked like when you answered (`basis`, `confirmed`).
 """
 
 from __future__ import annotations

@@ -22,10 +22,11 @@ firm's name, such as `1. Maj AD`, so you are asked.
 
 ## What is read
 
-- A labelled invoice number, date, seller, buyer, vehicle or origin, a container number, and an Incoterm. The invoice
-  becomes a document. `To:` is the buyer if a company follows. An ambiguous date such as `04/03/2026` is left out.
-- Spellings such as `1 234,5`, `24,5 т`, `$12`, `шт./pcs`, `Китай/China` and `156`. `$` is USD and `¥` is CNY, unless
-  the sheet names another currency with that sign.
+- Besides the items, Comity reads the invoice number, date, seller, buyer, vehicle and origin if they have a label, and
+  any container number or Incoterm. The declaration cites the invoice as a document. `To:` is the buyer if a company
+  follows. An ambiguous date such as `04/03/2026` is left out.
+- Numbers, units and countries are understood in spellings such as `1 234,5`, `24,5 т`, `$12`, `шт./pcs`, `Китай/China`
+  and `156`. `$` is USD and `¥` is CNY, unless the sheet names another currency with that sign.
 - Ditto marks, merged codes and names, and a name that continues in the next row.
 - A line's figures beside those of one carton, if they are the carton's times the number of cartons.
 - The currency or unit of mass in the text around the table, if the column names none.
@@ -34,8 +35,8 @@ firm's name, such as `1. Maj AD`, so you are asked.
 These give a warning:
 
 - Freight, tax and discounts, which are not part of the declared value.
-- A row of pallets, a total with pallets, a merged figure, or a gross mass above an empty cell. They count only in the
-  total.
+- A mass that belongs to no single item: a row of pallets, a total with pallets, a cell that is merged across rows, or a
+  gross mass above an empty cell. It counts in the declaration's total, but in no item.
 - A hidden row, which is read.
 - A party's name that spans a line break, or is cut at a comma without a known legal form. Correct it with `--set`.
 - A tariff code in `[codes]` that differs from the sheet's, which is kept.
@@ -45,7 +46,8 @@ These stop the import even if the layout is confirmed, and the report offers the
 
 - A missing unit or currency, `1,234` with no known decimal mark, or a heading in thousands without `multiply`.
 - A total that differs from the items, or an item without a value among priced ones, unless it says `FOC`.
-- Over 75 t in a vehicle or in a line that is not sold by mass, a carton over 2 t, or a package under 20 g.
+- An implausible mass, which suggests a wrong unit: over 75 t in a vehicle or in a line that is not sold by mass, a
+  carton over 2 t, or a package under 20 g.
 - Several invoices or consignees in a column, or a tare of 1 t or more.
 - Two figures in one cell, or a tariff code such as `1.00199E+09`.
 - `#REF!` or a formula without a saved result, if an item needs it. Formulas are never evaluated.

@@ -21,11 +21,13 @@ the applied answers as warnings.
 
 Each way of importing keeps the answers differently:
 
-- **The command** also remembers its own options, with `--save-settings`. It signs with them only if `--submit` has no
-  URL. Each consignment then gets a folder in `--out`, named by its UCR, and each amendment a folder inside that.
+- **The command** also remembers its own options, with `--save-settings`. To lodge with the saved gateway and key, give
+  `--submit` without a URL. Each consignment then gets a folder in `--out`, named by its UCR, and each amendment a
+  folder inside that.
 - **The console** keeps the answers in the browser, until you choose *Forget the layout*.
-- **The [connector](docs/reference/connect.md)** takes one file, so put both lists in one workbook. A question makes a
-  dead letter. Answer it once with `comity import`, in the input's folder `mappings`, and send the file again.
+- **The [connector](docs/reference/connect.md)** takes one file, so put both lists in one workbook. It cannot ask
+  questions, so it sets a doubtful file aside as a dead letter. Answer the questions once with `comity import`, giving
+  the input's folder `mappings` as `--mappings`, and send the file again.
 - **`POST /v1/import`** takes `answer=KEY=VALUE`, and remembers nothing. Keep the answers from `layouts`, and send them
   next time as `answer=saved.KEY=VALUE`.
 """

@@ -4,8 +4,8 @@ A pattern that begins with `/` starts at the root. Values without a row are drop
 
 ### Elements
 
-A pattern is the path below `Declaration`, with `@` before an attribute. One that ends in `/…` matches everything below
-it. The report says how each value was handled:
+The tables below name each XML element by a pattern, which is its path below `Declaration`, with `@` before an
+attribute. One that ends in `/…` matches everything below it. The report says how each value was handled:
 
 | handling | the value |
 | --- | --- |

@@ -13,8 +13,8 @@ declarations, commercial fields, and a control result without findings.
 A response's `FunctionalReferenceID` is the first half of the statement's id, and the declaration's is the UCR. `ID` is
 the deciding authority's number, and `VersionID` the version decided on. Times are block times.
 
-The profile has no code for recognition, which is described in `AdditionalInformation`. Nor has it one for a refusal
-after acceptance, which becomes a rejection.
+The WCO profile has no status code for the partner's recognition, so read that from the text in `AdditionalInformation`.
+It also has none for a refusal after acceptance, so that is exported with the code of a rejection.
 """
 
 from __future__ import annotations

@@ -10,21 +10,24 @@ file is held.
 
 ### Move existing gateways in
 
-Stop all gateways that have run, and bring their `attachments` folders to one machine. Name them all in one run of
-`comity gateway move-in`, the main gateway's first. It also reads backups of folders. Exit status 1 means that some
-files have no intact copy, and that everything else is stored; `--json` lists them.
+To move gateways from their own folders to shared storage, stop all gateways that have run, and bring their
+`attachments` folders to one machine. Name them all in one run of `comity gateway move-in`, the main gateway's first. It
+also reads backups of folders. Exit status 1 means that some files have no intact copy, and that everything else is
+stored; `--json` lists them.
 
 The gateways that you merge may disagree about legal holds and erasures. These rules then apply:
 
 - A lift ends only the legal holds that it names. Another gateway's legal hold on the same subject stands.
 - An erasure request that is open at one gateway is open.
-- A file that one gateway has erased stays erased. If any legal hold stands, the file is stored first. The gateways then
-  delete it at their start or, if a legal hold covers it, within an hour of the lift.
+- If one gateway has erased a file that another still has, the erasure wins, unless a legal hold covers the file. So
+  while any legal hold is in force, the command stores such files. The gateways delete those that no hold covers at
+  their start, and the others within an hour after the hold is lifted.
 - If one gateway has erased a subject and another has older files about it, a warning tells you to run `comity erase`
   again. Newer files stay.
 - Of a file that is damaged at one gateway, the oldest intact copy is stored.
-- A later run is refused if it brings legal holds, and files that the shared storage has deleted. With `--skip-erased`,
-  those files stay in their folder only.
+- If you move another folder in later, it may have legal holds, and files that the shared storage has already deleted.
+  The command then refuses, because a hold might cover those files. Pass `--skip-erased` to move the rest, and keep the
+  folder, which has their only copy.
 
 Then give every gateway the same storage settings, quotas and retention times, and remove your own gateways from
 `[[attachments.copy.sources]]`. `comity doctor` fails if the gateway's folder has not been moved in, the stores

@@ -108,9 +108,10 @@ def _kind_in(request: Request) -> AttachmentKind:
     summary="Upload a file that a statement names by its hash",
     description=(
         "A device or terminal uploads telemetry and photos; a declarant uploads envelopes, goods lists and sealed "
-        "documents. When the gateway answers, the file is on its disk. You may upload it again. Upload what a "
-        "declaration names before its statement, telemetry before or after. The gateway keeps files for a limited "
-        "time, and has a space limit for each participant."
+        "documents. When the gateway answers, the file is on its disk. You may upload it again. Upload a "
+        "declaration's files before you send its statement. Telemetry may come before or after its statement. The "
+        "gateway keeps files for a limited time (by default, tracks for 400 days and other files for 1,830), and has "
+        "a space limit for each participant."
     ),
     response_model=AttachmentResult,
     openapi_extra=_BODY,
@@ -231,10 +232,11 @@ async def put_attachment_part(
     operation_id="getAttachment",
     summary="A file that a statement names by its hash",
     description=(
-        "For its sender, customs and auditors. Name a `statement` that refers to the file: those who may see it may "
-        "also read telemetry, photos and goods lists, and the declarant its documents. Such a reader gets "
-        "`attachment_not_copied` while the file is on its way. Everybody else gets `not_found`, and so does everybody "
-        "once the file is deleted. `Range: bytes=FIRST-LAST` fetches a part."
+        "The file's sender, customs and auditors may fetch it by its hash alone. Anybody else must also give, as "
+        "`statement`, the id of a statement that names the file and that they may see. That gives access to "
+        "telemetry, photos and goods lists, and gives a declarant its documents. `attachment_not_copied` means that "
+        "the file is still on its way from another gateway, so try again. `not_found` means that you have no access, "
+        "or that the file is deleted. `Range: bytes=FIRST-LAST` fetches a part."
     ),
     response_class=Response,
     responses={
@@ -281,10 +283,11 @@ def _headers_of(entry: AttachmentInfo) -> dict[str, str]:
     operation_id="listAttachments",
     summary="The files about a declaration, a movement or a participant",
     description=(
-        "For customs and auditors: every file that a final statement about the subject names, of all "
-        "versions; envelopes and goods lists about it that no statement names; and, for a participant, the "
-        "files that it uploaded. Never a file that belongs to another subject. `state`: `kept`, `damaged` "
-        "(never served), `deleted` (permanently), `absent` (not yet uploaded or copied to this gateway)."
+        "Customs and auditors use it to see what is stored about a subject, for example before an erasure. It lists "
+        "every file that a final statement about the subject names, of all versions; envelopes and goods lists about "
+        "it that no statement names; and, for a participant, the files that it uploaded. Files that belong to another "
+        "subject are left out. A file's `state` is one of `kept`, `damaged` (never served), `deleted` (permanently), "
+        "`absent` (not yet uploaded or copied to this gateway)."
     ),
     response_model=AttachmentsAbout,
     responses={
@@ -322,9 +325,10 @@ async def list_attachments(
     operation_id="listDeletions",
     summary="The files that this gateway has erased or let expire",
     description=(
-        "For customs and auditors who keep copies of opened values, and must erase them too. A page has up to "
-        f"{_DELETIONS_A_PAGE} deletions. After a restore from a backup, numbers are used again: start from 0 if the "
-        "last deletion that you read has another hash now."
+        "If you keep decrypted copies of sealed values, poll this list to learn which of them you must erase too. It "
+        f"is for customs and auditors. Deletions are numbered, and a page has up to {_DELETIONS_A_PAGE}. A gateway "
+        "that was restored from a backup uses numbers again, so start from 0 if the last deletion that you read has "
+        "another hash now."
     ),
     response_model=Deletions,
     responses={
@@ -393,9 +397,9 @@ async def delete_attachment(
     operation_id="getEnvelopeKeys",
     summary="The authorities' keys, to which envelopes are sealed",
     description=(
-        "The keys of each authority, the present one last. Each names the statement that published it. "
-        "Every participant may fetch the proof of that statement: do not trust a key because this gateway "
-        "shows it."
+        "A declarant needs these public keys to encrypt prices and parties for customs. Each authority's present key "
+        "comes last. A dishonest gateway could show a key of its own, so before you use a key, fetch and verify the "
+        "proof of the statement that published it. Each key names that statement."
     ),
     response_model=EnvelopeKeysDocument,
     responses={200: example(_KEYS_EXAMPLE), **problems("validators_unreachable")},

@@ -76,8 +76,9 @@ _CONTENT_EXAMPLE = {"consignee": "Tacheng Grain Co", "value": {"amount": 594_000
     summary="The documents, envelope and goods list of a declaration",
     description=(
         "For customs, auditors and the declarant. `state`: `available`, `not_copied` (ask again later), `deleted` "
-        "(for ever) or `unreadable` (the sender sealed it wrongly). Names are given to those for whom this gateway "
-        "opens documents, and that is logged. Fetch a file in its sealed form from `/v1/attachments/{sha256}`."
+        "(for ever) or `unreadable` (the sender sealed it wrongly). File names are encrypted too, so you get them "
+        "only if this gateway may decrypt the documents for you. It logs that. Fetch a file in its sealed form from "
+        "`/v1/attachments/{sha256}`."
     ),
     response_model=DeclarationFiles,
     responses={
@@ -136,9 +137,10 @@ def served_media_type(document: Document) -> str:
     operation_id="openContent",
     summary="The content of a declaration, with its sealed fields opened",
     description=(
-        'In the form of a payload, with all goods items; bytes are `{"hex": …}`. Sealed fields are checked against '
-        "their commitments. They are opened for the same callers as documents, and each opening is logged first. "
-        "It is the present content, unless `statement` names an earlier one or a requested amendment."
+        'The answer has the form of a declaration\'s payload, with all goods items, and with bytes as `{"hex": …}`. A '
+        "gateway that has its authority's envelope key decrypts the sealed fields for its own officers and customs "
+        "system, and for the declarant. It logs each opening first, and checks the values against their hashes on the "
+        "ledger. You get the present version, unless `statement` names an earlier one or a requested amendment."
     ),
     response_model=OpenedContent,
     responses={

@@ -43,10 +43,10 @@ _EXAMPLE = {
     operation_id="putErasure",
     summary="Ask this authority to delete files about a subject, or answer such a request",
     description=(
-        "An officer or registrar of either authority sends a request. It deletes nothing: a person of this "
-        "authority must do that. Only officers and registrars of this authority can answer it: that it was "
-        "done, for files that are deleted at this gateway, or why it is refused. When the gateway answers, "
-        "the statement is on its disk. You may send it again."
+        "An officer or registrar of either authority sends a request. It deletes nothing: a person of this authority "
+        "must do that. An officer or registrar of this authority then sends the answer here too. It says either that "
+        "the files are deleted at this gateway, or why the request is refused. Requests and answers are signed "
+        "statements, which the gateway stores before it responds. Sending one twice is safe."
     ),
     openapi_extra=signed_body(
         "A signed `erasure.request`, `erasure.done` or `erasure.refuse`, as `comity erase` makes them."

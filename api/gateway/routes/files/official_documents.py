@@ -117,7 +117,11 @@ def _found(record: _T | None) -> _T:
     "/v1/document-kinds",
     operation_id="getDocumentKinds",
     summary="The kinds of official document, and the goods that need them",
-    description="As both authorities have agreed. Both lists are empty on a network without the contract `document`.",
+    description=(
+        "Official documents are health certificates, permits and the like. The answer lists the kinds and the "
+        "requirements on which both authorities have agreed. Both lists are empty on a network without the contract "
+        "`document`."
+    ),
     response_model=DocumentKinds,
     responses={
         200: example({"kinds": [DEFAULT_KINDS[0].view()], "requirements": [_REQUIREMENT]}),
@@ -191,8 +195,10 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
     operation_id="getDeclarationDocuments",
     summary="The official documents that a declaration needs and has",
     description=(
-        "For the goods that no truck has taken yet. `problems` says what would stop a truck from starting. The cause "
-        "`awaiting_recognition` of the home side's own document does not stop the release."
+        "Use it to check the papers before the next truck is loaded: it covers only the goods that no truck has taken "
+        "yet. `problems` says what would stop a truck from starting. The cause `awaiting_recognition` means that the "
+        "other side has yet to recognise a document. If the exporting side issued that document, the declaration can "
+        "still be released."
     ),
     response_model=RequiredDocuments,
     responses=_COVERAGE_RESPONSES,
@@ -245,8 +251,9 @@ def _documents_view(found: list[Coverage], taken: list[WriteOff], time_ms: int) 
     operation_id="getMovementDocuments",
     summary="The official documents that a truck needs and has",
     description=(
-        "`complete` says whether the documents allow the handover now. `kinds` has those of the declarations that "
-        "the caller may see, and for the carrier and customs also permits and inspection results."
+        "`complete` says whether the documents allow the handover now. `kinds` lists the documents by kind, for those "
+        "of the truck's declarations that the caller may see. The carrier and customs also get the truck's permits "
+        "and inspection results."
     ),
     response_model=RequiredDocuments,
     responses=_COVERAGE_RESPONSES,
@@ -276,7 +283,11 @@ async def _may_see_documents(gateway: Gateway, caller: Principal, ucr: str, carr
     "/v1/movements/{mrn}/obstacles",
     operation_id="getMovementObstacles",
     summary="Whether a truck may cross now, and if not, why",
-    description="By the rule that decides on the crossing pass and the handover. For those who may see the movement.",
+    description=(
+        "Use it to find a problem, such as a missing permit, before the truck reaches the border. The same check "
+        "decides whether the truck gets a crossing pass and can be handed over. It is open to those who may see the "
+        "movement."
+    ),
     response_model=Obstacles,
     responses={**_COVERAGE_RESPONSES, 200: example({"may_cross": False, "obstacles": [_OBSTACLE]})},
 )
@@ -311,8 +322,8 @@ async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
     operation_id="getDocumentStatusProof",
     summary="Proof of the present status of an official document, or that there is none",
     description=(
-        "`comity verify` verifies it offline. For its holders, the agencies that handle its kind, customs and "
-        "auditors; that there is none, for the latter two."
+        "`comity verify` verifies it offline. The document's holders, the agencies that handle its kind, customs and "
+        "auditors may fetch it. Only customs and auditors get a proof that a document does not exist."
     ),
     response_class=Response,
     responses=STATUS_PROOF_RESPONSES,
@@ -329,8 +340,9 @@ async def get_document_status_proof(id: _DocumentInPath, gateway: GatewayDep, ca
     operation_id="openDocumentFile",
     summary="The sealed original or an image of an official document, opened",
     description=(
-        "For the officers, the customs system and the competent agencies of this gateway's authority, and for the "
-        "document's holders unless it is an inspection result. Each opening is logged first."
+        "The gateway decrypts the file and returns it. For the officers, the customs system and the competent "
+        "agencies of this gateway's authority, and for the document's holders unless it is an inspection result. Each "
+        "opening is logged first."
     ),
     response_class=Response,
     responses={

@@ -170,9 +170,10 @@ async def post_document(
     operation_id="sealDeclaration",
     summary="Check an open declaration, seal its commercial fields, and return the payload to sign",
     description=(
-        "For declarants, and for officers who correct a declaration. `problems` has the invalid fields. If there is "
-        "none, the gateway stores the envelope and any goods list. "
-        "With `check_only` it stores nothing; with `leave_open` it seals nothing."
+        "Use it if your program cannot encrypt prices and parties itself. The gateway then sees them. For declarants, "
+        "and for officers who correct a declaration. `problems` has the invalid fields. If there is none, the gateway "
+        "stores the envelope and any goods list. With `check_only` it stores nothing; with `leave_open` it seals "
+        "nothing."
     ),
     response_model=SealedDraft,
     openapi_extra={

@@ -41,9 +41,10 @@ _BODY: dict[str, Any] = {
     operation_id="listWantedAttachments",
     summary="The files that final statements name and this gateway lacks",
     description=(
-        "For customs and auditors, such as the copier of a gateway that this one cannot dial. A page has up to "
-        f"{WANTED_PAGE_FILES} hashes in ascending order; an empty page is the last. A gateway without "
-        "`[attachments.copy]` wants nothing."
+        "Gateways ordinarily fetch files from each other. A gateway that accepts no connections from abroad reads "
+        "this list instead, and uploads the files. It needs the token of customs or an auditor. A page has up to "
+        f"{WANTED_PAGE_FILES} hashes in ascending order, and an empty page is the last. The list is empty unless this "
+        "gateway has the settings `[attachments.copy]`."
     ),
     response_model=WantedAttachments,
     responses={
@@ -68,8 +69,10 @@ async def list_wanted_attachments(
     operation_id="putWantedAttachment",
     summary="Send a part of a file that this gateway lacks",
     description=(
-        "For customs and auditors. A part that does not begin where your earlier ones end is ignored; continue at "
-        "`received_bytes`. The complete file is stored if it has this hash, and belongs to its first signer."
+        "Another gateway uses this to deliver a file that `GET /v1/wanted-attachments` lists, with the token of "
+        "customs or an auditor. A part that does not begin where your earlier ones end is ignored; continue at "
+        "`received_bytes`. The complete file is stored if it has this hash. It belongs to whoever first signed a "
+        "statement that names it, and not to you."
     ),
     response_model=ReceivedPart,
     openapi_extra=_BODY,

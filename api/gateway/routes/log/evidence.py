@@ -29,8 +29,9 @@ router = APIRouter(tags=["evidence"])
     operation_id="listEvidence",
     summary="Evidence: signatures that contradict each other",
     description=(
-        "Bundles that the validators of this authority have made. For customs of either authority and "
-        "auditors; everybody else gets 404."
+        "A validator saves such evidence when it sees, for example, two different histories signed for the same "
+        "ledger. This lists what this authority's validators have saved, and is ordinarily empty. For customs of "
+        "either authority and auditors; everybody else gets 404."
     ),
     response_model=EvidenceList,
     responses={200: example(EXAMPLE_EVIDENCE), **problems(*AUTHENTICATION, "not_found", "validators_unreachable")},

@@ -162,8 +162,9 @@ async def get_trust_file(request: Request, gateway: GatewayDep) -> Response:
     operation_id="getFurther",
     summary="The extra cosigners, and the newest checkpoint that they have cosigned",
     description=(
-        "Extra cosigners are additional keys of validators, such as ML-DSA-44, and outside witnesses. No "
-        "entry needs them to become final. The note satisfies this authority's policy for extra cosignatures."
+        "Extra cosigners are additional keys of validators, such as ML-DSA-44, and outside witnesses. No entry needs "
+        "them to become final. The checkpoint is returned as a signed note, with all the extra cosignatures that this "
+        "authority's policy requires."
     ),
     response_model=FurtherDocument,
     responses={200: example(EXAMPLE_FURTHER), **problems("not_found", "validators_unreachable")},
@@ -185,7 +186,11 @@ async def get_further(gateway: GatewayDep) -> Response:
     "/log/further/checkpoint",
     operation_id="getFurtherCheckpoint",
     summary="The newest checkpoint that the extra cosigners have cosigned, as a signed note",
-    description="The log at the prefix `/log/further` is the same; only its checkpoint is a little older.",
+    description=(
+        "Extra cosignatures, such as ML-DSA, SM2 or GOST, are added after finality, so this checkpoint may be a "
+        "little older than `/log/checkpoint`. If your tlog-tiles client requires them, give it `/log/further` as the "
+        "log's address. The entries and hashes there are the same."
+    ),
     response_class=PlainTextResponse,
     responses={
         200: example(EXAMPLE_CHECKPOINT["note"], media_type="text/plain"),
@@ -222,9 +227,10 @@ TilePath = Annotated[str, Path(description="`<level>/<index>[.p/<width>]`", exam
     operation_id="getTile",
     summary="A tile of hashes, or a bundle of entries",
     description=(
-        "Everybody may read tiles of hashes. Bundles of entries (`/log/tile/entries/…`) need a token of "
-        "customs or an auditor; they are compressed if you accept gzip. You get nothing after the newest "
-        "final checkpoint. Full tiles never change."
+        "These are the files of a C2SP tlog-tiles log, from which a client computes proofs or copies the ledger. "
+        "Everybody may read tiles of hashes. Bundles of entries (`/log/tile/entries/…`) need a token of customs or an "
+        "auditor; they are compressed if you accept gzip. You get nothing after the newest final checkpoint. Full "
+        "tiles never change."
     ),
     response_class=Response,
     responses=_TILE,

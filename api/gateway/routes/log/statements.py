@@ -338,10 +338,10 @@ async def get_statement(
     operation_id="getProof",
     summary="The proof that a statement is final",
     description=(
-        "A C2SP tlog-proof. You can verify it offline with the policy file of either authority, for ever. "
-        "Another validator may give a different proof, which is also valid. With `further=true`, the "
-        "checkpoint in it also has the extra cosignatures, if there is such a checkpoint that includes the "
-        "statement."
+        "The answer is a C2SP tlog-proof, which you can verify offline with the trust file of either authority, at "
+        "any later time. Two validators may give different proofs, and both are valid. If your verifier requires "
+        "extra cosignatures, such as SM2 or GOST, pass `further=true`. The proof then has them, provided that they "
+        "already cover this statement."
     ),
     response_class=PlainTextResponse,
     responses={

@@ -105,8 +105,8 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
     operation_id="listEnrolmentRequests",
     summary="Pending enrolment requests",
     description=(
-        "For registrars of this gateway's authority. A request disappears when the key is enrolled. These are the"
-        " requests that were sent to this gateway, or to one that shares its folder `shared`."
+        "For registrars of this gateway's authority. A request disappears when the key is enrolled. These are the "
+        "requests that were sent to this gateway, or to one that shares its storage."
     ),
     response_model=EnrolmentRequests,
     responses={

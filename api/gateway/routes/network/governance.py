@@ -100,8 +100,9 @@ _EXAMPLE_GOVERNANCE: dict[str, Any] = {
     operation_id="getParameters",
     summary="The governed parameters in force",
     description=(
-        "For everybody. `since` names the proposal, height, block time and statement that set the value; it"
-        " is null if the value is from the beginning. `pending` names the approved proposal that will "
+        "These are the values that both authorities set together, such as tolerances and time limits. Anybody may "
+        "read them. `since` names the proposal, height, block time and statement that set the value; it is null if "
+        "the value has not changed since the network was founded. `pending` names the approved proposal that will "
         "change it."
     ),
     response_model=ParametersDocument,

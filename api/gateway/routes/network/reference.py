@@ -59,8 +59,9 @@ async def get_place(
     operation_id="getGoods",
     summary="A goods code, with its headings",
     description=(
-        "From the operator's table. If a national code is not listed, you get the listed line that it "
-        "extends, such as its first six digits. 404 if there is none, or if this gateway has no such table."
+        "Use it to look up the description of a tariff code, in the table that the gateway's operator has loaded. If "
+        "a national code is not listed, you get the listed line that it extends, such as its first six digits. 404 if "
+        "there is none, or if this gateway has no such table."
     ),
     response_model=GoodsDocument,
     responses={

@@ -211,11 +211,12 @@ async def _archive(gateway: Gateway, size: int, head: dict[str, bytes]) -> Files
     operation_id="getState",
     summary="All records of the state after one block, a page at a time",
     description=(
-        "For customs and auditors; `comity state export --gateway` downloads and verifies it. A page has the number "
-        "of entries up to the end of the block, in eight bytes, and then records in the order of the SHA-256 of their "
-        "keys. Each is the length of the rest (four bytes), the length of the key (two), the key and the value. "
-        "Numbers are big-endian. The last page has no records. Ask for each page within two minutes of the previous "
-        "one, and trust none before all hash to the state root in the block's record."
+        "An audit of one period starts from such a state, instead of executing all earlier entries. For customs and "
+        "auditors; `comity state export --gateway` downloads and verifies it. A page has the number of entries up to "
+        "the end of the block, in eight bytes, and then records in the order of the SHA-256 of their keys. Each is "
+        "the length of the rest (four bytes), the length of the key (two), the key and the value. Numbers are "
+        "big-endian. The last page has no records. Ask for each page within two minutes of the previous one, and "
+        "trust none before all hash to the state root in the block's record."
     ),
     response_class=Response,
     responses={

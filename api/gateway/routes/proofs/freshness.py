@@ -59,9 +59,9 @@ router = APIRouter(tags=["proofs"])
     description=(
         "Send a crossing certificate or a status proof of this ledger; the file takes the place of a token. You get "
         "the SHA-256 of the present value of each record in it, proven under the newest final checkpoint, and a "
-        "consistency proof from the file's checkpoint. You get no value, and the file is not kept. A file without a "
-        "record, such as a proof of absence, is refused. `comity verify --against` sends this request and verifies "
-        "the answer."
+        "consistency proof from the file's checkpoint. If a hash differs from that of the record in your file, the "
+        "file is out of date. You get no record's content, and the file is not kept. A file without a record, such as "
+        "a proof of absence, is refused. `comity verify --against` sends this request and verifies the answer."
     ),
     response_class=Response,
     responses={

@@ -103,7 +103,11 @@ def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
     "/v1/lanes/trucks",
     operation_id="listExpectedTrucks",
     summary="Started trucks that have yet to cross at this terminal",
-    description="For terminals, which may fetch the pass of each in form 3. A page may be empty although more follow.",
+    description=(
+        "A lane polls this list to prepare for an outage. It fetches the crossing pass of each listed truck, in form "
+        "3, which includes the mass, so that it can check the truck offline. Only terminals may ask. A page may be "
+        "empty although more follow, so continue until `next` is null."
+    ),
     response_model=ExpectedTruckPage,
     responses={
         200: example(
@@ -134,8 +138,10 @@ async def list_expected_trucks(
     operation_id="listPlatesInUse",
     summary="Plates of the open movements whose route has this terminal",
     description=(
-        "For terminals. An offline lane never takes such a plate for a misreading of another. While the validators"
-        " rebuild their lists, only movements with a recent statement are listed."
+        "A lane saves this list for an outage. Offline, it tolerates one misread character in a plate, unless the "
+        "plate that it has read is listed here and so belongs to another truck. Only terminals may ask. While the "
+        "validators rebuild their index of movements, as after an upgrade, only movements with a recent statement are "
+        "listed. The answer does not say so, but `comity status` shows the rebuild."
     ),
     response_model=PlatePage,
     responses={200: example({"plates": [{"id": "KZ/778ABC18"}], "next": None}), **_PROBLEMS},

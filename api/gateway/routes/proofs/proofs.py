@@ -32,10 +32,10 @@ router = APIRouter(tags=["proofs"])
 
 _COMMON_PROBLEMS = "bad_request", "bad_identifier", *AUTHENTICATION, "not_found"
 _DESCRIPTION = (
-    "Deterministic CBOR: the record, or that there is none, with its path in the state, the block "
-    "record with its path in the log, and the newest checkpoint that both authorities cosigned. `comity"
-    " verify` verifies it offline with the policy file of either authority. The cosignatures say how "
-    "old it is; it cannot show whether the record has changed since. "
+    "Give this file to somebody who must check the record without access to the ledger. `comity verify` verifies it "
+    "offline with the trust file of either authority. It is deterministic CBOR, with the record, the newest "
+    "checkpoint that both authorities cosigned, and the hashes that link the two. The cosignatures say how old it is; "
+    "it cannot show whether the record has changed since. "
 )
 
 
@@ -58,10 +58,10 @@ STATUS_PROOF_RESPONSES = {
     operation_id="getReceipt",
     summary="A final statement with the COSE receipts of both authorities",
     description=(
-        "A SCITT transparent statement (RFC 9943): the statement as it was signed, with COSE receipts (RFC "
-        "9942) in its unprotected header, as many from each authority as the policy requires. With "
-        "`authority` you get only the receipt of that authority, also while the other one cannot be "
-        "reached. `comity verify` verifies it offline."
+        "Use it if your verifier reads COSE receipts instead of tlog-proofs. The answer is a SCITT transparent "
+        "statement (RFC 9943): the statement as it was signed, with COSE receipts (RFC 9942) in its unprotected "
+        "header, as many from each authority as the policy requires. With `authority` you get only the receipt of "
+        "that authority, also while the other one cannot be reached. `comity verify` verifies it offline."
     ),
     response_class=Response,
     responses={
@@ -107,7 +107,7 @@ async def get_declaration_status_proof(
     summary="Proof of the present state of a movement, or that there is none",
     description=(
         f"{_DESCRIPTION}For its carrier, receiver, truck and terminals, the declarants of its goods, customs and "
-        "auditors; that there is none, for the latter two."
+        "auditors. Only customs and auditors get a proof that there is none."
     ),
     response_class=Response,
     responses=STATUS_PROOF_RESPONSES,

@@ -101,7 +101,8 @@ def _list_query(
     summary="The records of any contract",
     description=(
         "Only those that the caller may see. The most recently changed come first; movements and participants are "
-        "sorted by id, descending. A page may be short or empty although `next` says that there are more."
+        "sorted by id, descending. A page may be short or empty although more follow, so continue until `next` is "
+        "null."
     ),
     response_model=RecordPage,
     responses={
@@ -169,8 +170,9 @@ async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
     operation_id="countRecords",
     summary="How many records of a contract the caller may see, by state",
     description=(
-        "Counting stops at `counted_to`. A party to movements gets the states of those that have not ended. "
-        "Participants are not counted."
+        "Counting stops at the number that the answer gives in `counted_to`, so a count of that size means at least "
+        "so many. A firm that asks about movements gets the states of only those that have not ended. The records of "
+        "participants cannot be counted here."
     ),
     response_model=StateCounts,
     responses={200: example({"states": {"started": 63, "held": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},

@@ -103,9 +103,10 @@ _PROBLEMS = (*AUTHENTICATION, "bad_request", "not_found", "overloaded", "validat
     operation_id="getCitations",
     summary="The previous leg that a declaration cites, and the differences from it",
     description=(
-        "For customs and auditors. The gateway opens the attached crossing certificate, which it logs, and verifies it "
-        "under the trust files in its `other_ledgers`. It then compares goods, masses, counts, vehicles, seals and "
-        "times with the declaration and its movements."
+        "Goods in transit may have crossed an earlier border, which has its own ledger. Their declaration then cites "
+        "that crossing's certificate, and customs and auditors check it here. The gateway decrypts the certificate, "
+        "logs that, and verifies it with the trust files in its setting `other_ledgers`. It then compares goods, "
+        "masses, counts, vehicles, seals and times with the declaration and its movements."
     ),
     response_model=Citations,
     responses={200: example(_EXAMPLE), **problems("bad_identifier", *_PROBLEMS)},
@@ -125,9 +126,11 @@ async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) 
     operation_id="listCitations",
     summary="Onward declarations that need an officer",
     description=(
-        "For customs and auditors: those that are not cleared, and whose citation is invalid, differs or cannot be "
-        "checked, until this gateway's authority answers with a note. Empty if the gateway has no `other_ledgers`. "
-        "The list is cached for two seconds."
+        "For customs and auditors. An onward declaration is one for goods in transit that cites the crossing "
+        "certificate of an earlier border. It is listed if that certificate is invalid, differs from it or cannot be "
+        "checked. It leaves the list when it is cleared, or when this gateway's authority answers with a note. The "
+        "list is empty unless the gateway has the earlier border's trust file in its setting `other_ledgers`. The "
+        "list is cached for two seconds."
     ),
     response_model=CitationQueue,
     responses={200: example({"declarations": [_EXAMPLE], "count": 1}), **problems(*_PROBLEMS)},

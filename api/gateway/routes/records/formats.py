@@ -262,9 +262,8 @@ async def get_notifications(
     operation_id="getGoodsItems",
     summary="All goods items of a declaration, also from its goods list",
     description=(
-        "For those who may see the declaration. The items of a large declaration are in a goods list. If "
-        "this gateway does not have the list yet, or any more, the answer is 404. Hidden fields are left "
-        "out."
+        "For those who may see the declaration. The items of a large declaration are in a goods list. If this gateway "
+        "does not have the list yet, or any more, the answer is 404. Sealed fields are left out."
     ),
     response_model=GoodsItems,
     responses={
@@ -384,9 +383,10 @@ async def _list_formats() -> Response:
     summary="Turn a national declaration, WCO XML or a goods list into a payload that you can sign",
     description=(
         "The format is detected from the content. The gateway signs nothing, sends nothing, and does not keep the "
-        "file. The report says what became of each value. A file is `ready` if the contract accepts its payload. The "
-        "payload is open: seal the fields in `commercial` before you sign it. If a file has a national number, it is "
-        "about the declaration with that number, if you may see it."
+        "file. The report says what became of each value. A file is `ready` if the contract accepts its payload. "
+        "Nothing in the payload is encrypted yet, so seal the fields that `commercial` lists before you sign it, for "
+        "example with `POST /v1/seal/declaration`. If the file has the national number of a declaration that you may "
+        "see, the payload is about that declaration."
     ),
     response_model=ImportReport,
     openapi_extra={

@@ -118,8 +118,9 @@ def _is_truck(gateway: Gateway, caller: Principal) -> bool:
     operation_id="askForPerson",
     summary="Report that the vehicle in a lane needs a person",
     description=(
-        "For terminals of this gateway's authority; its trucks may report a `device`. The gateway keeps the report"
-        " for two minutes: repeat it as long as a person is needed. It changes nothing on the ledger."
+        "A terminal of this gateway's authority calls this to put the vehicle in the officers' queue. A truck of that "
+        "authority may report only a problem with a `device`. The gateway keeps the report for two minutes: repeat it "
+        "as long as a person is needed. It changes nothing on the ledger."
     ),
     openapi_extra={
         "requestBody": {
@@ -171,9 +172,9 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
     operation_id="listGatesThatNeedAPerson",
     summary="Vehicles at gates that need a person",
     description=(
-        "For customs of this gateway's authority. What each gate has read, and what it could not. These are "
-        "the gates that report to this gateway, or to one that shares its folder `shared`. `post` leaves out a gate "
-        "if its enrolment or the movement shows that it is at another post."
+        "For customs of this gateway's authority. Each entry says what the gate has read, and what it could not read. "
+        "You see only the gates that report to this gateway, or to one that shares its storage. `post` leaves out a "
+        "gate if its enrolment or the movement shows that it is at another post."
     ),
     response_model=AttendedGates,
     responses={

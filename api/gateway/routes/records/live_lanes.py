@@ -100,7 +100,11 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
     "/v1/lanes/status",
     operation_id="listLiveLanes",
     summary="Each lane with its truck, its devices, and the trucks that stand aside",
-    description="For officers of this gateway's authority. A lane that is enrolled without a post is at every `post`.",
+    description=(
+        "This is the live view behind the console's page of lanes, for officers of this gateway's authority. A truck "
+        "stands aside when it has left by the side exit to wait for an officer. The filter `post` never hides a lane "
+        "that was enrolled without a post."
+    ),
     response_model=models.LiveLanes,
     responses={
         200: example({"lanes": [{**_LANE, **_STATE, "age_ms": 412, "silent": False}]}),
@@ -147,8 +151,10 @@ async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[
     operation_id="setTruckHold",
     summary="Place or lift this side's hold on a truck",
     description=(
-        "For officers of this gateway's authority. It works without the other side, and changes nothing on the ledger."
-        " Their incident `customs_hold` and their `resume` do the same once the ledger has accepted them."
+        "An officer of this gateway's authority uses it to keep a truck from passing this side's lanes. The hold is "
+        "stored at the gateway and not on the ledger, so it works while the other side is unreachable. An officer's "
+        "signed incident `customs_hold` also places such a hold, and a signed `resume` lifts it, once the ledger has "
+        "accepted them."
     ),
     openapi_extra=_body(models.HoldState, {"held": True}),
     response_model=models.HoldState,
@@ -205,8 +211,9 @@ async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: Calle
     operation_id="listInstructions",
     summary="What the lanes of this gateway's authority tell a truck now",
     description=(
-        "For the movement's carriers and its truck, and for officers of this gateway's authority. Ask the side at whose"
-        " lane the truck stands, and follow only that lane. No instruction is never a permission to go."
+        "For the movement's carriers and its truck, and for officers of this gateway's authority. Ask the side at "
+        "whose lane the truck stands, and follow only that lane. If the answer has no instruction, the truck must not "
+        "take that as permission to go."
     ),
     response_model=models.Instructions,
     responses={

@@ -93,8 +93,12 @@ _BODY = {
     "/v1/routine",
     operation_id="reportRoutine",
     summary="Report which steps a connector takes without officers",
-    description="For customs systems of this gateway's authority. For 30 s, it affects `/v1/work?needs_me=true`, "
-    "and `not_planned` of requests.",
+    description=(
+        "A connector of this gateway's authority calls this, so that officers are not asked to do what it is about to "
+        "do itself. `/v1/work?needs_me=true` then omits those steps, except for the records in `left`. A carrier's "
+        "trip request shows in `not_planned` why the connector has not planned it. A report expires after 30 seconds, "
+        "so it must be repeated."
+    ),
     openapi_extra={"requestBody": {"required": True, "content": {"application/json": _BODY}}},
     response_model=Told,
     responses={

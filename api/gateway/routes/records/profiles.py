@@ -61,8 +61,10 @@ def _refusal(error: FormatError) -> Problem:
     operation_id="completeNationalDraft",
     summary="A country's draft declaration, completed from the importer's profile",
     description=(
-        "As `GET`, with a profile as the body. `filled` lists each value that is not the ledger's, with its source. "
-        "A profile of another importer fills nothing, and a note says so."
+        "The gateway drafts the import declaration from the export on the ledger, for those who may see that. Send "
+        "the importer's profile as the body: a TOML file of the values that are the same for each consignment, such "
+        "as national tariff codes. The gateway fills the draft's gaps from it, and `filled` lists each added value "
+        "with its source. If the profile is another importer's, nothing is added, and a note says so."
     ),
     response_model=NationalDraft,
     openapi_extra=_body("application/toml", {"type": "string"}, _EXAMPLE_TEXT),
@@ -93,7 +95,12 @@ async def post_national_draft(
     "/v1/declarations/{ucr:path}/profile",
     operation_id="makeImporterProfile",
     summary="Make an importer's profile from the import declaration that answered this export",
-    description="For those to whom the gateway opens the declaration's sealed fields. It logs that, and keeps no file.",
+    description=(
+        "Send an import declaration that was filed for these goods. You get a profile: a TOML file of its recurring "
+        "values, with which `POST /v1/declarations/{ucr}/draft` completes the drafts of later consignments. The "
+        "gateway must decrypt the export's sealed fields for this, so the caller must be allowed to read them. It "
+        "logs the opening, and keeps no file."
+    ),
     response_model=ImporterProfile,
     openapi_extra=_body(
         "application/json", ProfileRequest.model_json_schema(), {"name": "filed.xml", "declaration": "PERlY01l"}

@@ -154,9 +154,9 @@ async def get_movement(
     operation_id="listMovements",
     summary="Movements that the caller may see",
     description=(
-        "Sorted by MRN, unless you select a vehicle or a period of planning. "
-        "A page may have fewer records than `limit`, or none, although `next` says that "
-        "there are more. `limit` is at most 200, unless this gateway has another setting."
+        "Sorted by MRN, unless you select a vehicle or a period of planning. A page may be short or empty although "
+        "more records follow, so continue until `next` is null. `limit` is at most 200, unless this gateway has "
+        "another setting."
     ),
     response_model=MovementPage,
     responses={

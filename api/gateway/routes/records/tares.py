@@ -68,7 +68,11 @@ _PROBLEMS = ("bad_request", *AUTHENTICATION, "not_found", "validators_unreachabl
     "/v1/tare-lists",
     operation_id="readTareList",
     summary="Turn a spreadsheet of tares into the caller's next steps in the register",
-    description="For officers. The gateway signs and keeps nothing. docs/reference/console.md names the columns.",
+    description=(
+        "Officers use it to attest the empty masses (tares) of many vehicles at once. The answer says what the "
+        "officer has to sign for each row. The gateway itself signs nothing, and does not keep the file. "
+        "docs/reference/console.md names the columns."
+    ),
     response_model=TareList,
     openapi_extra={"requestBody": {"required": True, "description": "A workbook (.xlsx) or CSV.", "content": _CSV}},
     responses={
@@ -145,7 +149,10 @@ def _faulty(problem: Message) -> dict[str, Any]:
     "/v1/movements/{mrn}/attested-tare",
     operation_id="getAttestedTare",
     summary="The tare that a truck would have with another tractor or trailer",
-    description="For customs and auditors. It includes the containers, and follows the register of the departure side.",
+    description=(
+        "Customs and auditors can look this up before a movement's vehicle is changed. The tare is the empty mass, "
+        "including the containers, according to the departure side's register of attested vehicles."
+    ),
     response_model=AttestedTare,
     responses={200: example({"tare_g": 16_200_000}), **problems(*_PROBLEMS, "bad_identifier")},
 )

@@ -132,10 +132,10 @@ _SCHEMA["properties"]["statements"]["items"] = _SCHEMA.pop("$defs")[UnsignedStat
     operation_id="tryStatements",
     summary="What would happen if the caller signed these statements now",
     description=(
-        f"The contracts execute up to {MAX_TRIAL_STATEMENTS} unsigned statements in order, on the current state. "
-        "Nothing is recorded, and another statement may still come first. The gateway's own checks of files and "
-        "code lists are not part of it. A new record is tried as if its number were free, unless the caller may see "
-        "the record that has it."
+        f"Use it to preview a decision before you sign it. The contracts execute up to {MAX_TRIAL_STATEMENTS} "
+        "unsigned statements in order, on the current state, and nothing is recorded. The real statement can still "
+        "fail, because another may come first, and because a trial skips the gateway's checks of files and code "
+        "lists. Nor does a trial reveal that an identifier is taken by a record which you may not see."
     ),
     response_model=TrialResults,
     openapi_extra={

@@ -67,9 +67,10 @@ async def verdicts_of(
     operation_id="getVerdicts",
     summary="Whether trips are in order, by MRN",
     description=(
-        "Each is the verdict that the caller's own crossing certificate would have now, without its proof. "
-        "A trip that does not exist, or that the caller may not see, is left out. For a trip from before `escort` 4, "
-        "only the certificate also judges the statements about its declarations."
+        "Each is the verdict that the caller's own crossing certificate would have now, without its proof. A trip "
+        "that does not exist, or that the caller may not see, is left out. For a trip that ran under version 1 to 3 "
+        "of the contract `escort`, fetch the certificate: it also judges the statements about the trip's "
+        "declarations, so its verdict may differ."
     ),
     response_model=TripVerdicts,
     responses={

@@ -41,7 +41,10 @@ class DeclarationWhereabouts(Model):
     "/v1/declarations/{ucr:path}/summary",
     operation_id="getDeclarationSummary",
     summary="How much of a declaration's goods is where now",
-    description="The sum of the summaries of its loaded trucks. For those who may see the declaration.",
+    description=(
+        "Use it to follow a lot that travels on several trucks. It adds up the masses of all loaded trucks by status, "
+        "such as under way, crossed or lost. For those who may see the declaration."
+    ),
     response_model=DeclarationWhereabouts,
     responses={
         200: example({"masses_g": {"crossed": 26_000_000, "seized": 4_000_000}, "not_shipped_g": 0, "remaining_g": 0}),

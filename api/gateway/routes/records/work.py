@@ -133,9 +133,10 @@ Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the 
     operation_id="listDeclarations",
     summary="Declarations, by status, recognition and side",
     description=(
-        "Customs and auditors get all; a declarant and a carrier get their own. Those that have not changed"
-        " for the longest time come first: they may wait for a decision. Without `month`, `post` leaves out those "
-        "whose goods go through other posts only."
+        "Customs and auditors get all; a declarant and a carrier get their own. Those that have not changed for the "
+        "longest time come first: they may wait for a decision. The filter `post` leaves out declarations whose goods "
+        "go only through other posts. With `month`, you get instead the declarations behind that month's trade "
+        "statistics."
     ),
     response_model=DeclarationPage,
     responses={
@@ -336,9 +337,9 @@ async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, ca
     operation_id="getPossible",
     summary="A record, and what the caller may sign about it now",
     description=(
-        "It follows from the contract in force: role, side, state, and the conditions that depend only on "
-        "the record. A statement that is listed can still be rejected because of its content. One with "
-        "`refused` would be rejected."
+        "Use it to decide which actions to offer a user. The gateway checks the caller's role and side, the record's "
+        "state, and the contract's conditions that depend only on the record. A statement that is marked `refused` "
+        "would be rejected now. Any other can still be rejected because of what you put in it."
     ),
     response_model=PossibleDocument,
     responses={
@@ -382,10 +383,10 @@ async def get_possible(
     operation_id="getCounts",
     summary="How many movements and declarations there are in each state",
     description=(
-        "For customs of either authority and auditors. Counts unfinished movements by state, and "
-        f"declarations that await the home authority's decision by status. Counting stops at {COUNT_LIMIT}. "
-        "The counts are cached for two seconds. With `post`, the movements are those of that post; these "
-        "declarations have no post yet."
+        "For customs of either authority and auditors. Counts unfinished movements by state, and declarations that "
+        f"await the home authority's decision by status. Counting stops at {COUNT_LIMIT}. The counts are cached for "
+        "two seconds. The filter `post` applies only to the movements, because a declaration that awaits a decision "
+        "has no post yet."
     ),
     response_model=CountsDocument,
     responses={

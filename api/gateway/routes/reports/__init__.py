@@ -2,8 +2,9 @@
 
 ## From a figure to its records
 
-In the console, click the figure. Elsewhere, use these [routes](docs/reference/http.md) under `/v1/statistics`, commands
-and [tables](docs/reference/tables.md). To compare two gateways, ask both for the same `size`.
+To see the trips or declarations behind a figure, click it in the console. Elsewhere, use these
+[routes](docs/reference/http.md) under `/v1/statistics`, commands and [tables](docs/reference/tables.md). To compare two
+gateways, ask both for the same number of log entries (`size`).
 
 | figure | route | its records | from an archive | in the tables |
 | --- | --- | --- | --- | --- |
@@ -18,6 +19,7 @@ Dwell times exclude unfinished intervals. `GET /v1/movements?state=at_border` li
 
 ## Baselines
 
-The console compares a post's time at the border with an earlier one only if the operator sets
-[`baselines`](docs/reference/configuration.md#gatewaytoml). Use a median of the same interval at the same post.
+To show whether waiting has become shorter, the console can compare a post's time at the border with an earlier
+measurement. The operator enters that in [`baselines`](docs/reference/configuration.md#gatewaytoml). Use a median of the
+same interval at the same post.
 """

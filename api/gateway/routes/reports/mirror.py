@@ -57,9 +57,10 @@ _MIRROR = {
     operation_id="getMirror",
     summary="Declared goods beside the partner's recognition and the importers' figures",
     description=(
-        "For customs and auditors. The figures of `GET /v1/statistics/trade`, where what is not recognised is either "
-        "undecided or contested. A heading that only importers use has 0 `declarations`. `name` comes from the "
-        "operator's table of goods codes."
+        "For customs and auditors. Use it to compare what exporters and importers have declared under each tariff "
+        "heading. It extends `GET /v1/statistics/trade` with the importers' masses, and divides the goods that are "
+        "not recognised into undecided and contested ones. A heading that only importers use has 0 `declarations`. A "
+        "heading's `name` comes from the operator's table of goods codes."
     ),
     response_model=MirrorDocument,
     responses={200: example({"size": 4712, "figures": [_MIRROR]}), **problems(*PROBLEMS)},

@@ -155,12 +155,11 @@ Interval = Literal[
     operation_id="getDwellTimes",
     summary="How long border crossings took, by post, side, interval and day",
     description=(
-        "For customs of either authority and auditors. Computed only from final entries."
-        " So both authorities, and `comity dwell` with an archive, give the same bytes for the same `size`."
-        " An interval "
-        "belongs to the day on which it ended: the UTC day, or with `utc_offset_min` that of another official time. "
-        "Percentiles are nearest-rank. docs/reference/figures.md defines each "
-        "interval."
+        "For customs of either authority and auditors. An interval is the time between two steps of a crossing, such "
+        "as the offer and the answer to it. The figures come from the first `size` final entries of the log. So for "
+        "the same `size`, both authorities get identical results, and so does `comity dwell` with an archive. An "
+        "interval belongs to the day on which it ended: the UTC day, or with `utc_offset_min` that of another "
+        "official time. Percentiles are nearest-rank. docs/reference/figures.md defines each interval."
     ),
     response_model=DwellTimes,
     responses={
@@ -202,9 +201,9 @@ async def get_dwell_times(gateway: GatewayDep, caller: CallerDep, within: Within
     operation_id="getPassages",
     summary="The movements that a dwell time counts, the longest first",
     description=(
-        "For customs of either authority and auditors. Ask with the days, the post and the `size` of the figure. "
-        "Percentiles are nearest-rank, so each figure is the time of one of these movements: of n, the median is "
-        "number ⌈n/2⌉ from the end."
+        "For customs of either authority and auditors. Use it to see the trucks behind a figure of `GET "
+        "/v1/statistics/dwell`, by passing the same days, post and `size`. Percentiles are nearest-rank, so each "
+        "figure is the time of one of these movements: of n, the median is number ⌈n/2⌉ from the end."
     ),
     response_model=PassageTimes,
     responses={200: example(_EXAMPLE_PASSAGES), **_DWELL_PROBLEMS},
@@ -246,8 +245,9 @@ async def get_passages(
     operation_id="getBorderTime",
     summary="The median time at the border, of both directions together",
     description=(
-        "For customs and auditors. The median of the interval `border`, with each truck counted once. `baseline` is "
-        "null unless the operator has set one for this post."
+        "For customs and auditors. The time is the interval `border` of `GET /v1/statistics/dwell`, with each truck "
+        "counted once. `baseline` is an earlier median to compare it with, and is null unless the operator has "
+        "configured one for this post."
     ),
     response_model=_BorderTime,
     responses={
@@ -294,10 +294,9 @@ def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int,
     summary="What was declared, and how much of it the other side has recognised",
     description=(
         "For customs of either authority and auditors. By month of lodging, heading of the Harmonized System, and "
-        "direction: net masses in grams, without transit (docs/reference/figures.md). These are sums over the "
-        "present records, so two gateways give the "
-        "same bytes for the same `size`, and so does `comity trade` with an archive. If the two columns differ, "
-        "`/v1/declarations` lists the declarations."
+        "direction: net masses in grams, without transit (docs/reference/figures.md). For the same number of log "
+        "entries (`size`), every gateway gives the same result, and so does `comity trade` with an archive. If less "
+        "was recognised than declared, ask `/v1/declarations` with `month` for the declarations behind the figure."
     ),
     response_model=TradeStatistics,
     responses={

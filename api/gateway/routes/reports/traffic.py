@@ -212,7 +212,10 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[l
     "/v1/statistics/traffic/crossings",
     operation_id="listCrossings",
     summary="The crossings that the traffic of some days counts, the latest first",
-    description="For customs and auditors. A page may be short or empty although `next` says that there are more.",
+    description=(
+        "For customs and auditors. Use it to see the trucks behind a figure of `GET /v1/statistics/traffic`. A page "
+        "may be short or empty although more follow, so continue until `next` is null."
+    ),
     response_model=CrossingPage,
     responses={200: example({"crossings": [_CROSSING], "next": None}), **problems(*PROBLEMS, "bad_cursor")},
 )
@@ -245,8 +248,9 @@ async def list_crossings(
     operation_id="getForeignVehicles",
     summary="The foreign vehicles that are in each country, the longest stay first",
     description=(
-        "For customs and auditors. A vehicle is where its last recorded crossing took it, so one that has left without "
-        "a movement on this ledger is still listed. `post` selects by that crossing."
+        "For customs and auditors. A vehicle is where its last recorded crossing took it, so one that has left "
+        "without a movement on this ledger is still listed. With `post`, you get the vehicles whose last crossing was "
+        "at that post."
     ),
     response_model=ForeignVehicles,
     responses={200: example({"vehicles": [_VEHICLE]}), **problems(*PROBLEMS)},

@@ -11,8 +11,9 @@ An importer may declare a lower value than the exporter did. `--values` looks fo
 changed in the period. Its thresholds are assumptions, and come from no real data. Sealed values are never written to
 the HTML page or to `--tables`.
 
-A gap is added to the total only in the period in which it first appears. It can be added twice if its import is
-cancelled, and declared again in a later month.
+The report adds up the gaps between export and import values. Each is counted only in the period in which it first
+appears, so you can add the periods' totals. The exception is an import that is cancelled, and declared again in a later
+month: its gap can be counted twice.
 
 An import may cover only part of the export, such as 10 t of 30 t. It is then listed only if it is worth less than the
 cheapest 10 t of the export. That needs the import's net mass and, if the export has several items, the mass and value
