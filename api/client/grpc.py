@@ -2,13 +2,15 @@
 
 ## DeviceClient
 
-`DeviceClient` sends statements that you have already signed, over gRPC. It queues them in memory, like a connection
-without a folder. It has no key and no trust file, so it signs nothing again and verifies no proof. A rejection is
-raised at once, unless the statement has overtaken an older one that it may need. To survive a restart, save
-`unanswered`, or use a connection with an outbox.
+`DeviceClient` sends statements that you have already signed, over gRPC. Its queue is only in memory. It has no key and
+no trust file, so it signs nothing again and verifies no proof. A rejection is ordinarily raised at once. But if a
+statement is rejected as too early while an older one is still unsent, the client keeps it and tries again.
 
-If a gateway of 0.6.0 or later refuses a token for its date, it sends its own time as `comity-time-ms` in the trailing
-metadata. The client dates its next tokens by that clock.
+The queue is lost when the program ends. Either save the statements in `unanswered` and send them after the restart, or
+use `connect(..., outbox=FOLDER)` instead, which queues on disk.
+
+A device with a wrong clock can still read. If a gateway of 0.6.0 or later refuses a read token for its date, it sends
+its own time as `comity-time-ms` in gRPC's trailing metadata, and the client dates its next tokens by that.
 """
 
 from __future__ import annotations

@@ -235,7 +235,7 @@ def _contract(contract: Contract) -> Iterator[str]:
     where = contract.record.key("X").removesuffix("X")  # a key may escape other characters than letters
     yield (
         f"{contract.title}. When you sign a statement of this contract, give the record's {contract.subject.noun} as "
-        f"its *subject*. The ledger stores the record under `{where}` and that subject, which is its name in proofs."
+        f"its *subject*. In a proof, you can recognise such a record by its key, which begins with `{where}`."
     )
     yield ""
     newest = CONTRACTS[(contract.name, newest_versions()[contract.name])]

@@ -2,22 +2,27 @@
 
 ## Connections
 
-A connection has a handle for each record: `movement(mrn)`, `declaration(ucr)`, `document(id)`, `enrolment(id)`,
-`trip(reference)` and `proposal(id)`. `submit(kind, subject, payload)` takes any kind of statement by name.
+You read a record and sign its steps through a *handle*, which you get from the connection: `movement(mrn)`,
+`declaration(ucr)`, `document(id)`, `enrolment(id)`, `trip(reference)` and `proposal(id)`.
+`submit(kind, subject, payload)` takes any kind of statement by name.
 
-Give it the addresses of one authority's gateways. It stays with one that works, and tries the next after a failure.
-A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, give `verify`
-its file; gRPC reads
-the file that `GRPC_DEFAULT_SSL_ROOTS_FILE_PATH` names. If a gateway refuses a token for its date, tokens follow that
-gateway's clock. Statements never do. Threads may share a blocking connection, and over HTTP it also works after `fork`.
+Give `connect` the addresses of one authority's gateways. It stays with one that works, and tries the next after a
+failure. A `grpcs://` or `grpc://` address is used only for sending, so name an HTTP address too. For a private CA, give
+`verify` its file; gRPC reads the file that `GRPC_DEFAULT_SSL_ROOTS_FILE_PATH` names.
 
-A call ends within `timeout_s`, all its requests together. If its statement has no verdict by then, it stays queued.
-To wait again, repeat the call with its `idempotency_key`. Without a key, every call is a new event, with one exception.
-A connection without a folder takes an equal call for a repetition if it is the next about its subject, comes within ten
-minutes, and the first one failed without a receipt.
+If your clock is so wrong that a gateway refuses your read token, the connection dates its tokens by that gateway's
+clock. It still dates statements by yours. Threads may share a blocking connection, and over HTTP it also works after
+`fork`.
 
-`events` and `endings` wait out any outage, and so does a list after its first page. `retry` limits that.
-A result is read from the stream of events too, so a proxy must not buffer `/v1/events`.
+A call ends within `timeout_s`, all its requests together. If its statement is neither recorded nor refused by then, it
+stays queued. To wait again, repeat the call with its `idempotency_key`. Without a key, every call is a new event, with
+one exception. If the connection has no `outbox` folder, and a call has failed without a `receipt`, you can repeat it
+unchanged within ten minutes. That counts as the same event, provided that you made no other call about that record in
+between.
+
+The streams `events` and `endings` reconnect for as long as an outage lasts, and so does a list after its first page.
+Pass `retry` to make them give up sooner. A call that signs also learns its result from the stream of events, so a proxy
+must not buffer `/v1/events`.
 
 ### What is verified
 

@@ -12,15 +12,15 @@
 | an officer ends a control | `correct=REASON, version=N` | `--correct`, `--version` | `control_result` |
 | an officer corrects after release | the same | the same | `correct` |
 
-`attach` takes a list of files, such as invoices, which are sealed for customs.
-A new version replaces the whole content, so repeat its `overrides` and files. What the present version seals beyond
-the default is sealed again.
+`attach` takes a list of files, such as invoices, which are sealed for customs. A new version replaces the whole
+content, so repeat its `overrides` and files. If the present version has further sealed fields besides parties and
+prices, the new one seals them too.
 
 Repeating a call is safe, also from several workers at once: each gets the first result. It raises `Misuse` if the
-lodged declaration or the pending amendment differs. It also does if the same amendment has since been refused or
-replaced, so that a restarted program undoes nothing; another reason requests it anew. An amendment or a correction is
-recognised only by the `.openings` and `.hashes` in `out`, so workers must share that folder. Back it up, because
-repeating a call does not restore them.
+lodged declaration or the pending amendment differs. It also raises `Misuse` if the same amendment has since been
+refused or replaced, so that a restarted program undoes nothing. To request that amendment again on purpose, give
+another reason. An amendment or a correction is recognised only by the `.openings` and `.hashes` in `out`, so workers
+must share that folder. Back it up, because repeating a call does not restore them.
 
 A handle's `lodge`, `request_amendment`, `control_result` and `correct` sign their content as given. They issue an
 `UnsealedWarning` if parties or prices are readable, unless you pass `in_the_open=True`.

@@ -2,9 +2,10 @@
 
 ### Planning
 
-`connection.plan(...)` makes the MRN, and `movement(mrn).plan(...)` takes yours. Both have the defaults of `comity
-movement plan`, on the gateway's word. A handle's plan gets none if it states its declarations, vehicle, carrier,
-containers, posts, route, width and time to the border, and neither do `sign` and `queue`, which use no network.
+`connection.plan(...)` makes the MRN, and `movement(mrn).plan(...)` takes yours. Like `comity movement plan`, both fill
+in what you leave out, such as the carrier and the route, from unverified answers of the gateway. `movement(mrn).plan`
+fills in nothing if you state the declarations, vehicle, carrier, containers, posts, route, width and time to the
+border. With `sign` and `queue`, which use no network, you must state everything.
 
 Give `connection.plan` an `idempotency_key`, such as your order number. The same participant and key always get the same
 MRN, so a retry cannot plan twice. Without a key, a new plan warns if its vehicle has an open or queued trip.

@@ -6,10 +6,10 @@ them. `database` keeps the file, and has `repair` replace a damaged one.
 
 ## The outbox
 
-A connection queues every statement before it sends it. With `outbox=folder`, the statement and its photo are written in
-one SQLite transaction before the call goes on. Threads and processes may share the folder, which must be on a local
-disk. An open connection also sends what another process of the same participant has left there. Without a folder the
-queue is in memory, and ends with the program.
+A connection queues every statement before it sends it. That queue is its *outbox*. With `outbox=folder`, the statement
+and its photo are written in one SQLite transaction before the call goes on. Threads and processes may share the folder,
+which must be on a local disk. An open connection also sends what another process of the same participant has left
+there. Without a folder the queue is in memory, and ends with the program.
 
 To see whether everything has been sent, read `waiting`, which is the number of queued statements and files. `flush`
 returns True when nothing waits, even if something was refused, so read `refused` too. A refusal stays there until you
@@ -30,8 +30,8 @@ recorded can therefore disturb the order, but cannot make the sender forget the 
 
 To make a call safe to repeat, give it an `idempotency_key`: any text, such as an order number, that identifies this
 event of this record. It need not be secret. A second call with that key records nothing, and fails if its fields
-differ. This also works after a crash and without a folder, because the statement's unique id (`cti`) is derived from
-the key.
+differ. This also works after a crash and without an `outbox` folder, because the statement's unique id (`cti`) is
+derived from the key.
 
 ### A thin link
 
@@ -40,8 +40,9 @@ carries at most 16 KiB. Each later one carries what the link has just managed in
 halves the size, and after a proxy's `413` it stays near what passes. One statement is never split, and a gateway waits
 ten seconds for it. One proof and one tile of the log verify up to 256 statements.
 
-Photos and telemetry are uploaded in parts of such a size, and give way to a backlog of statements. The gateway keeps
-the parts, so an upload resumes after a failure or a restart. A gateway without that route gets each file whole.
+Photos and telemetry are uploaded in parts whose size adapts to the link in the same way, and give way to a backlog of
+statements. The gateway keeps the parts, so an upload resumes after a failure or a restart. A gateway of 0.6.0 or
+earlier cannot take parts, and gets each file whole.
 
 ### A full disk
 
@@ -49,10 +50,11 @@ A full disk must not keep a truck from reporting an incident. So the outbox rese
 backlog. It uses that space only for incidents, and to note what it has sent. Queueing any other statement raises
 `OSError` until there is room for the whole reserve again.
 
-If an incident cannot be stored even so, or the outbox stays locked for two seconds, it is sent from memory, ahead of
-all that is on disk. `movement.incident()` then works as usual. On a blocking connection, `queue.incident()` waits up to
-`timeout_s`, and returns once the ledger has it. Otherwise it raises `OSError`, as it does at once under asyncio and in
-an `OnboardDevice`. The incident is still sent while the program runs, and an equal call meanwhile adds no second one.
+If an incident does not fit into the reserve, or the outbox stays locked for two seconds, it is sent from memory, ahead
+of all that is on disk. `movement.incident()` then works as usual. On a blocking connection, `queue.incident()` waits up
+to `timeout_s`, and returns once the ledger has it. Otherwise it raises `OSError`, as it does at once under asyncio and
+in an `OnboardDevice`. The incident is still sent while the program runs, and an equal call meanwhile adds no second
+one.
 
 ### Damage
 

@@ -17,12 +17,13 @@ A statement keeps its original date, unless the ledger refuses that date, as aft
 the gateway's date. A position, or a `reach_border` with a position, gets the time at which that position was measured.
 Any other statement with such a date is refused.
 
-The web console treats failures by the same table. Where that says "too early" or "sign again", it keeps the statement
-for an hour. It signs only at a click, so it refuses at once what has a wrong date, or a revoked or expired key. Its
-page of signed statements keeps refused statements and files until their signer discards them.
+The web console handles failures as in the table above, and keeps a statement for an hour in the cases "too early" and
+"sign again". But it cannot sign again without its user, so a statement with a wrong date, or a revoked or expired key,
+fails at once. Its page of signed statements keeps refused statements and files until their signer discards them.
 
-Some rejections may pass, such as that of a step which came too early. A connection without an outbox folder does not
-wait for that: a call that waits for its result raises the rejection at once.
+A step that is rejected because it came too early may be accepted later. With an `outbox` folder, the connection keeps
+it and tries again. Without one, a call that waits for its result raises the rejection at once, and you must repeat the
+call later.
 """
 
 from __future__ import annotations

@@ -16,8 +16,9 @@
 //   `Unavailable` are kinds of the last.
 // - It has one gateway, no outbox and no idempotency keys, and sends nothing before the gateway has accepted its token.
 // - A photo is uploaded before its statement. While the upload fails, the statement is not sent.
-// - A statement without a verdict stays in `unconfirmed`, for `send`. An equal call also sends it again, unless a newer
-//   call about its subject has been recorded since. `classify(error)` returns the verdict.
+// - If a call fails before its statement is recorded or refused, the statement stays in `unconfirmed`. Pass it to
+//   `send` to try again. Repeating the call unchanged does the same, unless a newer call about that record has been
+//   recorded since. `classify(error)` says whether trying again can help.
 // - `connect`, and every call and iterator, takes an `AbortSignal` as the option `signal`. A statement's method takes
 //   it after the fields: `arrive({}, { signal })`.
 // - A page must come over HTTPS or from `localhost`, and the gateway must list its origin in `cors_origins`.
