@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import subprocess
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from comity._ledger.merkle import TILE_WIDTH, leaf_hash
 from comity._ledger.statement import Statement
@@ -27,19 +29,31 @@ READY_TIMEOUT_S: Final = 30.0
 EXPORT_TIMEOUT_S: Final = 300.0
 
 
-def export_all(cluster: Cluster, directory: Path) -> tuple[list[ArchiveView], dict[str, str]]:
-    """Export and audit every validator's archive. Also return the validators that failed, with reasons."""
+class Export(NamedTuple):
+    validator: str
+    archive: Path
+    policy: Path
+
+
+def export_all(cluster: Cluster, directory: Path) -> tuple[list[Export], dict[str, str]]:
+    """Export every validator's archive. Also return the validators that failed, with reasons."""
     directory.mkdir()
-    views, missing = [], {}
+    exports = []
+    missing = {}
     for validator in cluster.network.validators:
         try:
-            views.append(_export(cluster, validator, directory))
+            exports.append(_export(cluster, validator, directory))
         except (ClusterFailed, subprocess.TimeoutExpired) as error:
             missing[validator.name] = f"no archive could be had: {error}"
-    return views, missing
+    return exports, missing
 
 
-def _export(cluster: Cluster, validator: NetworkValidator, directory: Path) -> ArchiveView:
+def audit_all(exports: Sequence[Export]) -> list[ArchiveView]:
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        return list(pool.map(lambda export: _audited(*export), exports))
+
+
+def _export(cluster: Cluster, validator: NetworkValidator, directory: Path) -> Export:
     gateway = next(item for item in cluster.network.gateways if item.authority == validator.authority)
     if cluster.nodes[gateway.name].running:
         cluster.stop(gateway.name)
@@ -75,7 +89,7 @@ def _export(cluster: Cluster, validator: NetworkValidator, directory: Path) -> A
             "--key",
             str(authority.key("registrar")),
         )
-        return _audited(validator.name, archive, policy)
+        return Export(validator.name, archive, policy)
     finally:
         node.terminate()
         node.kill()
@@ -91,13 +105,11 @@ def _comity(*arguments: str) -> None:
 
 
 def _audited(name: str, archive: Path, policy: Path) -> ArchiveView:
-    done = subprocess.run(
-        comity_command("audit", str(archive), "--policy", str(policy), "--json", "--jobs", "1"),
-        capture_output=True,
-        text=True,
-        timeout=EXPORT_TIMEOUT_S,
-        check=False,
-    )
+    command = comity_command("audit", str(archive), "--policy", str(policy), "--json", "--jobs", "1")
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, timeout=EXPORT_TIMEOUT_S, check=False)
+    except subprocess.TimeoutExpired as error:
+        return read_archive(name, archive, False, str(error))
     detail = "" if done.returncode == 0 else _first_fault(done.stdout) or done.stderr.strip()[-300:]
     return read_archive(name, archive, done.returncode == 0, detail)
 

@@ -13,7 +13,7 @@ from typing import Final
 
 from tests.benchmarks.shape import PRODUCTION, Shape
 from tests.chaos import conditions, faults
-from tests.chaos.archives import entries_of, export_all, read_archive
+from tests.chaos.archives import audit_all, entries_of, export_all, read_archive
 from tests.chaos.checker import ArchiveView, Evidence, Violation, check
 from tests.chaos.cluster import Cluster, ClusterFailed
 from tests.chaos.faults import Fault, Hands, Held, resolve
@@ -283,11 +283,12 @@ def perform(
         try:
             asyncio.run(all_of_it())
             say("exporting and auditing the archive of every validator")
-            archives, missing = export_all(cluster, directory / "archives")
+            exports, missing = export_all(cluster, directory / "archives")
             for name, why in missing.items():
                 outcome.unwell.setdefault(name, why)
             stop_all(cluster, outcome)
             kept = conflicts(cluster)
+            archives = audit_all(exports)  # running validators would take most of the processor for their scrubs
         finally:
             outcome.counts = dict(sorted(load.counts.items()))
             outcome.packets = dict(cluster.packets)
