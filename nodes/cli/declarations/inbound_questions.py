@@ -82,6 +82,10 @@ def _question_lines(ucr: str, declared: _View) -> Iterator[str]:
     trucks = " ".join(declared["movements"])
     yield f"{number} refused the goods of {trucks}, but a release may have them. Do they stay refused?"
     yield f"no:  {on_cancellation} --none"
+    if len(declared["movements"]) > 1:
+        yield "With --none, all of these trucks are freed."
+        yield f"only some: {on_cancellation} MRN..."
+        yield "Give the trucks that stay refused. The others are freed."
     if question["needs_repeat"]:
         yield f"yes: {on_cancellation} {trucks}"
     else:

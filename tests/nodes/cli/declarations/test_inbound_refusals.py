@@ -94,6 +94,15 @@ def test_the_printed_answers_end_the_question_after_a_release(lot, serial, word,
     assert (lot.verdicts(), lot.partners_tasks()) == ([verdict] * 2, [])
 
 
+@pytest.mark.parametrize("serial", [1, 2])
+def test_a_printed_answer_frees_only_some_of_the_refused_trucks(lot, serial):
+    lot.declare(serial)
+    done = run("release", number(serial), "--ucr", lot.ucr)
+    assert "With --none, all of these trucks are freed." in done.stderr
+    answer(done, "only some", lot.trucks[1])
+    assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "no"], [])
+
+
 @pytest.mark.parametrize(("flag", "verdict"), [("--free", "yes"), ("--keep-refused", "no")])
 def test_one_command_assigns_a_release_and_settles_every_refusal_of_its_truck(lot, flag, verdict):
     lot.declare(1, "cancel")
