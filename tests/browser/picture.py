@@ -116,6 +116,7 @@ def take_refusal_picture(corridor: Corridor, computers: Computers) -> None:
     page = computers.enter(corridor, authority=CN, link=link, viewport={"width": 1440, "height": 960})
     page.locator("[data-task=refuse]").nth(1).click()
     page.select_option("[name='#import']", number)
+    page.get_by_label("None: only this truck").check()
     give_reason(page, "health")
     page.click("[data-review]")
     expect(page.locator(".prediction")).to_contain_text("NOT IN ORDER")

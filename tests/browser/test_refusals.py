@@ -168,6 +168,40 @@ def test_a_decision_on_one_truck_ends_no_check_of_another_unasked(computers, cor
     lot.sign(page, ["no", "no"])
 
 
+def answer_other_trucks(page, label):
+    """The form must not go on to its review without this answer."""
+    page.click("[data-review]")
+    expect(page.locator(".error-summary")).to_contain_text("Other trucks with goods of this import")
+    page.get_by_label(label).check()
+
+
+def test_a_decision_under_an_import_that_names_no_truck_asks_for_its_trucks(computers, corridor):
+    lot = Lot(corridor, 3)
+    page = computers.enter(corridor, authority=CN)
+
+    def decide_under_new_import(task):
+        number = import_number(corridor)
+        lot.report(number, "declare", "control")
+        go(page, address("declaration", lot.ucr))
+        page.locator("#trucks tr", has_text=lot.plates[1]).locator(f"[data-task={task}]").click()
+        page.select_option("[name='#import']", number)
+
+    decide_under_new_import("refuse")
+    give_reason(page, "health")
+    answer_other_trucks(page, "None: only this truck")
+    lot.sign(page, ["yes", "no", "yes"])
+
+    decide_under_new_import("free")
+    answer_other_trucks(page, lot.plates[0])
+    lot.sign(page, ["not_yet", "not_yet", "yes"])
+
+    decide_under_new_import("refuse")
+    give_reason(page, "health")
+    answer_other_trucks(page, lot.plates[2])
+    page.get_by_label("Their goods are refused too").check()
+    lot.sign(page, ["not_yet", "no", "no"])
+
+
 def test_a_release_frees_a_truck_only_if_the_officer_says_so(computers, corridor):
     lot = Lot(corridor, 1)
     lot.report(lot.refuse(*lot.mrns), "declare", "release")

@@ -15,10 +15,10 @@ import { TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js
 
 export const IMPORT = "#import";
 export const TRUCKS = "#trucks";
-const NO_TRUCK = "none";
+export const NO_TRUCK = "none";
 
 export const chosenImport = ({ record, form }) => importByKey(record, form.get(IMPORT));
-export const chosenTrucks = (form) => form.get(TRUCKS).filter((each) => each !== NO_TRUCK);
+export const chosenTrucks = (form) => (form.get(TRUCKS) ?? []).filter((each) => each !== NO_TRUCK);
 export const noTruckOption = () => ({ value: NO_TRUCK, label: t("assignment.none"), hint: t("assignment.none.about") });
 export const onlyOne = (values) => (values.length === 1 ? values[0] : undefined);
 
@@ -70,7 +70,7 @@ function truckOptions(trucks, record, declared, containers) {
     });
 }
 
-/** `alternatives` are answers that exclude every other one. */
+/** `alternatives` are answers that exclude every other one. `without` is the MRN of a truck that is not offered. */
 export function TruckChoice({
   form,
   record,
@@ -78,13 +78,15 @@ export function TruckChoice({
   name = TRUCKS,
   label = t("field.movements"),
   hint,
+  without = "",
   alternatives = /** @type {any[]} */ ([]),
 }) {
   const { data: trucks = [], error } = useTrucks(record.ucr);
   const containers = useData(`containers-of/${record.ucr}`, { load: () => fetchContainers(record.ucr) }).data;
   const [text, setText] = useState("");
   const chosen = form.get(name) ?? [];
-  const shown = trucks.filter((trip) => chosen.includes(trip.mrn) || matches(trip, text));
+  const offered = trucks.filter(({ mrn }) => mrn !== without);
+  const shown = offered.filter((trip) => chosen.includes(trip.mrn) || matches(trip, text));
   const isAlternative = (value) => alternatives.some((each) => each.value === value);
   const set = (_, values = /** @type {string[]} */ ([])) => {
     const added = values.find((each) => !chosen.includes(each));

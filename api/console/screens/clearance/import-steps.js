@@ -81,11 +81,11 @@ export function freeing(record, mrns) {
   return [...refusals].map((refusal) => assignment(refusal, trucksOf(refusal).filter(staysRefused)));
 }
 
-/** Record whatever is missing for a truck's goods to be released under this import. */
-export function releasing(declared, mrn) {
+/** Record whatever is missing for a truck's goods to be released under this import, which also has the trucks `others`. */
+export function releasing(declared, mrn, others) {
   // A release would also decide on the import's other trucks, so this truck then waits with them.
-  const isShared = declared.movements?.some((each) => each !== mrn);
+  const isShared = others.length > 0;
   const needsRelease = !declared.state || (AWAITING_RELEASE.includes(declared.state) && !isShared);
   const release = needsRelease ? [step("release_import", { number: declared.number })] : [];
-  return [...declaring(declared), ...naming(declared, withTrucks(declared, [mrn])), ...release];
+  return [...declaring(declared), ...naming(declared, withTrucks(declared, [mrn, ...others])), ...release];
 }

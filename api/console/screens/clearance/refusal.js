@@ -1,5 +1,6 @@
 // The forms in which the importing side refuses goods, and lifts a refusal. Each signs all the events that its job needs.
 
+import { recall } from "../../core/data.js";
 import { t } from "../../core/i18n.js";
 import { Facts, FormError, html, Notice, RadioField } from "../../ui/index.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
@@ -11,6 +12,7 @@ import {
   importOption,
   inOfficersWords,
   NationalNumber,
+  NO_TRUCK,
   noTruckOption,
   onlyOne,
   TruckChoice,
@@ -29,7 +31,7 @@ import {
   releasing,
   withNote,
 } from "./import-steps.js";
-import { isOffered, truckLabel, useTrucks } from "./trucks.js";
+import { isOffered, truckLabel, trucksSource, useTrucks } from "./trucks.js";
 
 /** @import { FormDesign, ShortForm } from "../records/profiles.js" */
 
@@ -58,10 +60,29 @@ function RefusedImport({ form, record }) {
   return html`<${ImportChoice} form=${form} record=${record} options=${options} resets=${[OTHERS]} hint=${t("refusal.import.hint")} />`;
 }
 
-/** The other trucks that the import names, if this refusal will cancel it. */
+const enteredImport = (context) =>
+  importOf(context, context.form.get(IMPORT) === NEW_IMPORT ? context.form.get("number") : undefined);
+
+/** A recorded import that names no truck may have any of the export's. Naming only this one would decide on the rest. */
+function mayHaveUnnamedTrucks(context) {
+  const { state, movements } = enteredImport(context);
+  const isOnlyTruck = recall(trucksSource(context.record.ucr).key)?.every(({ mrn }) => mrn === truckOf(context));
+  return Boolean(state) && !movements && !isOnlyTruck;
+}
+
+function UnnamedTrucks(context) {
+  const { form, record } = context;
+  useTrucks(record.ucr);
+  if (!mayHaveUnnamedTrucks(context)) return null;
+  const alternatives = [{ value: NO_TRUCK, label: t("refusal.unnamed.none") }];
+  return html`<${TruckChoice} form=${form} record=${record} declared=${enteredImport(context)} without=${truckOf(context)}
+    label=${t("refusal.unnamed")} hint=${t("refusal.unnamed.hint")} alternatives=${alternatives} />`;
+}
+
+/** The import's other trucks, by the record or else by the officer. Those that a cancellation names are already decided. */
 function otherTrucks(context) {
-  const number = context.form.get(IMPORT) === NEW_IMPORT ? context.form.get("number") : undefined;
-  const declared = importOf(context, number);
+  if (mayHaveUnnamedTrucks(context)) return chosenTrucks(context.form);
+  const declared = enteredImport(context);
   return isCancelled(declared) ? [] : (declared.movements ?? []).filter((mrn) => mrn !== truckOf(context));
 }
 
@@ -94,6 +115,7 @@ const REFUSAL = {
     declared: RefusedImport,
     number: NewNumber,
     advice: ({ form }) => form.get(IMPORT) === NEW_IMPORT && html`<p class="muted">${t("refusal.no_number")}</p>`,
+    unnamed: UnnamedTrucks,
     others: OtherTrucks,
     // An import that is already cancelled has its reason.
     reason: (context) =>
@@ -126,12 +148,13 @@ function ReleasingImport({ form, record }) {
 const LIFTING = {
   event: "assign_import",
   applies: () => false,
-  fields: { truck: Truck, declared: ReleasingImport, number: NewNumber, note: {} },
+  fields: { truck: Truck, declared: ReleasingImport, number: NewNumber, unnamed: UnnamedTrucks, note: {} },
   statements: ({ number, note }, context) => {
     const { form, record } = context;
     const mrn = truckOf(context);
     if (!refusalsOf(record, mrn).length) throw new FormError(t("refusal.not_refused"));
-    const release = form.get(IMPORT) === NO_IMPORT ? [] : releasing(importOf(context, number), mrn);
+    const release =
+      form.get(IMPORT) === NO_IMPORT ? [] : releasing(importOf(context, number), mrn, otherTrucks(context));
     return withNote([...release, ...freeing(record, [mrn])], note);
   },
   review: inOfficersWords,

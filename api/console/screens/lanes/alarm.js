@@ -22,6 +22,11 @@ async function findTrips(typed) {
 }
 
 const tripLabel = ({ mrn, vehicle }) => [vehicleName(vehicle), mrn].filter(Boolean).join(" · ");
+const choicesText = (trips) => trips.slice(0, MAX_CHOICES).map(tripLabel).join("; ");
+
+/** A part of a plate selects no trip, because it may belong to a truck that has none. The country may be left out. */
+const isNamedInFull = (typed, { mrn, vehicle }) =>
+  [mrn, vehicle, vehicle.split("/").at(-1)].map(searchKey).includes(searchKey(typed));
 
 function Confirmation({ lane, since_ms, trip, onClose }) {
   const close = async () => {
@@ -45,9 +50,12 @@ export function AlarmForm({ lane, since_ms }) {
   const [typed, setTyped] = useState("");
   const [trip, setTrip] = useState(null);
   const review = async () => {
-    const trips = typed.trim() ? await findTrips(typed) : [NO_TRUCK];
-    if (trips.length === 0) return t("alarm.no_trip");
-    if (trips.length > 1) return pair(t("alarm.several_trips"), trips.slice(0, MAX_CHOICES).map(tripLabel).join("; "));
+    if (!typed.trim()) return setTrip(NO_TRUCK);
+    const found = await findTrips(typed);
+    if (found.length === 0) return t("alarm.no_trip");
+    const trips = found.filter((each) => isNamedInFull(typed, each));
+    if (trips.length === 0) return pair(t("alarm.part_of_plate"), choicesText(found));
+    if (trips.length > 1) return pair(t("alarm.several_trips"), choicesText(trips));
     setTrip(trips[0]);
   };
   return html`
