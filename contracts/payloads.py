@@ -65,8 +65,15 @@ def _with_suggestion(error: PayloadError) -> PayloadError:
         try:
             require_canonical(*error.identifier)
         except IdentifierError as told:
-            return PayloadError(error.outcome, error.path, str(told))
+            return PayloadError(error.outcome, error.path, _identifier_detail(told, error.path, error.identifier[1]))
     return error
+
+
+def _identifier_detail(error: IdentifierError, path: str, text: str) -> str:
+    """Word the error for a message that begins with the field's path."""
+    if error.kind == "vehicle" and "/" not in text:
+        return f"expected a whole plate with its country, such as KZ/123ABC18, or fleet/ID, got {text!r:.60}"
+    return str(error).removeprefix(f"{path}: ")
 
 
 def validate_subject(kind: str, sub: str) -> None:

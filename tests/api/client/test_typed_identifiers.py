@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity._api.client.planning import place_of_post
+from comity._api.client.sdk.signing import payload_of
 from comity._api.client.typed_identifiers import (
     canonical_subject,
     has_short_posts,
@@ -16,6 +17,7 @@ from comity._api.client.typed_identifiers import (
     with_posts,
 )
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
 from tests import installed_typescript
 from tests.commands import run_command
@@ -83,6 +85,19 @@ def test_a_valid_or_unreadable_plate_stays_as_it_is(plate):
 @pytest.mark.parametrize(("kind", "written", "signed"), SPECIAL_CALLS)
 def test_only_possible_plates_and_national_numbers_are_converted(kind, written, signed):
     assert with_canonical_identifiers(kind, written) == signed
+
+
+@pytest.mark.parametrize(
+    ("field", "plate", "detail"),
+    [
+        ("vehicle", "888 ABC", "expected a whole plate with its country, such as KZ/123ABC18, .* got '888 ABC'"),
+        ("trailer", "12 AB", "expected a whole plate with its country, .* got '12 AB'"),
+        ("vehicle", "cn/g12345", "character 1: .* CN/G12345 would be one"),
+    ],
+)
+def test_the_error_for_a_plate_names_its_field_once_and_says_what_to_write(field, plate, detail):
+    with pytest.raises(PayloadError, match=f"^{field}: {detail}$"):
+        payload_of("escort.amend", "26KZ000009000900J4", {field: plate})
 
 
 def test_only_the_register_has_plates_as_subjects():
