@@ -105,7 +105,12 @@ def count_breach(record: Declaration, movements: int, mass_g: int) -> Declaratio
 
 def goods_tolerance_g(record: Declaration, mass_g: int, parameters: Parameters) -> int:
     """Return the tolerance for a mass of this declaration's goods: that of weighing, or of their kind if greater."""
-    return max(tolerance_g(mass_g, parameters), mass_g * goods_permille_of(record, parameters) // 1000)
+    return tolerance_at_rate_g(mass_g, goods_permille_of(record, parameters), parameters)
+
+
+def tolerance_at_rate_g(mass_g: int, permille: int, parameters: Parameters) -> int:
+    """Return this many thousandths of a mass, but at least the tolerance of weighing."""
+    return max(tolerance_g(mass_g, parameters), mass_g * permille // 1000)
 
 
 def goods_permille_of(record: Declaration, parameters: Parameters) -> int:

@@ -107,7 +107,7 @@ def _goods_permille(draft: MovementDraft) -> int:
 
 def tolerance_g(draft: MovementDraft, goods_g: int) -> int:
     """Return the one tolerance for this mass of the goods aboard: that of weighing, or of their kind if greater."""
-    return max(consignment.tolerance_g(goods_g, draft.parameters), goods_g * _goods_permille(draft) // 1000)
+    return consignment.tolerance_at_rate_g(goods_g, _goods_permille(draft), draft.parameters)
 
 
 def scale_floor_g(draft: MovementDraft, goods_g: int) -> int:

@@ -16,7 +16,7 @@ from comity._api.client.http import Client, ProblemError
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.opening import open_sealed
 from comity._api.documents.inbound.comparison import ImportSide, comparison_report, has_sealed_values
-from comity._contracts.declaration.consignment import tolerance_g
+from comity._contracts.declaration.consignment import tolerance_at_rate_g
 from comity._contracts.declaration.goods_list import LISTED
 from comity._contracts.declaration.quantities import KILOGRAM
 from comity._contracts.kernel.goods_tolerances import goods_permille
@@ -96,8 +96,8 @@ def _add_tolerances(client: Client, differences: Sequence[dict[str, Any]]) -> No
     for mass in masses:
         exported_g = int(Decimal(mass["exported"]) * 1000)
         imported_g = int(Decimal(mass["imported"]) * 1000)
-        of_goods_g = exported_g * goods_permille(parameters.goods_tolerances, [mass["hs"]]) // 1000
-        mass["tolerance_g"] = max(tolerance_g(exported_g, parameters), of_goods_g)
+        permille = goods_permille(parameters.goods_tolerances, [mass["hs"]])
+        mass["tolerance_g"] = tolerance_at_rate_g(exported_g, permille, parameters)
         mass["within_tolerance"] = abs(imported_g - exported_g) <= mass["tolerance_g"]
 
 
