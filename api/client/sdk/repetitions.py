@@ -41,6 +41,9 @@ def repeated_lodging(client: Client, out: Path, result: ImportResult, record: Fi
     is_amended = record["version"] > 1
     if is_amended and not sides and _is_same(result, _opened(client, out, statement)):
         return Repetition(statement, [f"{ucr} is already lodged, and has since become version {record['version']}"])
+    # `_is_same` would be too strict here. A UCR is lodged only once, so a worker that cannot open the sealed values
+    # still gets the first result, with a warning, as in the import command. Amendments of one UCR are told apart only
+    # by their contents, so that leniency would drop one that changes just a price.
     present = content_statement(client, ucr, record) if is_amended else statement
     content = lodged_content(client, ucr, record, saved_openings(out, present))
     files = compare_files(result.payload["content"], Candidate(ucr, content))
