@@ -48,7 +48,7 @@ function Confirmation({ lane, since_ms, trip, onClose }) {
 /** The officer types the truck, because the one that the lane has chosen is what is in doubt. */
 export function AlarmForm({ lane, since_ms }) {
   const [typed, setTyped] = useState("");
-  const [trip, setTrip] = useState(null);
+  const [trip, setTrip] = useState(/** @type {typeof NO_TRUCK | null} */ (null));
   const review = async () => {
     if (!typed.trim()) return setTrip(NO_TRUCK);
     const found = await findTrips(typed);
