@@ -18,6 +18,7 @@ import grpc.aio
 from comity._api.gateway.config import ValidatorEndpoint
 from comity._api.proto import validator_pb2 as wire
 from comity._api.proto import validator_pb2_grpc as service
+from comity._api.runtime.keepalive import NODE_KEEPALIVE
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries import search
@@ -174,7 +175,7 @@ class FakeValidator(service.ValidatorServicer):
     # ---- life
 
     async def start(self, credentials: grpc.ServerCredentials | None = None) -> ValidatorEndpoint:
-        self._server = grpc.aio.server(options=[("grpc.so_reuseport", 0)])
+        self._server = grpc.aio.server(options=[("grpc.so_reuseport", 0), *NODE_KEEPALIVE])
         service.add_ValidatorServicer_to_server(self, self._server)
         address = f"127.0.0.1:{self.port}"
         if credentials is None:
