@@ -7,7 +7,7 @@ fetch candidates in their own ways, and all decide with `Search`.
 ## Importing twice lodges once
 
 The command, the console and the connector recognise a consignment by the identifiers that its sender gave it. Equal
-goods prove nothing. A file is compared with each lodged declaration as follows:
+goods prove nothing. A file is compared with each lodged declaration, and the first rule that fits applies:
 
 - If both have a customs number, they are the same exactly if those numbers are equal. The same applies to a `--ucr`
   that you give, and to the id of a connector's message.
@@ -15,9 +15,13 @@ goods prove nothing. A file is compared with each lodged declaration as follows:
   earlier declaration was rejected.
 - If they share an invoice or a waybill, or are the same file, nothing is sent. If fields or the files of `--document`
   differ, the command fails and names them. Use `--amend REASON` then.
-- If the load is equal and nothing readable tells them apart, the command fails with `possibly_already_lodged`. So it
-  does if a spreadsheet has the same seller's invoice on another truck. If it is the same consignment, give the earlier
-  `--ucr`, with `--amend` to correct it. If it is another truckload, give a new `--ucr`.
+- If the load is equal, and the identifiers are missing or sealed, the command cannot tell. It fails with
+  `possibly_already_lodged`. If it is the same consignment, give the earlier `--ucr`, with `--amend` to correct it. If
+  it is another truckload, give a new `--ucr`.
+
+Spreadsheets are treated with more caution:
+
+- If the seller and the invoice number are the same, but the truck differs, the command fails in the same way.
 - Comity may have taken the wrong cell of a spreadsheet for the invoice number, so that two invoices look like one.
   Unless somebody has confirmed that cell, the command therefore compares your sheet with the lodged one. It fails with
   `possibly_already_lodged` if they have different numbers above their tables. If that file cannot be opened, the

@@ -15,9 +15,10 @@ A key that the ledger has replaced, revoked or suspended, or whose role it has t
 `comity status` and `comity membership status` show that step as pending, and `ComityWarning` fires after ten
 minutes. Sign that change with a key that was trusted before: your deputy's, or the old key.
 
-Until you have retired it, the old key may sign only membership changes that distrust retired keys, trust the
-registrar's key that both authorities have approved, and add observers. Validators refuse any other change that it signs
-(`signer_retired`), even during an overlap. There are two exceptions:
+Until you have retired it, the old key may sign only three kinds of membership change. It may distrust a retired key,
+it may trust the registrar's key that both authorities have approved, and it may add an observer. Validators refuse any
+other change that it signs (`signer_retired`), even while the key is still valid for statements.
+There are two exceptions:
 
 - A [recovery](#recovery-of-an-authority) is still accepted, but trust files follow it only once a valid key has signed
   a later change.
