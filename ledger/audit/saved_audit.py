@@ -22,7 +22,7 @@ but tampering is not: an attacker can recompute the hash.
 After a clean audit, `--save` lets the next one read only the new entries, with `--since`. That audit does not notice
 if your copy of an old entry has been altered since, unless it reads them all for `--html` or `--tables`.
 
-The file from `--save` works only with the release that wrote it, because a corrected program might find more. It also
+`--since` takes that file only under the release that wrote it, because a corrected program might find more. It also
 needs the same trust file, or an update of it. An archive that does not extend the earlier one fails check 8, and is
 audited from the start.
 """

@@ -15,8 +15,8 @@ If the file lacks that record, as those before release 0.7.0 do, its id is print
 its country in the genesis record.
 
 The PDF has its proof as an attachment. If you disclose sealed fields in it, only those that it prints are attached, so
-a PDF without the annex reveals no price. If a disclosed name comes from a version of the declaration that is not in
-force, the page says so.
+a PDF without the annex reveals no sealed price. If a disclosed name comes from a version of the declaration that is not
+in force, the page says so.
 
 The QR code has one line each for `comity.crossing.v1`, the MRN, the proof's SHA-256, and the checkpoint's origin, size
 and root. To check a paper copy, give the browser's verifier this code and any certificate file of that movement. If the

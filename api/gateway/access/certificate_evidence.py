@@ -15,7 +15,7 @@ A verdict rests on the truck's declarations and documents, and most of those bel
    and no holder but the declarant, because those can reveal the sealed buyer. Every kind of document for goods counts
    as a permit, except `phytosanitary`, `veterinary` and `origin`.
 
-This access is narrow. A carrier gets nothing for a trip that was only planned. Nobody gets a document that the
+This access is narrow. The setting adds nothing for a trip that was only planned. Nor does it add a document that the
 declaration cites but the truck did not use, or a replacement that was issued for another firm. The added records appear
 only inside the certificate, and still cannot be fetched on their own.
 """

@@ -6,9 +6,9 @@ A container's own mass must not be taken for goods, so a request or a plan can s
 `container_tares`. No lane can check those. The values of the container's first trip from that side therefore apply to
 all later ones, until two officers attest others.
 
-An overstated tare could hide goods, so an officer must start the first trip of a container whose tare is *unusual*.
-That is a tare above that of an ordinary dry container of its size, or below three quarters of it. Any tare above 4.2 t
-(`container_tare_g`) is unusual too.
+An overstated tare could hide goods, so the connector leaves the start of a container's first trip to an officer if its
+tare is *unusual*. That is a tare above that of an ordinary dry container of its size, or below three quarters of it.
+Any tare above 4.2 t (`container_tare_g`) is unusual too.
 
 In some yards, the truck is weighed without its containers, and a crane then puts them on, already full. Say so with
 `by_crane` in the plan, and the ledger adds the containers' tares to the weighed one. A crane may likewise take

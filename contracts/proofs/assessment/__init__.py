@@ -27,7 +27,7 @@ The answer is read from the proven records, so a holder who leaves something out
 officer's reason, the verifier judges only the code, and never the free text. It treats a value that it does not know as
 adverse. If a proven record has a field that it does not know, the file needs a newer release, and gets no answer.
 
-Some adverse facts are permanent: a confirmed loss still gives `no` after the trip has ended. Others pass, and are then
+Some adverse facts remain: a confirmed loss still gives `no` after the trip has ended. Others pass, and are then
 marked as *resolved*. A stop is resolved when it is lifted, and a differing reading when an officer has declared it
 wrong. A loss is resolved if both sides rule that the whole load was `delivered`.
 

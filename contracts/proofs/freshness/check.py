@@ -31,8 +31,8 @@ record in the file.
   compare records if your trust file requires national signatures. Evidence of conflicting histories cannot be checked
   with `--against` at all.
 - If the archive is newer than the file, the command executes it from its first entry, which takes long for a large
-  ledger. If the archive ends at the file's own checkpoint, nothing can have changed, and the answer is `yes` even if
-  its entries are damaged. Use `comity audit` to check the archive itself.
+  ledger. If the archive ends at the file's own checkpoint, the answer is `yes` as of that checkpoint, even if its
+  entries are damaged. That says nothing about later changes. Use `comity audit` to check the archive itself.
 - In Python, pass the result of `comity.verify.open_source` in `Context.sources`.
 """
 

@@ -6,7 +6,9 @@ If goods are lost, all later scales show less. If a scale is wrong, it differs f
 after it. For example, readings of 45.0 t, 45.2 t and 45.0 t suggest that the second scale reads 200 kg high.
 
 A scale's **offset** on one trip is the smaller of its differences from the previous and the next scale, as a share of
-the gross mass. Comity takes the median over its last 60 trips, in which each carrier has the same weight. The scale is
+the gross mass. It is zero if the scale's reading lies between theirs.
+
+Comity takes the median offset over a scale's last 60 trips, in which each carrier has the same weight. The scale is
 **listed** while that median is beyond 0.15 %, and at least 38 of the trips are too. Its side's officers then get a task
 to have it checked, which ends by itself some 25 trips after a repair.
 

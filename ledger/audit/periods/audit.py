@@ -7,8 +7,9 @@ each statement, and `join_periods` compares them. States lie beside the archive,
 ## Audit one period
 
 To audit one month without executing all earlier ones, give `--from` and `--to`. The audit then starts from a saved
-*state*, which has all records as they were before the period. You need not trust whoever supplied it: both authorities
-cosigned its hash, and the audit of the previous period ends by computing the same hash.
+*state*, which has all records as they were before the period. You need not trust whoever supplied it, because both
+authorities cosigned its hash. But the audit assumes that this state is right. Only the audits of the earlier periods
+show that, by computing the same hash.
 
 Copy the states from your authority's backup, or make them with `comity state export`. A state's file is named after the
 number of entries before it, and `--from` also takes that number.

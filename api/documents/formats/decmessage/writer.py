@@ -7,8 +7,8 @@ profile has its value. The list of missing fields also names values that must be
 exporter's description, or 0 packages.
 
 A draft for China leaves out another country's tariff code, tariff unit, procedure, office and licence, because China
-has its own. China's code lists also have no entry for the delivery terms DAP and FCA, or for the tenge. The draft has
-the UCR in `NoteS`. Leave it there, because it links the import to its export.
+has its own. Comity's tables, which follow China's lists of 2019, also have no code for the delivery terms DAP and FCA,
+or for the tenge. The draft has the UCR in `NoteS`. Leave it there, because it links the import to its export.
 """
 
 from __future__ import annotations
