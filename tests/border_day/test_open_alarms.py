@@ -83,10 +83,12 @@ async def test_a_truck_that_is_held_after_an_alarm_took_back_its_go_is_not_left_
 
 
 async def test_a_lane_that_has_lost_its_alarms_stays_shut_until_an_officer_has_looked(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT)
+    file = written(tmp_path)
+    lane = Gate(Ledger(), tmp_path, EXIT, "lane")
     mrn = trip(lane.ledger, "started")
     lane.hear("portal", answer="alarm", plate=BEHIND)
     (lane.folder / "state.json").write_text("{")
+    assert "state is unknown" in run_command("bridge", "alarms", file, status=3).output
     for _ in range(2):  # the second start reads an intact file
         lane.start()
     assert (await drives_in(lane, mrn), lane.why()) == (False, "open_alarm damaged state.json")

@@ -38,7 +38,11 @@ def using_data(config: LaneConfig) -> Iterator[None]:
         stop(f"{config.data}: {error.strerror}; run this command as the lane's user", EXIT_UNAVAILABLE)
 
 
-def saved_state(config: LaneConfig) -> LaneState:
+def saved_state(config: LaneConfig, *, must_be_intact: bool = False) -> LaneState:
     from comity._api.bridge.lane.shell.state_file import StateFile
 
-    return StateFile(config.data).load(0, lambda text: click.echo(text, err=True))
+    file = StateFile(config.data)
+    state = file.load(0, lambda text: click.echo(text, err=True))
+    if must_be_intact and file.was_damaged:
+        stop("the lane's state is unknown: restart the lane, and run this command again", EXIT_UNAVAILABLE)
+    return state
