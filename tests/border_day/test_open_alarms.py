@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from comity._api.client.http import ProblemError
 from comity._nodes.cli.bridges import alarms
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
@@ -159,15 +160,28 @@ async def test_an_alarm_is_closed_on_the_lanes_machine_during_an_outage(tmp_path
     lane.device.close()
 
 
-async def test_a_plate_that_the_lane_does_not_know_closes_an_alarm_once_it_is_confirmed(tmp_path):
+@pytest.mark.parametrize("named", ["CN/新G12345", "26KZ000009000900J4", "the trip that has passed"])
+async def test_an_unexpected_truck_needs_confirming_and_does_not_free_the_suspected_one(tmp_path, named):
     file = written(tmp_path)
-    lane = Gate(Ledger(), tmp_path, EXIT, "lane")
-    lane.hear("portal", answer="alarm", plate=BEHIND)
+    ledger = PassLedger()
+    lane = PassGate(ledger, tmp_path, EXIT, "lane")
+    suspected = trip(ledger, "started")
+    passed = trip(ledger, "started", vehicle=BEHIND, trailer="KZ/99ZZZ02")
+    await lane.renew()
+    assert await drives_in(lane, passed)
+    lane.leave()
+    await after(lane, 60)
+    ledger.is_down = True
+    lane.hear("portal", answer="alarm", plate="KZ/060WWW02")
     (alarm,) = listed(file)
-    close = ("bridge", "close-alarm", str(alarm["alarm"]), file, "--truck", "CN/新G12345", "--reason", "Searched")
+    truck = passed if " " in named else named
+    close = ("bridge", "close-alarm", str(alarm["alarm"]), file, "--truck", truck, "--reason", "Searched")
     run_command(*close, status=1)
-    run_command(*close, "--unknown-plate", status=0)
+    run_command(*close, "--unexpected", status=0)
+    await after(lane, 1)
     assert listed(file) == []
+    assert (await drives_in(lane, suspected), lane.alert.why) == (False, "objection")
+    lane.device.close()
 
 
 @pytest.mark.parametrize(("result", "exit_status"), [("done", 0), ("gone", 1), (None, 3)])
@@ -183,12 +197,17 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         monkeypatch.setattr(alarms, "open_session", lambda *_, **__: nullcontext(SimpleNamespace(client=client)))
         monkeypatch.setattr(alarms, "time", SimpleNamespace(sleep=let_lane_answer))
         monkeypatch.setattr(alarms, "_CONFIRMATION_S", 1)
+        earlier = post.border.trip(post.border.declare(), "discharged", vehicle=PLATE)
         mrn = post.border.trip(post.border.declare(), "at_border", vehicle=PLATE)
         status = status_of(mrn) | {"trucks": []}
         post.report(status)
         post.ask("gates/1: alarm 77", GATE, method="PUT", json={"since_ms": 77, "why": "alarm", "detail": "portal"})
         assert [(row["alarm"], row["lane"]) for row in listed(*gateway)] == [(77, "1")]
         assert "found none" in run_command("bridge", "close-alarm", "77", *gateway, "--truck", NEAR, status=1).output
+        with_earlier_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", earlier)
+        assert "has ended" in run_command(*with_earlier_trip, status=1).output
+        with pytest.raises(ProblemError, match=f"is now on the trip {mrn}"):
+            alarms._close_at_gateway(client, 77, earlier, is_confirmed=True)
         run_command("bridge", "close-alarm", "77", *gateway, "--truck", PLATE, status=exit_status)
     assert {(order["visit"], order["movement"], order["by"]) for order in orders} == {(77, mrn, KZ)}
 

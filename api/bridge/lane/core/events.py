@@ -176,6 +176,7 @@ class OfficersOrder(NamedTuple):
     visit: int
     movement: str
     by: str
+    is_truck_known: bool = True  # false if nothing could confirm that the named truck exists
 
 
 class SideHolds(NamedTuple):

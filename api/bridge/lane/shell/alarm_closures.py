@@ -14,6 +14,7 @@ class AlarmClosure(BaseModel, frozen=True):
     order_id: str
     heard_ms: int
     truck: str  # an MRN or a plate; empty if no truck has set the alarm off
+    is_truck_known: bool = False
     user: str
     reason: str
     closed_ms: int
@@ -21,7 +22,7 @@ class AlarmClosure(BaseModel, frozen=True):
     def as_order(self) -> OfficersOrder:
         # The quoting escapes control characters, so that a reason cannot forge a line of the log.
         author = f"user {self.user!r} of the lane's machine ({self.reason!r})"
-        return OfficersOrder(self.order_id, "close_alarm", self.heard_ms, self.truck, author)
+        return OfficersOrder(self.order_id, "close_alarm", self.heard_ms, self.truck, author, self.is_truck_known)
 
 
 class AlarmClosures:

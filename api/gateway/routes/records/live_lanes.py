@@ -36,7 +36,7 @@ from comity._api.gateway.truck_holds import holds_naming, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
-from comity._contracts.escort.record import Movement, load_movement
+from comity._contracts.escort.record import Movement, load_movement, vehicle_key
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
@@ -130,11 +130,24 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
     require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
     if given.order == "close_alarm" and given.movement:
-        await _names_to_hold(gateway, caller, given.movement)  # a mistyped MRN must leave the alarm open
+        await _require_current_trip(gateway, caller, given.movement)
     order = given.model_dump(exclude={"terminal", "lane"}) | {"by": caller.id}
     return json_response(
         {"id": await in_storage_thread(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
     )
+
+
+async def _require_current_trip(gateway: Gateway, caller: Principal, mrn: str) -> None:
+    """A mistyped MRN, or that of a shuttle's other trip, would close an alarm without stopping its truck."""
+    await check_sees_movement(gateway, caller, mrn)
+    record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
+    if record is None:
+        raise Problem("not_found", f"no movement has the MRN {mrn}, so the alarm stays open")
+    claim = await evaluate(gateway, lambda working, _: working.row(vehicle_key(record.vehicle)))
+    if claim is not None and claim[0] != mrn:
+        raise Problem(
+            "bad_identifier", f"{record.vehicle} is now on the trip {claim[0]!s}: close the alarm for that one"
+        )
 
 
 async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:

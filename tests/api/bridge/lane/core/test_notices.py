@@ -293,12 +293,13 @@ def test_an_alarm_that_has_found_its_movement_spares_the_next_truck_after_that_h
     assert to_report(lane) == [OTHER_MRN]
 
 
-@pytest.mark.parametrize(("named", "is_stopped"), [("KZ/999ZZZ18", True), (BEHIND, False), (OTHER_MRN, False)])
-def test_closing_an_alarm_frees_an_unidentified_truck_only_if_a_known_one_is_named(lane, named, is_stopped):
+@pytest.mark.parametrize("is_known", [True, False])
+@pytest.mark.parametrize("named", [BEHIND, OTHER_MRN])
+def test_closing_an_alarm_frees_an_unidentified_truck_only_if_a_known_one_is_named(lane, named, is_known):
     visit = arrive(lane, **NOTHING)
     hear(lane, "alarm")
-    assert notices.close_alarm(lane, lane.now_ms, named)
-    assert (notices.objection(lane, visit, ["portal"]) is not None) == is_stopped
+    assert notices.close_alarm(lane, lane.now_ms, named, is_known=is_known)
+    assert (notices.objection(lane, visit, ["portal"]) is None) == is_known
 
 
 def test_closing_an_alarm_with_a_plate_that_the_lane_has_read_replaces_its_guess(lane):
