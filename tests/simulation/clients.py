@@ -17,6 +17,8 @@ from tests.simulation.world import MS, S, World
 
 PATIENCE_US = 4 * S
 RETRY_US = (100 * MS, 800 * MS)
+# A side may have lost all its machines but one. A probe must not fail because chance never picks that one.
+RANDOM_PROBE_ATTEMPTS = 8
 
 
 @dataclass
@@ -28,6 +30,7 @@ class Errand:
     done: bool = False
     accepted_at: int | None = None
     attempts: int = 0
+    is_probe: bool = False
     # The validators that said it is accepted: each must have it from then on.
     seen_by: set[str] = field(default_factory=set)
 
@@ -95,7 +98,8 @@ class Client:
             self.oracle.asked(errand.raw, errand.statement)
             errand.attempts += 1
         there = [node for node in self.nodes if node.present]
-        nodes = there if rng.random() < 0.1 else [rng.choice(there)]
+        is_overdue = any(errand.is_probe and errand.attempts > RANDOM_PROBE_ATTEMPTS for errand in errands)
+        nodes = there if rng.random() < 0.1 or is_overdue else [rng.choice(there)]
         for node in nodes:
             self._submit(node, errands)
 

@@ -328,6 +328,7 @@ class Simulation:
 
     def _probe(self, client: Client) -> Errand:
         errand = client.fresh()
+        errand.is_probe = True
         client.send([errand])
         return errand
 
