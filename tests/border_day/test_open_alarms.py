@@ -3,10 +3,12 @@
 import json
 from contextlib import nullcontext
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
-from comity._api.client.http import ProblemError
+from comity._api.bridge.health import DeviceHealth
+from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._nodes.cli.bridges import alarms
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
@@ -206,10 +208,42 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         assert "found none" in run_command("bridge", "close-alarm", "77", *gateway, "--truck", NEAR, status=1).output
         with_earlier_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", earlier)
         assert "has ended" in run_command(*with_earlier_trip, status=1).output
-        with pytest.raises(ProblemError, match=f"is now on the trip {mrn}"):
-            alarms._close_at_gateway(client, 77, earlier, is_confirmed=True)
         run_command("bridge", "close-alarm", "77", *gateway, "--truck", PLATE, status=exit_status)
     assert {(order["visit"], order["movement"], order["by"]) for order in orders} == {(77, mrn, KZ)}
+
+
+@pytest.mark.parametrize("until", ["sealed", "at_border"])
+@pytest.mark.parametrize("named", ["last", "present", "next"])
+def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_trips_is_named(named, until):
+    with local_post() as post, post.client() as client:
+        border = post.border
+        stages = {"last": "discharged", "present": until, "next": "planned"}
+        trips = {name: border.trip(border.declare(), stage, vehicle=PLATE) for name, stage in stages.items()}
+        border.trip(border.declare(), until, vehicle=NEAR)
+        status = status_of(trips["present"]) | {"trucks": []}
+        post.report(status)
+        client._order_lane(
+            {"terminal": GATE, "lane": "1", "visit": 77, "movement": trips[named], "order": "close_alarm"}
+        )
+        (order,) = post.report(status)["orders"]
+    assert {order["movement"], *order["other_movements"]} == {trips[named], trips["present"], trips["next"]}
+
+
+async def test_an_alarm_reaches_a_trip_that_has_not_started_although_the_next_is_planned(tmp_path):
+    lane = Gate(Ledger(), tmp_path, EXIT)
+    present = trip(lane.ledger, "sealed")
+    following = trip(lane.ledger, "planned")
+    empty(lane.ledger, BEHIND)
+    lane.hear("portal", answer="alarm", plate=BEHIND)
+    (alarm,) = lane.lane.core.state.alarms
+    order = {"id": "1", "order": "close_alarm", "visit": alarm.heard_ms, "by": KZ}
+    order |= {"movement": following, "other_movements": [present]}
+    lane.link._report_lane = AsyncMock(return_value={"orders": [order], "wanted_photos": []})
+    await StatusReporter(lane.lane, lane.link, DeviceHealth(), [], id).report({})
+    for _ in range(3):
+        await after(lane, 30)
+        await lane.finish_background_work()
+    assert [lane.ledger.open(mrn) for mrn in (present, following)] == [["reported"]] * 2
 
 
 async def test_the_published_waits_count_the_officers_time_for_the_trucks_behind(tmp_path):

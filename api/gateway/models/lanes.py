@@ -146,6 +146,7 @@ class LaneOrder(Model):
     visit: int
     movement: str
     by: str
+    other_movements: list[str] = Field(default=[], description="With `close_alarm`: the vehicle's other open trips.")
 
 
 class HoldState(Model):

@@ -177,6 +177,7 @@ class OfficersOrder(NamedTuple):
     movement: str
     by: str
     is_truck_known: bool = True  # false if nothing could confirm that the named truck exists
+    other_movements: tuple[str, ...] = ()  # the same vehicle's
 
 
 class SideHolds(NamedTuple):

@@ -172,7 +172,8 @@ class StatusReporter:
         self._failed_ms = None
         self._answered_ms = self._lane.clock_ms()
         for each in answer["orders"]:
-            self._lane.order(OfficersOrder(each["id"], each["order"], each["visit"], each["movement"], each["by"]))
+            order = OfficersOrder(each["id"], each["order"], each["visit"], each["movement"], each["by"])
+            self._lane.order(order._replace(other_movements=tuple(each.get("other_movements", ()))))
         # These come last, because a hold may be newer than an order to release.
         holds = {
             hold["id"]: Hold(tuple(hold["names"]), hold["by"], hold.get("since_ms", 0), hold.get("entry", 0))

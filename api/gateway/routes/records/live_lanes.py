@@ -33,13 +33,15 @@ from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity._api.gateway.truck_holds import holds_naming, names_of
+from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
-from comity._contracts.escort.record import Movement, load_movement, vehicle_key
+from comity._contracts.escort.record import Movement, decode_movement, load_movement
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
+from comity._contracts.queries.endings import has_ended
 from comity._contracts.registry.record import load_participant
 from comity._ledger.errors import Malformed
 
@@ -129,25 +131,25 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
 async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
-    if given.order == "close_alarm" and given.movement:
-        await _require_current_trip(gateway, caller, given.movement)
     order = given.model_dump(exclude={"terminal", "lane"}) | {"by": caller.id}
+    if given.order == "close_alarm" and given.movement:
+        order["other_movements"] = await _other_open_trips(gateway, caller, given.movement)
     return json_response(
         {"id": await in_storage_thread(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
     )
 
 
-async def _require_current_trip(gateway: Gateway, caller: Principal, mrn: str) -> None:
-    """A mistyped MRN, or that of a shuttle's other trip, would close an alarm without stopping its truck."""
+async def _other_open_trips(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
+    """An alarm concerns a vehicle, and the officer may have copied the MRN of its last or its next trip."""
     await check_sees_movement(gateway, caller, mrn)
-    record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
-    if record is None:
-        raise Problem("not_found", f"no movement has the MRN {mrn}, so the alarm stays open")
-    claim = await evaluate(gateway, lambda working, _: working.row(vehicle_key(record.vehicle)))
-    if claim is not None and claim[0] != mrn:
-        raise Problem(
-            "bad_identifier", f"{record.vehicle} is now on the trip {claim[0]!s}: close the alarm for that one"
-        )
+    named = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
+    if named is None:  # a mistyped MRN must leave the alarm open
+        raise Problem("not_found")
+    source = CurrentMovementSource(gateway.pool)
+    matches = await source.find("vehicle", named.vehicle, b"", 0)
+    records = await source.records(match.key for match in matches.found)
+    trips = (trip for trip in map(decode_movement, records.values()) if trip.vehicle == named.vehicle)
+    return sorted({trip.plan.mrn for trip in trips if not has_ended(trip.state)} - {mrn})
 
 
 async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
