@@ -252,6 +252,7 @@ async def test_queries_over_a_limit_are_refused_and_later_ones_are_answered(monk
     monkeypatch.setattr(network.nodes["cn-gacc-1"].clock, "monotonic_s", clock.time)
     await asked(network, root_query(checkpoint), times=3)
     assert sorted(envelope.attestation_answer.refused for _, _, envelope in network.sent) == ["", "", "busy"]
+    await clock.rest()  # a task frees its place only after it has sent its answer
     clock.advance(1)
     assert (await asked(network, root_query(checkpoint))).signature
 
