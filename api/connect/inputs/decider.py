@@ -24,6 +24,7 @@ from comity._api.connect.inputs.signing import SignedIntent, Signer
 from comity._api.connect.inputs.timing import overtakes_its_cause
 from comity._api.connect.ledger import Ledger
 from comity._api.documents.formats.codes import CodeTables
+from comity._api.documents.inbound.inputs import DeclarationFile
 from comity._api.protocol.early import is_early
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.reference.advice import advice_of
@@ -69,7 +70,8 @@ class Judge:
             whole = Plan(plan.next, whole.done + plan.done, plan.subject or whole.subject, plan.unchanged)
             if plan.next is not None:
                 break
-        return whole
+        imports = (document for document in documents if isinstance(document, DeclarationFile))
+        return replace(whole, warnings=tuple(warning for file in imports for warning in file.warnings))
 
     def sign(self, intent: Intent) -> SignedIntent | None:
         """Return the statement if the contracts would accept it, or None if it would change nothing."""
@@ -206,6 +208,8 @@ class Decider:
             self._inbox.settle(message, DONE)
         subject = plan.subject and f": {plan.subject}"
         _log.info("%s: %s is done%s", message.input, plain_file_name(message.name), subject)
+        for warning in plan.warnings:  # the quoting keeps a file's text from forging a line of the log
+            _log.warning("%s: %s%s: %r", message.input, plain_file_name(message.name), subject, warning)
 
     def _submit(self, batch: list[_OutgoingStatement]) -> None:
         raws = [each.signed.statement.raw for each in batch]

@@ -47,6 +47,7 @@ class Plan:
     done: list[bytes] = field(default_factory=list)
     subject: str = ""  # of its last statement
     unchanged: UnchangedFile | None = None
+    warnings: tuple[str, ...] = ()  # about the message's import declaration
 
 
 class Planner:
