@@ -202,6 +202,25 @@ def test_a_decision_under_an_import_that_names_no_truck_asks_for_its_trucks(comp
     lot.sign(page, ["not_yet", "no", "no"])
 
 
+def test_the_trucks_of_one_import_are_not_kept_when_another_number_is_typed(computers, corridor):
+    lot = Lot(corridor, 2)
+    mistaken = import_number(corridor)
+    meant = import_number(corridor)
+    for number in (mistaken, meant):
+        lot.report(number, "declare")
+    page = computers.enter(corridor, authority=CN)
+    go(page, address("declaration", lot.ucr))
+    page.locator("#trucks tr", has_text=lot.plates[0]).locator("[data-task=refuse]").click()
+    page.select_option("[name='#import']", "new")
+    page.fill("[name=number]", mistaken)
+    page.get_by_label(lot.plates[1]).check()
+    page.get_by_label("Their goods are refused too").check()
+    page.fill("[name=number]", meant)
+    give_reason(page, "health")
+    answer_other_trucks(page, "None: only this truck")
+    lot.sign(page, ["no", "yes"])
+
+
 def test_a_release_frees_a_truck_only_if_the_officer_says_so(computers, corridor):
     lot = Lot(corridor, 1)
     lot.report(lot.refuse(*lot.mrns), "declare", "release")

@@ -15,6 +15,7 @@ import {
   NO_TRUCK,
   noTruckOption,
   onlyOne,
+  TRUCKS,
   TruckChoice,
   valuesFor,
 } from "./import-fields.js";
@@ -45,7 +46,18 @@ const REASON_SCHEMA = { properties: { reason_code: {}, reason: {} } };
 const truckOf = ({ part }) => part.split(":")[1] ?? "";
 const inForce = (record) => importsFor(record, "cancel_import");
 const newImportOption = () => ({ value: NEW_IMPORT, label: t("refusal.new_import") });
-const NewNumber = (context) => context.form.get(IMPORT) === NEW_IMPORT && html`<${NationalNumber} ...${context} />`;
+
+function NewNumber(context) {
+  const { form, record } = context;
+  if (form.get(IMPORT) !== NEW_IMPORT) return null;
+  // The answers about other trucks hold for one import only.
+  const set = (_, number) => {
+    const isSameImport = importByKey(record, number)?.number === importByKey(record, form.get("number"))?.number;
+    if (!isSameImport) form.replace({ ...form.values, [TRUCKS]: undefined, [OTHERS]: undefined });
+    form.set("number", number);
+  };
+  return html`<${NationalNumber} ...${context} form=${form.intercepted({ set })} />`;
+}
 
 /** The import that was chosen or typed. A typed number may be that of an import in force. */
 const importOf = (context, number) => chosenImport(context) ?? importByKey(context.record, number) ?? { number };
