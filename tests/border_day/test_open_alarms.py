@@ -206,19 +206,25 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         post.ask("gates/1: alarm 77", GATE, method="PUT", json={"since_ms": 77, "why": "alarm", "detail": "portal"})
         assert [(row["alarm"], row["lane"]) for row in listed(*gateway)] == [(77, "1")]
         assert "found none" in run_command("bridge", "close-alarm", "77", *gateway, "--truck", NEAR, status=1).output
+        with_unknown_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", "26KZ000009000900J4", "--unexpected")
+        assert "stays open" in run_command(*with_unknown_trip, status=1).output
         with_earlier_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", earlier)
         assert "has ended" in run_command(*with_earlier_trip, status=1).output
         run_command("bridge", "close-alarm", "77", *gateway, "--truck", PLATE, status=exit_status)
     assert {(order["visit"], order["movement"], order["by"]) for order in orders} == {(77, mrn, KZ)}
 
 
-@pytest.mark.parametrize("until", ["sealed", "at_border"])
+@pytest.mark.parametrize(("until", "plate", "earlier_trips"), [("sealed", "CN/新G52301", 8), ("at_border", PLATE, 0)])
 @pytest.mark.parametrize("named", ["last", "present", "next"])
-def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_trips_is_named(named, until):
+def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_trips_is_named(
+    named, until, plate, earlier_trips
+):
     with local_post() as post, post.client() as client:
         border = post.border
+        for _ in range(earlier_trips):
+            border.trip(border.declare(), "discharged", vehicle=plate)
         stages = {"last": "discharged", "present": until, "next": "planned"}
-        trips = {name: border.trip(border.declare(), stage, vehicle=PLATE) for name, stage in stages.items()}
+        trips = {name: border.trip(border.declare(), stage, vehicle=plate) for name, stage in stages.items()}
         border.trip(border.declare(), until, vehicle=NEAR)
         status = status_of(trips["present"]) | {"trucks": []}
         post.report(status)

@@ -30,6 +30,7 @@ class Notice:
     had_plate: bool | None = None  # whether an answer came with a plate; by default, its first `kind` decides
     alarm_ms: int = 0  # the `Alarm` under which the officers see it, if any
     was_reported: bool = False  # whether the movement had got this alarm before an officer named it
+    seeks_current_trip: bool = False  # an officer has named this plate, and its vehicle's trip is not yet known
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record

@@ -1,0 +1,93 @@
+"""An alarm that is closed on the lane's machine follows the vehicle, whichever of its trips the lane can read.
+
+The model knows which trip carries the load. It tries each stage of that trip with each name that an officer may give.
+"""
+
+from contextlib import closing
+from itertools import product
+
+import pytest
+
+from tests.border_day.outage import PassGate, PassLedger
+from tests.border_day.post import ENTRY, EXIT
+from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, drives_in, empty, trip
+from tests.commands import run_command
+from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, WHY
+from tests.nodes.config.lane_config_support import written
+
+CHINESE_PLATE = "CN/新G52301"
+SITUATIONS = [
+    (EXIT, PLATE, "sealed"),
+    (EXIT, CHINESE_PLATE, "started"),
+    (ENTRY, CHINESE_PLATE, "started"),
+    (ENTRY, PLATE, "offered"),
+]
+
+
+async def let_time_pass(lane, seconds):
+    for pause_s in (seconds, 30, 30, 30):
+        await after(lane, pause_s)
+        await lane.finish_background_work()
+
+
+def close_locally(lane, file, truck):
+    """Return whether the command has taken this name without a confirmation."""
+    heard_ms = lane.lane.core.state.alarms[-1].heard_ms
+    result = run_command("bridge", "close-alarm", str(heard_ms), file, "--truck", truck, "--reason", "Searched")
+    assert result.exit_code == 0 or "stays open" in result.output
+    return result.exit_code == 0
+
+
+def bring_to(lane, mrn):
+    ledger = lane.ledger
+    if ledger.view(mrn)["state"] == "sealed":
+        ledger.do("start", KZ_SYSTEM, mrn)
+    if lane.rules.signs == ENTRY and ledger.view(mrn)["milestone"] == "started" and not ledger.open(mrn):
+        ledger.do("offer", KZ, mrn, ledger.weighed(mrn, 45))
+
+
+def answer_findings(lane, mrn):
+    for finding in lane.ledger.movement(mrn).timeline.open_findings():
+        officer = KZ if finding.authority.startswith("kz") else CN
+        lane.ledger.do("answer", officer, mrn, {"findings": [finding.number], "verdict": "misread", **WHY})
+
+
+@pytest.mark.parametrize(("signs", "plate", "stage"), SITUATIONS)
+@pytest.mark.parametrize(("named", "stands_in_lane"), [*product(("plate", "last", "present", "next"), (False, True))])
+async def test_the_loaded_trip_gets_one_finding_and_the_queue_shows_the_alarm_until_then(
+    tmp_path, signs, plate, stage, named, stands_in_lane
+):
+    file = written(tmp_path)
+    ledger = PassLedger()
+    lane = PassGate(ledger, tmp_path, signs, "lane")
+    stages = {"last": "arrived", "present": stage, "next": "planned"}
+    trailers = {"last": "KZ/99ZZZ02"}  # it stays with the consignee until it is unloaded
+    trips = {
+        name: trip(ledger, until, vehicle=plate, trailer=trailers.get(name, TRAILER)) for name, until in stages.items()
+    }
+    loaded = trips["present"]
+    empty(ledger, BEHIND)
+    with closing(lane.device):
+        await lane.renew()
+        lane.hear("portal", answer="alarm", plate=BEHIND)
+        if stands_in_lane:
+            assert not await drives_in(lane, loaded)
+        ledger.is_down = True
+        assert close_locally(lane, file, trips.get(named, plate)) or close_locally(lane, file, plate)
+        await let_time_pass(lane, 1)
+        lane.leave()
+        lane.start()
+        lane.alerts_beside.clear()  # a gateway drops the alerts that a lane does not repeat
+        ledger.is_down = False
+        await let_time_pass(lane, 3600)
+        assert ledger.open(loaded) == ["reported"] or "unrecorded" in lane.alerts_beside.values()
+
+        bring_to(lane, loaded)
+        await let_time_pass(lane, 600)
+        assert ledger.open(loaded) == ["reported"]
+        assert "unrecorded" not in lane.alerts_beside.values()
+        assert lane.barrier.opened == 0
+
+        answer_findings(lane, loaded)
+        bring_to(lane, loaded)
+        assert await drives_in(lane, loaded)
