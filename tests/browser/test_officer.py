@@ -213,6 +213,18 @@ def test_nothing_is_signed_on_a_record_that_changed_under_the_form(computers, co
     assert corridor.record(held)["reason"] == "Goods are wet"
 
 
+def test_a_seal_that_the_last_reading_did_not_find_is_not_shown_as_intact(computers, corridor):
+    page = computers.enter(corridor)
+    trip = corridor.trip()
+    corridor.on_the_road(trip)
+    seal = corridor.record(trip)["seals"][0]
+    say(corridor, f"{KZ}/officer", "escort.read", trip.mrn, {"seals": []})
+    go(page, address("movement", trip.mrn))
+    row = page.locator("#sides tr", has_text=seal["id"])
+    expect(row).to_contain_text("Missing")
+    expect(row).not_to_contain_text("Intact")
+
+
 def test_a_refusal_names_its_field_and_the_form_comes_back_filled_in(computers, corridor):
     page, trip = computers.enter(corridor, language="ru"), corridor.trip()
     corridor.on_the_road(trip)

@@ -139,8 +139,8 @@ export function Trips({ query, caller }) {
   const times = timesOf(period);
   const filter = { ...times, post: usePost() };
   const onlyWarnings = Boolean(query.attention);
-  // That filter needs the verdicts of the whole period, which are too costly to poll.
-  const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? 0 : 30_000);
+  // That filter needs the verdicts of the whole period, which are too costly to poll often.
+  const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? 300_000 : 30_000);
   const isWanted = (trip) => matches(trip, query.q ?? "") && (!onlyWarnings || trip.verdict.needs_attention);
   const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
   const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${result.data ?? []} />`;

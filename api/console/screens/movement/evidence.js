@@ -166,7 +166,10 @@ export function Sides({ record, history }) {
   const stated = ({ statement }, content) => html`<${EntryLink} id=${statement}>${content}<//>`;
   const sealRow = ({ id, state }) => {
     const sealsRead = (side) => readingOf(record, side, ({ seals }) => seals?.length > 0)?.seals;
-    const found = (side) => sealsRead(side)?.find((each) => each.id === id)?.state;
+    // A reading that leaves out a seal has no entry for it, so only its finding shows that the seal is missing.
+    const isMissing = (side) =>
+      stoppedBy(record, ["seal_missing"]).some((each) => each.subject === id && each.authority === side);
+    const found = (side) => (isMissing(side) ? "missing" : sealsRead(side)?.find((each) => each.id === id)?.state);
     // What has happened to a seal since it was read counts for the side that has the goods.
     const shown = (side) =>
       side === record.custody.authority && (state !== "intact" || !sides.some(found)) ? state : found(side);
