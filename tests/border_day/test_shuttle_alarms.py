@@ -10,7 +10,7 @@ import pytest
 
 from tests.border_day.outage import PassGate, PassLedger
 from tests.border_day.post import ENTRY, EXIT
-from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, drives_in, empty, trip
+from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, close_alarm, drives_in, empty, trip
 from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, WHY
 from tests.nodes.config.lane_config_support import written
@@ -91,3 +91,53 @@ async def test_the_loaded_trip_gets_one_finding_and_the_queue_shows_the_alarm_un
         answer_findings(lane, loaded)
         bring_to(lane, loaded)
         assert await drives_in(lane, loaded)
+
+
+@pytest.fixture
+def exit_lane(tmp_path):
+    lane = PassGate(PassLedger(), tmp_path, EXIT, "lane")
+    empty(lane.ledger, BEHIND)
+    with closing(lane.device):
+        yield lane
+
+
+async def name_the_truck_of_a_misread_alarm(lane):
+    lane.hear("portal", answer="alarm", plate=BEHIND)
+    await close_alarm(lane, PLATE)
+    await let_time_pass(lane, 3600)
+
+
+async def check_that_the_alarm_reaches(lane, mrn):
+    assert "unrecorded" in lane.alerts_beside.values()
+    bring_to(lane, mrn)
+    await let_time_pass(lane, 600)
+    assert lane.ledger.open(mrn) == ["reported"]
+    assert not await drives_in(lane, mrn)
+
+
+async def test_a_last_trip_whose_arrival_is_not_recorded_does_not_end_the_search(exit_lane):
+    ledger = exit_lane.ledger
+    last = trip(ledger, "started", trailer="KZ/99ZZZ02")
+    assert await drives_in(exit_lane, last)
+    exit_lane.leave()
+    ledger.do("accept", CN, last, ledger.weighed(last, 45))
+    await let_time_pass(exit_lane, 600)
+    loaded = trip(ledger, "sealed")
+    await name_the_truck_of_a_misread_alarm(exit_lane)
+    answer_findings(exit_lane, last)
+    ledger.do("arrive", CN, last)
+    await check_that_the_alarm_reaches(exit_lane, loaded)
+
+
+async def test_a_plate_that_an_officer_has_typed_is_not_taken_for_a_misreading_of_its_sisters(exit_lane):
+    sister = empty(exit_lane.ledger, NEAR)
+    await name_the_truck_of_a_misread_alarm(exit_lane)
+    assert exit_lane.ledger.open(sister) == []
+    await check_that_the_alarm_reaches(exit_lane, trip(exit_lane.ledger, "sealed"))
+
+
+async def test_a_second_alarm_has_its_own_three_days_in_the_queue(exit_lane):
+    for _ in range(2):
+        await name_the_truck_of_a_misread_alarm(exit_lane)
+        await let_time_pass(exit_lane, 69 * 3600)
+    await check_that_the_alarm_reaches(exit_lane, trip(exit_lane.ledger, "sealed"))
