@@ -10,9 +10,9 @@ covers the truck's declarations and documents.
 The summary's `masses_g` has a mass for each status of [the account](#the-account-of-the-goods), and `sent_back` for
 goods on their way home. A declaration's page adds up the summaries of its movements.
 
-Suppose that a truck gets another tractor, trailer or customs seal. The crossing is in order once an officer has
-recorded the change, even if a gate noticed it first. Containers are the exception: if a gate finds one exchanged, the
-crossing is not in order, whatever is recorded afterwards.
+Suppose that a truck gets another tractor or trailer, or an additional customs seal. The crossing is in order once an
+officer has recorded that, even if a gate noticed it first. A confirmed finding of a missing seal or an exchanged
+container stays adverse.
 
 If an officer corrects the loaded mass as a `data_error`, the crossing is in order only after somebody else has weighed
 the same, and [a second officer has agreed](#a-second-source).
