@@ -55,9 +55,9 @@ needs its own `data`.
 - An OPC UA `node` is written as `ns=2;s=Open` or `nsu=URI;s=Open`. Beside it, `username` and `password_file` log in.
   `security` is `Basic256Sha256`, `Aes128_Sha256_RsaOaep` or `Aes256_Sha256_RsaPss`, and needs `certificate`,
   `certificate_key` and `server_certificate`. `security_mode` is `SignAndEncrypt` (the default) or `Sign`.
-- Over MQTT, a lane ignores retained messages, which may concern an earlier vehicle. So it misses what was sent while it
-  was disconnected, and devices should repeat their readings for as long as the truck stands there. The barrier should
-  subscribe with a clean session, so that it gets no stored command.
+- Over MQTT, a lane ignores retained messages, which may concern an earlier vehicle. It also misses what was sent while
+  it was disconnected, and devices should repeat their readings for as long as the truck stands there. The barrier
+  should subscribe with a clean session, so that it gets no stored command.
 - **Use MQTT 5 for a barrier.** A command that is denied, or has no subscriber, then counts as a failure. With 3.1.1 the
   broker acknowledges both, and the lane believes that the barrier has opened.
 """

@@ -30,10 +30,10 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 | `unload` | terminals at the destination have read every seal intact, and have weighed the right net mass |
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
 
-The connector plans a carrier's request only if its declarations are released and recognised, and have that firm as
-their carrier. A declaration has one carrier at a time, so a declarant who uses several [names each in
-turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier may take goods
-whose declaration has none.
+The connector plans a carrier's request only if its declarations are released and recognised, and name that firm as
+carrier or declarant. A declaration has one carrier at a time, so a declarant who uses several
+[names each in turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier
+may take goods whose declaration has none.
 
 A plan that the connector makes names no customs guarantee. It states no tare either, because the yard's scale weighs
 the empty truck. The exception is a vehicle whose attested tare is near or above 22 t. Its plan states the tare, or it

@@ -17,8 +17,8 @@ new request came:
 - before the plan's first reading, and with other tariff codes or another declarant; or
 - after the plan had been idle for a day.
 
-So a truck that shuttles needs no officer. Its carrier may request the next trip at once for the same kind of goods, and
-for any goods once the truck has weighed in for the present trip.
+So a truck that shuttles needs no officer. Its carrier may request the next trip at once for the same goods and
+declarant, and for any goods once the truck has weighed in for the present trip.
 """
 
 from __future__ import annotations

@@ -8,17 +8,16 @@ Every declaration needs a unique consignment reference (UCR). If you give no `--
 customs number, or from a spreadsheet's seller and invoice. If there are none, it uses the parties, transport, documents
 and goods. Encoding, wrapper, schema version, prices and the time of saving do not change the UCR.
 
-So an XML file without a customs number becomes a new declaration if you change its goods, or import it again once it
-has a number. To amend a declaration, you need `--ucr` only if you chose its UCR yourself, or if the command cannot tell
-which one you mean.
+So an XML file without a customs number becomes a new declaration if you change its goods, or if its numbered version
+was lodged first. To amend a declaration, you need `--ucr` only if you chose its UCR yourself, or if the command cannot
+tell which one you mean.
 
 Everybody who has goods on the truck reads the UCR. A plain hash would give away the customs number, confirm guessed
 names, and let a rival lodge under it first. The UCR is therefore keyed with a secret from your signing key or, in the
 console, from the gateway. Without `--key`, the report shows an unkeyed UCR: do not lodge under it.
 
-A colleague with another key derives another UCR from the same file. Online, the command still finds the colleague's
-declaration through the gateway, if its gross mass is the same. Offline it cannot, so sign offline only what you know to
-be new.
+A colleague with another key derives another UCR from the same file. Online, the command still finds that declaration if
+you may read it and its gross mass is the same. Offline it cannot, so sign offline only what you know to be new.
 """
 
 from __future__ import annotations

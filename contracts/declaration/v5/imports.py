@@ -4,8 +4,8 @@
 
 If one of an export's imports is examined or cancelled, the ledger must know which trucks that concerns. No national
 message says so reliably. The importing side therefore lists the import's movements with `assign_import`, and can
-replace that list at any time. Its work queue asks for the list after an examination or a cancellation; other imports
-need none. For a cancelled import, an empty list says that no goods stay refused.
+replace that list at any time. Its work queue asks for the list after a cancellation, or an examination in a lot; other
+imports need none. For a cancelled import, an empty list says that no goods stay refused.
 
 A national system may use a cancelled import's number again. The cancelled import then moves to the record's
 `earlier_imports`. To assign trucks to it, select it with the field `cancellation` of `assign_import`. Without that

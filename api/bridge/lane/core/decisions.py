@@ -19,9 +19,9 @@ The lane signs every plate, container number, customs seal and mass that it has 
 [The contract](docs/reference/border-rules.md#poor-readings) judges them. If all agree with the record, the lane signs
 as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds.
 
-Before it signs, the lane also waits up to `reread_s` seconds for a photo, and for the truck's own computer to report
-that it is at the border. An ordinary truck needs no such computer. Customs then leaves the field `truck`, which names
-that computer, out of the plan, and the carrier needs no fleet bridge.
+Before it signs `offer`, a lane also waits up to `reread_s` seconds for a photo, and for the truck's own computer to
+report that it is at the border. An ordinary truck needs no such computer. Customs then leaves the field `truck`, which
+names that computer, out of the plan, and the carrier needs no fleet bridge.
 
 At a sealing lane, seals are closed one after another. The lane signs once it has read the expected number, unchanged
 for 3 seconds. That number is the plan's `seal_count`, or else `seals_per_container` (1) for each container or load
