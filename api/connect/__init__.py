@@ -20,7 +20,7 @@ The connector may be killed at any moment.
   from it, and the `record` in each message shows the state right after that event.
 - **A firm's connector** cannot read the whole log, so it guarantees less. It verifies each statement's proof. The
   record in a message is proven too, but is that of the entry `record_as_of`, which may be later than the event. It must
-  believe the gateway about `version` and `state`, and that no event is missing. It gets no `affected` events, which
+  trust the gateway about `version` and `state`, and that no event is missing. It gets no `affected` events, which
   report that a statement changed another record. Of a joint ruling on several movements, it gets only the resulting
   certificates. It learns of a missed deadline only if the record still shows its effect.
 

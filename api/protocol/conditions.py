@@ -21,7 +21,7 @@ without Prometheus. With Prometheus, such a problem still fires only one alert. 
 new measurements after the gateway restarts.
 
 Routine events are not conditions: a restart, an election, a new validator that waits for its admission, catching up,
-rebuilding an index, or two releases side by side. Some conditions therefore appear only after their cause has lasted
+rebuilding an index, or a rolling upgrade. Some conditions therefore appear only after their cause has lasted
 for a while.
 
 Readiness is a separate matter. The status code of `/readyz` says only whether the node can serve, whatever its

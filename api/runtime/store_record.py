@@ -5,7 +5,7 @@ the right identity, which a failed mount would then reveal.
 
 ## A missing store
 
-If a disk is not mounted, a program must not begin again with an empty folder. So at its first start, a gateway, bridge
+If a disk is not mounted, a program must not restart with an empty folder. So at its first start, a gateway, bridge
 or connector writes a random `store-id` into its data folder, and records it in `store-ids`, beside its configuration
 file. An existing folder is adopted as it is. From then on the program exits with status 3 if the folder is absent,
 empty or another one. You may move or copy a folder with its contents.
@@ -25,7 +25,7 @@ If a disk was not mounted, mount it. If the store is lost:
 | gateway | [Restore](#restore) it. Without a backup, run `comity backup confirm --accept-store`. |
 | bridge or connector | Put its backup back. Without one, remove the record that the error names. |
 
-A gateway that has begun again with an empty store deletes nothing until you have [repeated the legal
+A gateway that has restarted with an empty store deletes nothing until you have [repeated the legal
 holds](docs/reference/sealed-data.md#a-gateway-without-its-attachments). If `store-ids` cannot be written, the program
 runs without this protection, and warns.
 """

@@ -11,7 +11,7 @@
 - In CSV, texts are quoted. So that no spreadsheet runs a text as a formula, an apostrophe comes before `=`, `+`, `-` or
   `@` at its start, and after a semicolon, tab or line end in it. Parquet has every text unchanged.
 
-Use `comity audit --tables` if the tables must serve as evidence. It verifies everything, and always builds them anew,
+Use `comity audit --tables` if the tables must serve as evidence. It verifies everything, and always rebuilds them,
 without sealed values. `export` checks no signatures, and continues from an SQLite file that it keeps beside the output
 folder, so an edit to that file would reach the next export.
 """

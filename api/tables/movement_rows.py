@@ -15,7 +15,7 @@
   which may not be the one that crossed.
 - Three tables have a column `crossed_g`. If 30 t cross and 1 t is then seized, destroyed or lost abroad, `movements`
   and `loads` still say 30 t, and `balances` says 29 t. Goods that are being sent back count in all three until the
-  departure side has taken them back.
+  departure side has custody again.
 - `causes` has [the causes by lane](docs/reference/figures.md#crossings-that-needed-no-person), with `none` for no lane.
 - In `findings`, `authority` is the side that must answer. `second_source` is `awaited`, or who bore the record out.
 - `movements.in_order` is the certificate's verdict. It and `second_source` may be newer than their row's `entry`.

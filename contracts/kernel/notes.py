@@ -4,7 +4,7 @@ Every contract that has the event `note` uses this schema and stores this type.
 
 ## Notes
 
-Some news, such as a laboratory's result, belongs on a record without being a step of it. `note` adds a result, a
+Some information, such as a laboratory's result, belongs on a record without being a step of it. `note` adds a result, a
 pending result or a reference to a movement, declaration, document, trip request, participant or proposal, even a closed
 one. It blocks no step, but it [can change a verdict](#later-events). On a movement that has ended, the kind `recovery`
 says that customs has begun to recover duties.

@@ -34,7 +34,7 @@ Paths are relative to the file, and an unknown key is an error. [Numbers](#numbe
 | `trucks.participant`, `key` | the truck's id, and its key as a file or a PKCS #11 URI |
 | `trucks.vda5050`, `jt808`, `seals` | MANUFACTURER/SERIAL; a phone number; a table such as `{ 42 = "KZE0000001" }` |
 
-Prefer a trust file as `policy`. A plain policy file does not identify the ledger, so the bridge must then believe the
+Prefer a trust file as `policy`. A plain policy file does not identify the ledger, so the bridge must then trust the
 gateway about that.
 
 Chinese trackers may send positions in GCJ-02, which is shifted against WGS 84. Say which yours use in `jt808.datum`.

@@ -27,8 +27,8 @@ through the fleet's own `jt808`.
 
 An electronic lock that is listed in a truck's `seals` can raise two more alarms. `rope_cut` comes from Traccar's
 `powerCut`. `unlocked` means that Traccar's `blocked` has turned false, as with a Jointech JT701. Both are signed as
-incident 01, a broken seal, unless [`alarms`](#alarms) says otherwise. A lock that is already open when the bridge first
-hears it is only reported to the officers, because it may not be in use.
+incident 01, a broken seal, unless [`alarms`](#alarms) says otherwise. A lock that is already open at its first message
+is only reported to the officers, because it may not be in use.
 
 ### Alarms
 

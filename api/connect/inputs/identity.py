@@ -27,7 +27,7 @@ you really want to make a decision a second time, give the message a new id.
 - If the folder `data` is lost, the connector no longer knows the content of earlier messages. It then takes a statement
   with the same id, kind and subject for a repeat, and notices no conflict.
 - When you change a file's parties, transport, documents or goods, keep its id. If it has no customs number or UCR, a
-  new id would make it a second declaration. After a rejection, a corrected file is lodged anew under either id.
+  new id would make it a second declaration. After a rejection, a corrected file is lodged again under either id.
 - An unchanged file under a new id is taken for a repeat. If it was really a second consignment, that shows only when a
   decision gives the new id another customs number. Every decision with that id then becomes a dead letter, so that none
   is applied to the first declaration.

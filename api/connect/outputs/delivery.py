@@ -7,7 +7,7 @@ message is taken.
 
 - If the receiver cannot be reached, the connector tries for ever, at least every 30 seconds.
 - If the receiver breaks the connection, or answers a status that is not listed here, the connector tries that record
-  for ever, at least every five minutes. Other records go on.
+  for ever, at least every five minutes. Other records continue.
 - If it sends `Retry-After`, the connector waits that long, up to a day. With 429, 502, 503 or 504 the whole output
   waits, also across a restart. `reconcile --repair` ends the wait.
 - If it answers 410, the output pauses for an hour, or until a restart.

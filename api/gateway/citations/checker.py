@@ -21,7 +21,7 @@ In three cases the gateway does not compare the legs, and gives officers no task
 certificate is cited only in a note, if it is still being copied from the other side, or if the gateway has no
 `other_ledgers`.
 
-A gateway compares one onward declaration at a time with all that arrived. If its goods go on in several trucks, some
+A gateway compares one onward declaration at a time with all that arrived. If its goods continue in several trucks, some
 seem to be missing until the last is loaded, and the task stays in the queue until then. If the goods of one truck are
 divided between two declarations, they are reported as `cited_twice`.
 

@@ -12,7 +12,7 @@ containers](#containers). So a tractor of 8 t with a trailer of 7 t may weigh fr
 unknown tare may weigh from 1.8 t to 4.2 t (`container_tare_g`). The weighed tare is used for this trip, and never
 changes the register.
 
-A tare outside that range opens a finding, which closes if the vehicle is weighed in again with a fitting tare.
+A tare outside that range opens a finding, which closes if the vehicle is weighed in again within that range.
 Otherwise an officer answers it. After `misread`, the trip uses the attested masses as its tare. Any other answer keeps
 the weighed tare, and needs [a second source](#a-second-source).
 

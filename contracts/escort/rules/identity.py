@@ -4,7 +4,7 @@
 
 Cameras and seal readers err, and a dirty plate should not need an officer. So a lane may get **one value** wrong: it
 may miss it, misread one character, or read one number too many. Such a *poor reading* is noted in `poor_readings`, and
-the truck goes on.
+the truck proceeds.
 
 The rest must show that it is the right truck. The mass and all other identifiers must agree, and at least one
 identifier must have been read exactly. A lane without a scale needs two. For example, a truck passes with an unread
@@ -19,7 +19,7 @@ The following are never excused as poor readings, and always open a finding:
 - the same wrong value at two lanes;
 - any difference that a person reports, or a lane whose `strictness` is `strict`.
 
-Seals are treated more strictly, because a reader that hears nothing cannot tell a missed seal from a cut one. If one
+Seals are treated more strictly, because a reader without a signal cannot tell a missed seal from a cut one. If one
 lane misses a seal, or gets one character of it wrong, the next lane must read it intact. An unread seal always stops
 the sealing and the discharge. It also stops the truck at the entry lane, unless that lane is `lenient`.
 

@@ -16,7 +16,7 @@ with the lane's id in the field `lane`. That lane then finds the movement withou
 no poor reading of a plate stops the truck. Everything else is still compared. The same statement lets a truck pass its
 last barrier a second time, because it withdraws the used clearance.
 
-At a sealing lane, the reader may miss a seal, or hear that of a neighbouring truck. So the lane must read exactly as
+At a sealing lane, the reader may miss a seal, or read that of a neighbouring truck. So the lane must read exactly as
 many closed seals as the plan's `seal_count` says. If the plan has none, the lane's `seals_per_container` applies. Any
 other number opens the finding `seal_count`, which the next `seal` closes.
 """

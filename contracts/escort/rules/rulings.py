@@ -34,7 +34,7 @@ report or `denies` it.
 A ruling may record a crossing that should not have happened, for example because the goods were not recognised at that
 time. The movement then gets a *breach*. Those goods reduce what is left of their declaration, but are not booked as
 exported. Customs can still clear the lawful part of the declaration, by saying why the remainder will not leave, in the
-field `rest` of `clear`. Once the cause is mended, a later ruling with `lift_breaches` judges the crossing again.
+field `rest` of `clear`. Once the cause is fixed, a later ruling with `lift_breaches` judges the crossing again.
 
 A ruling may record a crossing so late that other trucks have meanwhile used up the declared mass. The truck in the
 ruling then has a breach until the declaration is corrected. If they have used up the same document, no truck gets a

@@ -3,7 +3,7 @@
 ### A second source
 
 A dishonest officer could dismiss a true finding as a misreading. So some answers must be supported by somebody else,
-who is called the *second source*. The truck does not wait for that, and goes on at once. A second source is needed when
+who is called the *second source*. The truck does not wait for that. A second source is needed when
 an officer overrules one of these:
 
 - a differing mass or quantity, or missing or undeclared goods;

@@ -13,7 +13,7 @@ If goods come back, their mass is credited to the document again. These stay use
 - the documents of goods that are refused or come back with the reason `health`, until an officer of either side sends
   `free_documents`.
 
-A declarant cannot win back a used document by amending the declaration. What has crossed or was destroyed stays written
+A declarant cannot reuse a spent document by amending the declaration. What has crossed or was destroyed stays written
 off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the
 write-off again, from the declaration's version at that time.
 

@@ -10,8 +10,8 @@ been removed. The certificate then has a notice.
 - Before the handover, `amend` replaces it with the reason `data_error`, and with no mass or one that agrees.
 - A joint ruling replaces it on the same mass, and both officers give the reason `data_error`.
 
-Such a correction must not rid loaded goods of bad news. So once the truck is loaded, only the joint ruling can replace
-a declaration in these cases:
+Such a correction must not hide adverse facts about loaded goods. So once the truck is loaded, only the joint ruling can
+replace a declaration in these cases:
 
 - Its recognition or one of its documents is no longer in force.
 - It or one of its documents has a note with findings, or awaits a result.

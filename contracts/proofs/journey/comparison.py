@@ -5,7 +5,7 @@
 ## What is compared
 
 `comity import`, gateways and verifiers all compare two legs by the same rules. All that arrived is added up, and so is
-all that goes on, so there may be any number of trucks and declarations. Parties, values and descriptions are not
+all that continues, so there may be any number of trucks and declarations. Parties, values and descriptions are not
 compared.
 
 - **The mass that arrived** is the last weighing that nobody disputed, or that an officer confirmed.

@@ -26,7 +26,7 @@ another ledger, or history was rewritten.
 You may keep HTML reports in the folder of periods, because `--join` skips them. An audit that stops with `error:`
 before its verdict writes no report, so any HTML page that you find is from an earlier run.
 
-`--join` believes the result in a saved period's file, so protect that file against changes, like the trust file. It
+`--join` trusts the result in a saved period's file, so protect that file against changes, like the trust file. It
 stays valid for any later release, and the joined report names the release that checked each period.
 """
 

@@ -9,7 +9,7 @@ audit`, not here.
 An archive is a C2SP tlog-tiles log that any web server can serve. **It contains every entry**, so its files are created
 readable only by your user. To let a web server or other users read it, run `chmod -R go+rX archive`.
 
-`comity export` and `comity mirror` fetch only new entries, even after a power cut. To find decay on your disk, each run
+`comity export` and `comity mirror` fetch only new entries, even after a power cut. To detect disk corruption, each run
 also verifies the next 1,024 old bundles of 256 entries, and fetches damaged ones again with a warning. The file
 `archive.recheck` notes how far that has come.
 """

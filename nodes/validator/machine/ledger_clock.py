@@ -7,7 +7,7 @@ both sides leap ahead together, one block takes the ledger with them.
 
 A running validator therefore ignores a leap of more than two hours, counts on from where it was, and reports
 `clock_leapt`. It follows the leap only if enough validators for a block already have that time. A validator that starts
-believes its machine's clock, because it cannot tell a wrong clock from a long outage. So correct the clock before you
+trusts its machine's clock, because it cannot tell a wrong clock from a long outage. So correct the clock before you
 restart one.
 
 If the ledger did leap, and the clocks are then corrected, validators report `ledger_time_ahead`. Nothing becomes final

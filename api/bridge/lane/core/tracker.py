@@ -9,7 +9,7 @@
 - **The scale freezes, and keeps showing the last truck's mass.** The lane uses a mass for only one visit, so the
   display must change first, even if an officer identifies the truck or the scale reconnects. Under a departing truck,
   or while a sensor says `none`, it must become unstable or change by more than 60 kg.
-- **A frozen scale wavers.** Small changes could then pass for a new weighing. To prevent that, set
+- **A frozen scale fluctuates.** Small changes could then pass for a new weighing. To prevent that, set
   `zero_between_trucks`, so that the scale must show zero between two visits. A close follower must then drive off and
   on again.
 - **The presence sensor flickers.** The lane keeps the visit if the sensor corrects itself within 2 seconds, even if the
