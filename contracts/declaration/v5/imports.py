@@ -27,7 +27,7 @@ If you know that the refused goods were released, take their truck off the cance
 console and `comity inbound assign` also ask when you name a refused truck on an import in force. A program that does so
 gets no task, and must change the cancellation's list itself.
 
-If the trip that was assigned to an import is abandoned, the import has no truck again. A refused truck that turns back
+If an import's assigned trip ends before the handover, the import has no truck again. A refused truck that turns back
 stays refused. If the same goods come again on a new trip, the record cannot tell that, so the importing side must add
 that trip to the cancellation's list.
 """

@@ -15,7 +15,7 @@ says who saw the mass, the vehicle, the trailer, and each container and seal.
 A movement's record has its signers' ids, but not their roles. So the summary infers who belongs to customs:
 
 - A lane does if it offered or accepted this truck.
-- An officer does who answered one of its findings, signed a lane's step or named a lane.
+- An officer does after answering a finding, signing a lane's step or naming a lane on this movement.
 - If a signer's steps do not show its role, it is taken for customs if its id begins with the authority's name, as in
   `kz-kgd/officer-2`. So never enrol a private yard under such an id.
 

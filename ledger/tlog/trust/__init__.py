@@ -46,9 +46,9 @@ These risks remain:
 - A trust file can miss a change of keys in two ways. An authority can refuse to sign the key history, which an honest
   gateway reports. Or the gateway from which you update can hide the latest change. `--max-age` detects that only if the
   gateway's checkpoint is old too, so update from your own authority.
-- A replaced log key, CA or extra cosigner can still be misused until any overlap ends. The change takes effect by
-  default about ten seconds after approval. That wait has no limit if the proposal states a later height, or while a
-  lying leader withholds blocks. Revoking a participant's key has no such wait.
+- A replaced log key, CA or extra cosigner can still be misused during any overlap, and until the change takes effect,
+  by default about ten seconds after its approval. That wait has no limit if the proposal states a later height, or
+  while a lying leader withholds blocks. Revoking a participant's key has no such wait.
 - Until a membership change has retired a replaced registrar's key, a lying leader can commit a change with it, and so
   disrupt the network. Honest validators sign no key history for that change, so trust files do not follow it.
 - The ledger records when replaced validators' keys stopped counting. A dishonest leader can move that time back by one
