@@ -221,6 +221,23 @@ def test_the_trucks_of_one_import_are_not_kept_when_another_number_is_typed(comp
     lot.sign(page, ["no", "yes"])
 
 
+def test_a_refusal_is_not_lifted_offline_because_a_colleague_may_have_added_a_truck(computers, corridor):
+    lot = Lot(corridor, 2)
+    number = lot.refuse(lot.mrns[0])
+    page = computers.enter(corridor, authority=CN)
+    go(page, address("declaration", lot.ucr))
+    page.click("#trucks [data-task=free]")
+    page.select_option("[name='#import']", "none")
+    page.click("[data-review]")
+    expect(page.locator(".prediction-line", has_text=lot.plates[0])).to_be_visible()
+    page.context.set_offline(True)
+    lot.report(number, "assign", movements=lot.mrns)
+    page.click("[data-sign]")
+    expect(page.locator(".error-summary")).to_contain_text("could undo a colleague's")
+    page.context.set_offline(False)
+    assert certified_verdicts(corridor, lot.mrns) == ["no", "no"]
+
+
 def test_a_release_frees_a_truck_only_if_the_officer_says_so(computers, corridor):
     lot = Lot(corridor, 1)
     lot.report(lot.refuse(*lot.mrns), "declare", "release")

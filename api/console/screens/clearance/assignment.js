@@ -57,8 +57,9 @@ function Answers({ form, record, mrns, question, options }) {
 function ExplainedRelease({ form, record, numbers }) {
   const options = numbers.map((number) => importOption(importByKey(record, number)));
   const release = chosenRelease({ form, record }, numbers);
+  const set = (_, number) => form.replace({ ...form.values, [RELEASE]: number, [RELEASED_TRUCKS]: undefined });
   return html`
-    ${numbers.length > 1 && html`<${SelectField} form=${form} name=${RELEASE} label=${t("assignment.release")} options=${options} />`}
+    ${numbers.length > 1 && html`<${SelectField} form=${form.intercepted({ set })} name=${RELEASE} label=${t("assignment.release")} options=${options} />`}
     <${TruckChoice} form=${form} record=${record} declared=${release} name=${RELEASED_TRUCKS} label=${t("assignment.released_trucks", { number: release.number })}
       hint=${t("assignment.released_trucks.hint")} />
   `;

@@ -7,6 +7,8 @@
 //
 // - If the gateway or the other side is down, keep the tab open. The first 60 items still open, and what you sign is
 //   sent if the connection returns within three days.
+// - Refusing goods, lifting a refusal and naming an import's trucks need the gateway, because each replaces a whole list
+//   of trucks. While the other side is down, you do not see a colleague's unsent decision, so leave each lot to one officer.
 // - A scale appears in the queue when other scales have repeatedly contradicted it. Have it checked, then add a note.
 // - If a gate could not read a customs seal or a plate, sign in its place, or let it read again.
 // - If you sign several steps at once and the ledger rejects one, those before it stand.

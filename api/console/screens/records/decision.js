@@ -89,17 +89,21 @@ function warnIfOld(form, view) {
   throw new FormError(t("sign.unconfirmed", { time: dateTime(loaded_ms) }));
 }
 
-/** Refuse to sign if the record is no longer what the user saw. Without a connection, the ledger decides later. */
-async function ensureUnchanged(context, onChanged) {
+/**
+ * Refuse to sign if the record is no longer what the user saw. Without a connection, the ledger decides later. But it
+ * cannot see that statements were derived from an old record: their list of trucks would replace a colleague's.
+ */
+async function ensureUnchanged(context, onChanged, { isDerivedFromRecord }) {
   const { form, view, kind } = context;
   const path = `${viewPath(view.contract, view.subject)}?history_from=${view.size}`;
   const latest = health.value.away
     ? view
     : await get(path, { timeout_ms: FRESHNESS_TIMEOUT_MS }).catch((error) => {
         if (!(error instanceof GatewayError)) throw error;
-        warnIfOld(form, view);
+        if (!isDerivedFromRecord) warnIfOld(form, view);
         return view;
       });
+  if (isDerivedFromRecord && latest === view) throw new FormError(t("sign.needs_connection"));
   const offer = offerOf(latest, kind);
   if (latest !== view) onChanged();
   if (!offer || offer.refused) throw new FormError(unavailableText(offer));
@@ -248,7 +252,7 @@ export function DecisionForm({
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
       <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSign=${design.onSign} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
-        beforeSign=${view && (() => ensureUnchanged(watching, reload))}
+        beforeSign=${view && (() => ensureUnchanged(watching, reload, { isDerivedFromRecord: Boolean(design.statements) }))}
         done=${(statement, ids) => done ?? html`<${Done} statement=${statement} ids=${ids} view=${view} caller=${caller} />`}>
         ${!view && !design.subject && html`<${SchemaField} form=${form} name="#number" label=${t("field.id")} schema=${subjectSchema} />`}
         <${Fields} design=${design} fixed=${fixed} form=${form} ...${context} />
