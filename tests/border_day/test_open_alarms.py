@@ -177,9 +177,11 @@ async def test_an_unexpected_truck_needs_confirming_and_does_not_free_the_suspec
     lane.hear("portal", answer="alarm", plate="KZ/060WWW02")
     (alarm,) = listed(file)
     truck = passed if " " in named else named
-    close = ("bridge", "close-alarm", str(alarm["alarm"]), file, "--truck", truck, "--reason", "Searched")
-    run_command(*close, status=1)
-    run_command(*close, "--unexpected", status=0)
+    close = ("bridge", "close-alarm", str(alarm["alarm"]), file, "--reason", "Searched", "--truck")
+    run_command(*close, truck, status=1)
+    if "/" not in truck:
+        assert "give the truck's plate" in run_command(*close, truck, "--unexpected", status=1).output
+    run_command(*close, "CN/新G12345", "--unexpected", status=0)
     await after(lane, 1)
     assert listed(file) == []
     assert (await drives_in(lane, suspected), lane.alert.why) == (False, "objection")

@@ -85,11 +85,12 @@ async def test_the_loaded_trip_gets_one_finding_and_the_queue_shows_the_alarm_un
         bring_to(lane, loaded)
         await let_time_pass(lane, 600)
         assert ledger.open(loaded) == ["reported"]
-        assert "unrecorded" not in lane.alerts_beside.values()
         assert lane.barrier.opened == 0
 
         answer_findings(lane, loaded)
         bring_to(lane, loaded)
+        await let_time_pass(lane, 10)
+        assert "unrecorded" not in lane.alerts_beside.values()
         assert await drives_in(lane, loaded)
 
 
@@ -110,29 +111,48 @@ async def name_the_truck_of_a_misread_alarm(lane):
 async def check_that_the_alarm_reaches(lane, mrn):
     assert "unrecorded" in lane.alerts_beside.values()
     bring_to(lane, mrn)
-    await let_time_pass(lane, 600)
+    await let_time_pass(lane, 10)
     assert lane.ledger.open(mrn) == ["reported"]
     assert not await drives_in(lane, mrn)
 
 
-async def test_a_last_trip_whose_arrival_is_not_recorded_does_not_end_the_search(exit_lane):
+@pytest.mark.parametrize("steps_recorded", [0, 1])
+async def test_a_last_trip_whose_end_is_not_yet_recorded_does_not_end_the_search(exit_lane, steps_recorded):
     ledger = exit_lane.ledger
     last = trip(ledger, "started", trailer="KZ/99ZZZ02")
     assert await drives_in(exit_lane, last)
     exit_lane.leave()
-    ledger.do("accept", CN, last, ledger.weighed(last, 45))
+    steps = [("accept", ledger.weighed(last, 45)), ("arrive", {})]
+    for event, payload in steps[:steps_recorded]:
+        ledger.do(event, CN, last, payload)
     await let_time_pass(exit_lane, 600)
     loaded = trip(ledger, "sealed")
     await name_the_truck_of_a_misread_alarm(exit_lane)
     answer_findings(exit_lane, last)
+    for event, payload in steps[steps_recorded:]:
+        ledger.do(event, CN, last, payload)
+    await check_that_the_alarm_reaches(exit_lane, loaded)
+
+
+async def test_the_mrn_of_a_trip_that_has_crossed_at_another_lane_stands_for_its_vehicle(exit_lane, tmp_path):
+    ledger = exit_lane.ledger
+    last = trip(ledger, "started", trailer="KZ/99ZZZ02")
+    await exit_lane.renew()
+    ledger.do("offer", KZ, last, ledger.weighed(last, 45))
+    ledger.do("accept", CN, last, ledger.weighed(last, 45))
     ledger.do("arrive", CN, last)
+    loaded = trip(ledger, "sealed")
+    exit_lane.hear("portal", answer="alarm", plate=BEHIND)
+    assert close_locally(exit_lane, written(tmp_path), last)
+    await let_time_pass(exit_lane, 3600)
     await check_that_the_alarm_reaches(exit_lane, loaded)
 
 
 async def test_a_plate_that_an_officer_has_typed_is_not_taken_for_a_misreading_of_its_sisters(exit_lane):
     sister = empty(exit_lane.ledger, NEAR)
     await name_the_truck_of_a_misread_alarm(exit_lane)
-    assert exit_lane.ledger.open(sister) == []
+    assert await drives_in(exit_lane, sister, 15)
+    exit_lane.leave()
     await check_that_the_alarm_reaches(exit_lane, trip(exit_lane.ledger, "sealed"))
 
 

@@ -13,7 +13,7 @@ from comity._ledger.atomic_files import replace_file
 class AlarmClosure(BaseModel, frozen=True):
     order_id: str
     heard_ms: int
-    truck: str  # an MRN or a plate; empty if no truck has set the alarm off
+    truck: str  # a plate; empty if no truck has set the alarm off
     is_truck_known: bool = False
     user: str
     reason: str
