@@ -306,7 +306,9 @@ def test_only_the_button_signs_and_the_keyboard_alone_can_reach_it(computers, co
         page.click("[data-review]")
     expect(page.locator("[data-sign]")).to_be_visible()
     page.focus(".review")
-    page.keyboard.press("Tab")
+    for control in (".prediction", "[data-sign]"):  # a long prediction scrolls, so the keyboard must reach it
+        page.keyboard.press("Tab")
+        expect(page.locator(control)).to_be_focused()
     page.keyboard.press("Enter")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
     assert seal in [each["id"] for each in corridor.record(trip)["seals"]]
