@@ -336,7 +336,9 @@ def test_the_page_names_the_configuration_keys_that_the_previous_release_does_no
     """Who goes back has to take it out first."""
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES)
     validator, gateway = network.validators[0].config, network.gateways[0].config
-    plain = gateway.read_text().replace('policy = "network.policy"\n', "")
+    evidence = "certificate_evidence = true\n"
+    with_policy = gateway.read_text().replace(evidence, "")
+    plain = with_policy.replace('policy = "network.policy"\n', "")
     tracing = '\n[tracing]\nendpoint = "http://127.0.0.1:4318/v1/traces"\n'
     cases = [
         (validator, validator.read_text(), "taken"),
@@ -345,7 +347,8 @@ def test_the_page_names_the_configuration_keys_that_the_previous_release_does_no
         (validator, validator.read_text() + "\n[further]\n", "policy"),
         (validator, validator.read_text() + tracing, "tracing"),
         (gateway, plain, "taken"),
-        (gateway, gateway.read_text(), "policy"),
+        (gateway, with_policy, "policy"),
+        (gateway, evidence + plain, "certificate_evidence"),
         (gateway, f"console = false\n{plain}", "console"),
         (gateway, plain + tracing, "tracing"),
     ]
