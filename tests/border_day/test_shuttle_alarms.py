@@ -161,3 +161,30 @@ async def test_a_second_alarm_has_its_own_three_days_in_the_queue(exit_lane):
         await name_the_truck_of_a_misread_alarm(exit_lane)
         await let_time_pass(exit_lane, 69 * 3600)
     await check_that_the_alarm_reaches(exit_lane, trip(exit_lane.ledger, "sealed"))
+
+
+@pytest.mark.parametrize("read", [{}, {"plate": BEHIND}])
+async def test_an_alarm_just_after_a_local_closure_is_no_repeat_of_the_closed_one(exit_lane, tmp_path, read):
+    trip(exit_lane.ledger, "started")
+    await exit_lane.renew()
+    exit_lane.hear("portal", answer="alarm", **read)
+    assert close_locally(exit_lane, written(tmp_path), PLATE)
+    exit_lane.ledger.now_ms += 100
+    exit_lane.hear("portal", answer="alarm", **read)
+    await let_time_pass(exit_lane, 1)
+    assert exit_lane.open_alarms() == 1
+
+
+async def test_a_trip_that_comes_half_an_hour_after_an_answered_alarm_is_not_stopped(exit_lane):
+    ledger = exit_lane.ledger
+    loaded = trip(ledger, "started", trailer="KZ/99ZZZ02")
+    exit_lane.hear("portal", answer="alarm", plate=BEHIND)
+    await close_alarm(exit_lane, PLATE)
+    await let_time_pass(exit_lane, 1)
+    answer_findings(exit_lane, loaded)
+    assert await drives_in(exit_lane, loaded)
+    exit_lane.leave()
+    ledger.do("accept", CN, loaded, ledger.weighed(loaded, 45))
+    ledger.do("arrive", CN, loaded)
+    await let_time_pass(exit_lane, 1800)
+    assert await drives_in(exit_lane, trip(ledger, "started"))
