@@ -98,15 +98,7 @@ def own_archive_indexes(tmp_path_factory):
 def restore_log_settings():
     """Keep the log level that one test sets from hiding the lines that the next one expects."""
     before = structlog.get_config()
-    configure = structlog.configure
-
-    def configure_without_cache(**settings):
-        # A cached logger would keep this test's writer, whose thread may print between later tests.
-        configure(**settings | {"cache_logger_on_first_use": False})
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(structlog, "configure", configure_without_cache)
-        yield
+    yield
     structlog.configure(**before)
 
 
