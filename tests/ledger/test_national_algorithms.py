@@ -211,7 +211,7 @@ def test_with_a_library_our_arithmetic_never_sees_a_secret(module: Any, monkeypa
     monkeypatch.delattr(Curve, "multiple")
     monkeypatch.delattr(module, "secrets")
     order = "big" if module is sm2 else "little"
-    with warnings.catch_warnings(action="error"):
+    with warnings.catch_warnings(action="error", category=TimingLeakWarning):
         for secret, point in zip(chosen, points, strict=True):
             signer = module.Signer(secret if module is sm2 else secret[::-1])
             assert signer.material == b"".join(each.to_bytes(module.SECRET_BYTES, order) for each in point)

@@ -138,7 +138,7 @@ def test_the_open_call_warns_unless_it_is_asked_for_and_signs_the_same(world):
     fields = {"home": KZ, "partner": CN, "content": priced()}
     with pytest.warns(UnsealedWarning, match="consignor, consignee, value") as caught:
         assert handle.sign.lodge(**fields).payload == fields
-    assert caught[0].filename == __file__
+    assert caught.pop(UnsealedWarning).filename == __file__  # the garbage collector may add other warnings
     with warnings.catch_warnings(action="error", category=UnsealedWarning):
         for way in (handle, handle.queue):
             with pytest.raises(UnsealedWarning):
