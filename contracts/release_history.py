@@ -19,6 +19,7 @@ PAST_RELEASES = {
     "0.7.0": {"registry": 5, "escort": 8, "trip": 3, "equipment": 1, "weather": 1},
     "0.8.0": {"equipment": 2},
     "0.9.0": {"declaration": 5, "escort": 9},
+    "0.10.0": {},
 }
 
 
