@@ -496,9 +496,9 @@ class ValidatorComponents(ABC):
             self.rejections,
             self.metrics,
             self.report.readiness,
-            self.traces,
-            self.reads.confirm,
-            self.budgets,
+            confirm=self.reads.confirm,
+            traces=self.traces,
+            budgets=self.budgets,
         )
         self.service = ValidatorService(
             self.chain,

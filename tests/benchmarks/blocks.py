@@ -95,6 +95,8 @@ class BlockExecutor:
             metrics=metrics,
             is_validator=lambda name, index: True,
             may_cosign=lambda: False,  # whoever catches up does not, but for the newest
+            permits=lambda checkpoint: True,
+            clock_doubt=lambda: None,
             state_lists=state_lists,
         )
 

@@ -70,9 +70,9 @@ def _known(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """In the catalogue, and in what execution has derived from it."""
     key = ("phytosanitary", 99)
     monkeypatch.setitem(CONTRACTS, key, LATER)
-    execute._rules_of.cache_clear()
+    execute._active_contracts_of.cache_clear()
     yield
-    execute._rules_of.cache_clear()
+    execute._active_contracts_of.cache_clear()
 
 
 def in_force(ledger: c.Ledger, version: int) -> c.Ledger:

@@ -136,6 +136,9 @@ class Node:
             clock=clock,
             metrics=self.metrics,
             is_validator=lambda name, index: name in validators,
+            may_cosign=lambda: True,
+            permits=lambda checkpoint: True,
+            clock_doubt=lambda: None,
         )
 
     def whole(self) -> dict[bytes, bytes]:

@@ -15,9 +15,8 @@ from that block is written or signed.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
-from typing import TypeAlias
 
 import structlog
 
@@ -88,15 +87,29 @@ class UnparsableStatement:
 
 
 @dataclass(frozen=True, slots=True)
-class _OldRepeat:
+class OldRepeat:
     """The result for a repeat of a statement that we have not fetched yet. As on any validator, it changes nothing."""
 
     detail: str
 
 
-Result = Accepted | Rejected | UnparsableStatement | _OldRepeat
-# A block's accepted statements, and the result of every statement (see `_execute_statement`).
-_BlockResults: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
+Result = Accepted | Rejected | UnparsableStatement | OldRepeat
+
+
+@dataclass(slots=True)
+class _BlockDraft:
+    """A block during its execution: where it will stand in the ledger, and what became of its statements so far."""
+
+    first_index: int
+    height: int
+    time_ms: int
+    max_accepted: int
+    # The pairs of issuer and `cti`, among those of this block's statements, that are already taken.
+    used_ctis: set[tuple[str, bytes]]
+    accepted: list[Statement] = field(default_factory=list)
+    # The ledger index of each accepted statement, by its id.
+    indexes: dict[bytes, int] = field(default_factory=dict)
+    results: list[tuple[bytes, Result]] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,16 +144,17 @@ class BlockProcessor:
         clock: Clock,
         metrics: Metrics,
         is_validator: Callable[[str, int], bool],
-        may_cosign: Callable[[], bool] = lambda: True,
-        permits: Callable[[Checkpoint], bool] = lambda _: True,
-        clock_doubt: Callable[[], str | None] = lambda: None,
+        may_cosign: Callable[[], bool],
+        permits: Callable[[Checkpoint], bool],
+        clock_doubt: Callable[[], str | None],
         state_lists: StateLists | None = None,
         on_grown: Callable[[int], None] = lambda _: None,
     ) -> None:
         """Create the executor.
 
         `is_validator` returns whether a name was a member at a Raft index. `may_cosign` returns whether our cosignature
-        currently counts. `clock_doubt` returns why our clock cannot be trusted for signing, or None.
+        currently counts. `permits` returns whether the signing watermark allows signing a checkpoint. `clock_doubt`
+        returns why our clock cannot be trusted for signing, or None.
         """
         self._chain = chain
         self._store = store
@@ -182,7 +196,7 @@ class BlockProcessor:
             )
         checkpoint = Checkpoint(self._chain.genesis.origin, intent.size, self._chain.root_at(intent.size))
         try:
-            return self._signed(checkpoint, intent, *self._height_and_time_at(intent.size))
+            return self._sign(checkpoint, intent, *self._height_and_time_at(intent.size))
         except ConflictingSignature as error:
             raise UnknownDurableState(f"the ledger is not the one that was signed: {error}") from error
 
@@ -191,7 +205,7 @@ class BlockProcessor:
         record = self._chain.block_of(size - 1) if size > 1 else None
         return (0, self._chain.genesis.time_ms) if record is None else (record.height, record.time_ms)
 
-    def _signed(
+    def _sign(
         self, checkpoint: Checkpoint, intent: SigningIntent, height: int, time_ms: int
     ) -> SignedCheckpoint | None:
         """Sign with the keys valid at this height; `intent` must be on disk. If a key is unavailable, set
@@ -244,7 +258,7 @@ class BlockProcessor:
             return None
         intent = self._cosigner.intend(checkpoint, self._clock.now_ms() // 1000)
         self._store.write({INTENT_KEY: intent.encode()}, sync=True)
-        return self._signed(checkpoint, intent, 0 if head.last_block is None else head.last_block.height, time_ms)
+        return self._sign(checkpoint, intent, 0 if head.last_block is None else head.last_block.height, time_ms)
 
     @property
     def intent(self) -> SigningIntent | None:
@@ -261,7 +275,7 @@ class BlockProcessor:
         started = self._clock.monotonic_s()
         if index != self.applied + 1:
             raise UnknownDurableState(f"the Raft log continues at {index}, the ledger at {self.applied + 1}")
-        block = self._read(index, payload)
+        block = self._decode_block(index, payload)
         if block is None:
             self.applied = index
             return ExecutedBlock(index, None, (), None, self._chain.height, 0, None, 0.0, self.keys)
@@ -278,7 +292,7 @@ class BlockProcessor:
         self.applied = index
         return executed
 
-    def _read(self, index: int, payload: bytes) -> Block | None:
+    def _decode_block(self, index: int, payload: bytes) -> Block | None:
         if not payload:
             return None
         try:
@@ -297,16 +311,17 @@ class BlockProcessor:
         chain = self._chain
         last = chain.last_block
         time_ms = max(block.time_ms, last.time_ms if last is not None else chain.genesis.time_ms)
-        execution, (accepted, found), changes = self._execute_what_fits(block, time_ms)
+        execution, draft, changes = self._execute_what_fits(block, time_ms)
+        accepted = draft.accepted
+        results = tuple(draft.results)
         is_idle_block = not block.statements and needs_idle_block(self._state, chain.height)
         if not (accepted or execution.fired or is_idle_block):
             if index - chain.applied >= ADVANCE_EVERY:
                 chain.advance(index)
-            results = tuple((raw, result) for raw, result in found if not isinstance(result, int))
-            return self._done(index, block, results, None, time_ms, None, started)
-        first, height = chain.size, chain.height + 1
+            return self._finish(index, block, results, None, time_ms, None, started)
+        height = draft.height
         self._metrics.late.inc(execution.late)
-        sign = self._shall_sign(height, time_ms, behind)
+        sign = self._should_sign(height, time_ms, behind)
         intents: list[SigningIntent] = []
         ended: list[tuple[str, str, int]] = []
 
@@ -335,17 +350,8 @@ class BlockProcessor:
             raise WriteFailed(
                 f"block {height} is on the disk, but the resulting state cannot be read: {error}"
             ) from error
-        signed = self._signed(checkpoint, intents[0], height, time_ms) if intents else None
-        results = tuple(
-            (
-                raw,
-                Accepted(first + (result >> 1), height, time_ms, bool(result & 1))
-                if isinstance(result, int)
-                else result,
-            )
-            for raw, result in found
-        )
-        return self._done(index, block, results, checkpoint, time_ms, signed, started)
+        signed = self._sign(checkpoint, intents[0], height, time_ms) if intents else None
+        return self._finish(index, block, results, checkpoint, time_ms, signed, started)
 
     def _update_memory(self, changes: Mapping[str, bytes | None], accepted: int) -> None:
         """Update the state in memory after a block has been written."""
@@ -368,30 +374,27 @@ class BlockProcessor:
 
     def _execute_what_fits(
         self, block: Block, time_ms: int
-    ) -> tuple[BlockExecution, _BlockResults, dict[str, bytes | None]]:
+    ) -> tuple[BlockExecution, _BlockDraft, dict[str, bytes | None]]:
         """Execute a block, halving the number of accepted statements until its writes fit into one batch."""
-        most = len(block.statements)
+        max_accepted = len(block.statements)
         while True:
-            execution, taken, changes = execute_block(
-                self._state, time_ms, self._chain.height + 1, partial(self._execute_statements, block, most)
-            )
-            if not most or sum(map(len, filter(None, changes.values()))) <= MAX_CHANGES_BYTES:
-                return execution, taken, changes
-            most = len(taken[0]) // 2
+            execute_statements = partial(self._execute_statements, block, time_ms, max_accepted)
+            execution, draft, changes = execute_block(self._state, time_ms, self._chain.height + 1, execute_statements)
+            if not max_accepted or sum(map(len, filter(None, changes.values()))) <= MAX_CHANGES_BYTES:
+                return execution, draft, changes
+            max_accepted = len(draft.accepted) // 2
 
-    def _execute_statements(self, block: Block, most: int, execution: BlockExecution) -> _BlockResults:
-        """Execute a block's statements, accepting at most `most`. Return the accepted ones, and the result of each."""
+    def _execute_statements(
+        self, block: Block, time_ms: int, max_accepted: int, execution: BlockExecution
+    ) -> _BlockDraft:
+        """Execute a block's statements in order, accepting at most `max_accepted`."""
         parsed = [self._parse(raw) for raw in block.statements]
         used_ctis = self._chain.used_ctis(each for each in parsed if isinstance(each, Statement))
-        accepted: list[Statement] = []
-        placed: dict[bytes, int] = {}
-        results = [
-            self._execute_statement(each, execution, accepted, placed, used_ctis, most)
-            if isinstance(each, Statement)
-            else each
-            for each in parsed
-        ]
-        return accepted, list(zip(block.statements, results, strict=True))
+        draft = _BlockDraft(self._chain.size, self._chain.height + 1, time_ms, max_accepted, used_ctis)
+        for raw, each in zip(block.statements, parsed, strict=True):
+            result = self._execute_statement(each, execution, draft) if isinstance(each, Statement) else each
+            draft.results.append((raw, result))
+        return draft
 
     def _parse(self, raw: bytes) -> Statement | UnparsableStatement:
         try:
@@ -399,36 +402,27 @@ class BlockProcessor:
         except Malformed as error:
             return UnparsableStatement(error)
 
-    def _execute_statement(
-        self,
-        statement: Statement,
-        execution: BlockExecution,
-        accepted: list[Statement],
-        placed: dict[bytes, int],
-        used_ctis: set[tuple[str, bytes]],
-        most: int,
-    ) -> Result | int:
-        """Execute one statement. An int result is twice its position among the accepted ones, plus 1 for a
-        duplicate.
-        """
-        statement_id, cti = statement.id, (statement.iss, statement.cti)
-        position = placed.get(statement_id)
-        if position is not None:
-            return 2 * position + 1
+    def _execute_statement(self, statement: Statement, execution: BlockExecution, draft: _BlockDraft) -> Result:
+        """Execute one statement, and add it to the draft if it is accepted for the first time."""
+        index = draft.indexes.get(statement.id)
+        if index is not None:
+            return Accepted(index, draft.height, draft.time_ms, duplicate=True)
+        cti = (statement.iss, statement.cti)
         # Every statement in the log has its `cti` indexed, so if that is unused, the id need not be looked up.
-        if cti in used_ctis:
-            return self._repeated(statement_id)
-        if len(accepted) >= most:
+        if cti in draft.used_ctis:
+            return self._result_for_used_cti(statement.id)
+        if len(draft.accepted) >= draft.max_accepted:
             return Rejected(Outcome.STATE_LIMIT_REACHED, "its block would write too much at once: send it again")
         outcome = execution.execute(statement, self._checks.check)
         if outcome is not Outcome.ACCEPTED:
             return Rejected(outcome, execution.detail)
-        position = placed[statement_id] = len(accepted)
-        used_ctis.add(cti)
-        accepted.append(statement)
-        return 2 * position
+        index = draft.first_index + len(draft.accepted)
+        draft.indexes[statement.id] = index
+        draft.used_ctis.add(cti)
+        draft.accepted.append(statement)
+        return Accepted(index, draft.height, draft.time_ms, duplicate=False)
 
-    def _repeated(self, statement_id: bytes) -> Result:
+    def _result_for_used_cti(self, statement_id: bytes) -> Result:
         """Return the result of a statement whose `cti` is used: by itself, or by another statement."""
         try:
             known = self._chain.find(statement_id)
@@ -436,10 +430,10 @@ class BlockProcessor:
                 return Rejected(Outcome.CTI_REUSED, None)
             record = self._chain.block_of(known)
         except OldEntriesMissing as error:
-            return _OldRepeat(str(error))
+            return OldRepeat(str(error))
         return Accepted(known, record.height, record.time_ms, True)
 
-    def _shall_sign(self, height: int, time_ms: int, behind: int) -> bool:
+    def _should_sign(self, height: int, time_ms: int, behind: int) -> bool:
         if not self._may_cosign() or self.key_trouble is not None:
             return False
         if not self.may_sign(time_ms):
@@ -448,7 +442,7 @@ class BlockProcessor:
             return False
         return behind <= CATCHING_UP_BLOCKS or height % SIGN_EVERY_HEIGHTS == 0
 
-    def _done(
+    def _finish(
         self,
         index: int,
         block: Block,

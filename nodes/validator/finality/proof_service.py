@@ -37,7 +37,7 @@ class ProofService:
         attesting: AttestationService,
         further: ExtraCosignatureCollector | None = None,
         *,
-        is_current: Callable[[bytes], bool] = lambda _: True,
+        is_current: Callable[[bytes], bool],
         trust_file: Callable[[], bytes] = bytes,
     ) -> None:
         """Create the service. `is_current` returns whether a stored note was signed by the current keys."""

@@ -27,7 +27,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement
-from comity._nodes.validator.execution.executor import Accepted, Rejected, _OldRepeat
+from comity._nodes.validator.execution.executor import Accepted, OldRepeat, Rejected
 from comity._nodes.validator.execution.signature_checks import CheckedStatement, SignatureChecker
 from comity._nodes.validator.intake.binding import BindingCheck
 from comity._nodes.validator.intake.budgets import Budgets
@@ -73,10 +73,6 @@ class ResultStream:
         self._reader.cancel()
 
 
-async def _always_confirmed() -> None:
-    """Confirm immediately. This is the default for a ledger with no other writer."""
-
-
 class _TraceStarter(Protocol):
     """Starts the trace of a submitted statement. Implemented in `nodes.validator.monitoring.traces`."""
 
@@ -98,8 +94,9 @@ class SubmissionHandler:
         rejections: RejectionLimits,
         metrics: Metrics,
         readiness: Callable[[], tuple[bool, str]],
+        *,
+        confirm: Callable[[], Awaitable[object]],
         traces: _TraceStarter | None = None,
-        confirm: Callable[[], Awaitable[object]] = _always_confirmed,
         budgets: Budgets | None = None,
     ) -> None:
         self._budgets = budgets
@@ -197,7 +194,7 @@ class SubmissionHandler:
             self._refuse_or_propose(tag, checked, replies, looked)
         except OldEntriesMissing as error:
             self._checks.forget([checked.raw])
-            replies.put(to_result(tag, _OldRepeat(str(error))))
+            replies.put(to_result(tag, OldRepeat(str(error))))
         except Exception:
             self._failed(tag, replies)
 

@@ -7,7 +7,7 @@ import collections
 
 from comity._api.proto import validator_pb2
 from comity._ledger.errors import Malformed
-from comity._nodes.validator.execution.executor import Accepted, Rejected, UnparsableStatement, _OldRepeat
+from comity._nodes.validator.execution.executor import Accepted, OldRepeat, Rejected, UnparsableStatement
 from comity._nodes.validator.intake.pending import TemporaryRefusal
 
 REPLY_MAX_RESULTS = 1024
@@ -48,7 +48,7 @@ def to_result(tag: int, result: object) -> validator_pb2.Result:
         detail = (result.detail or "")[:DETAIL_MAX_CHARS]
         rejected = validator_pb2.Rejected(code=int(result.outcome), name=result.outcome.fact, detail=detail)
         return validator_pb2.Result(tag=tag, rejected=rejected)
-    if isinstance(result, _OldRepeat):
+    if isinstance(result, OldRepeat):
         result = TemporaryRefusal(False, f"the statement seems to repeat an old one, and {result.detail}", 1000)
     if isinstance(result, TemporaryRefusal):
         refused = validator_pb2.Refused(
