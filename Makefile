@@ -142,6 +142,7 @@ SEEDS ?= 2000
 soak: setup
 	@failed=0; try() { echo "$$*"; "$$@" || failed=1; }; \
 	try $(BIN)/python -m tests.simulation --minutes $(SOAK_MINUTES) $(if $(FIRST),--first $(FIRST)) $(if $(MORE),--more) --json $(TALLY) $(if $(WRITE),--write $(WRITE)); \
+	try $(BIN)/python -m tests.simulation --minutes 1 --season odd_records $(if $(FIRST),--first $(FIRST)); \
 	try $(BIN)/python -m tests.consensus.simulation --seeds $(SEEDS); \
 	try $(BIN)/python -m tests.border_day.faults $(if $(FIRST),--first $(FIRST)); \
 	try env COMITY_HYPOTHESIS_PROFILE=soak $(BIN)/pytest -q -n 2 -o faulthandler_timeout=0 -m hypothesis tests/ledger tests/consensus tests/contracts; \

@@ -15,6 +15,7 @@ from tests.ports import own_block
 from tests.waiting import scaled
 
 pytest_plugins = [
+    "tests.contained_errors",
     "tests.policy",
     "tests.selection.plugin",
     "tests.selection.recorder",

@@ -21,6 +21,7 @@ from typing import Any, TypeVar
 
 from comity._api.client.errors import UnexpectedAnswer, UntrueAnswer
 from comity._api.client.receipt import Receipt as Receipt
+from comity._api.client.usage_warnings import warn_if_incomplete
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import Statement, parse_statement
@@ -100,6 +101,7 @@ def json_object(content: bytes | str, what: str = "answer") -> dict[str, Any]:
         raise UnexpectedAnswer(f"{what} is not json") from error
     if not isinstance(document, dict):
         raise UnexpectedAnswer(f"{what} is not a json object: got {type(document).__name__}")
+    warn_if_incomplete(document)
     return document
 
 

@@ -169,6 +169,7 @@ class Gateway:
         )
         signers = SignerMonitor(config.authority, self.access, store)
         self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record, signers, self.lane_board)
+        self.unreadable = self._health.unreadable
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)

@@ -10,6 +10,7 @@ import asyncio
 from typing import Any
 
 from comity._api.gateway.upstream.pool import ValidatorPool
+from comity._api.gateway.upstream.set_aside import SharedResult, shared_result
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
 from comity._contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
@@ -25,7 +26,7 @@ class StateCountCache:
 
     def __init__(self, pool: ValidatorPool) -> None:
         self._pool = pool
-        self._counting: asyncio.Task[dict[str, Any]] | None = None
+        self._counting: asyncio.Task[SharedResult[dict[str, Any]]] | None = None
         self._since_s = 0.0
 
     async def now(self) -> dict[str, Any]:
@@ -38,8 +39,9 @@ class StateCountCache:
         )
         if counting is None or is_stale:
             self._since_s = clock_s
-            counting = self._counting = asyncio.create_task(self._count())
-        return await asyncio.shield(counting)  # the first caller may be cancelled while others still wait
+            counting = self._counting = asyncio.create_task(shared_result(self._count))
+        # The first caller may be cancelled while others still wait.
+        return (await asyncio.shield(counting)).take()
 
     async def _count(self) -> dict[str, Any]:
         movements = [self._count_list(MOVEMENTS, ((ALL,), (state,))) for state in UNDER_WAY]

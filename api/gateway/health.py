@@ -16,6 +16,7 @@ from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
 from comity._api.gateway.signer_monitor import SignerMonitor
+from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release
 from comity._api.protocol.problems import Problem
@@ -63,6 +64,7 @@ class GatewayHealth:
         self._metrics = metrics
         self._endings = endings
         self._tracker = ConditionTracker()
+        self.unreadable = UnreadableRecords()
         self.post = PostMonitor(config, metrics._render)
         self._holds_inode: int | None = None
         self._store_fault: str | None = None
@@ -149,6 +151,7 @@ class GatewayHealth:
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
         yield from self._about_holds
+        yield from self.unreadable.observations(name)
         if self._signers is not None:
             yield from self._signers.observations
         if self._config.unbound_tokens:

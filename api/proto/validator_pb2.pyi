@@ -321,6 +321,14 @@ class RecordsReply(_message.Message):
     size: int
     def __init__(self, records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ...) -> None: ...
 
+class SetAside(_message.Message):
+    __slots__ = ("keys", "unnamed")
+    KEYS_FIELD_NUMBER: _ClassVar[int]
+    UNNAMED_FIELD_NUMBER: _ClassVar[int]
+    keys: _containers.RepeatedScalarFieldContainer[str]
+    unnamed: int
+    def __init__(self, keys: _Optional[_Iterable[str]] = ..., unnamed: _Optional[int] = ...) -> None: ...
+
 class FindQuery(_message.Message):
     __slots__ = ("kind", "identifier", "after", "limit", "oldest_first", "linearizable", "recent")
     KIND_FIELD_NUMBER: _ClassVar[int]
@@ -352,18 +360,20 @@ class FoundRecord(_message.Message):
     def __init__(self, key: _Optional[str] = ..., first_entry: _Optional[int] = ..., last_entry: _Optional[int] = ..., position: _Optional[bytes] = ...) -> None: ...
 
 class FindReply(_message.Message):
-    __slots__ = ("found", "more", "size", "complete", "covered")
+    __slots__ = ("found", "more", "size", "complete", "covered", "set_aside")
     FOUND_FIELD_NUMBER: _ClassVar[int]
     MORE_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     COVERED_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     found: _containers.RepeatedCompositeFieldContainer[FoundRecord]
     more: bool
     size: int
     complete: bool
     covered: int
-    def __init__(self, found: _Optional[_Iterable[_Union[FoundRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, found: _Optional[_Iterable[_Union[FoundRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class Facet(_message.Message):
     __slots__ = ("values",)
@@ -390,17 +400,19 @@ class ListedQuery(_message.Message):
     def __init__(self, list: _Optional[str] = ..., facets: _Optional[_Iterable[_Union[Facet, _Mapping]]] = ..., after: _Optional[bytes] = ..., limit: _Optional[int] = ..., newest_first: _Optional[bool] = ..., count_to: _Optional[int] = ..., with_dependencies: _Optional[bool] = ...) -> None: ...
 
 class ListedRecord(_message.Message):
-    __slots__ = ("key", "value", "position")
+    __slots__ = ("key", "value", "position", "set_aside_in")
     KEY_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_IN_FIELD_NUMBER: _ClassVar[int]
     key: str
     value: bytes
     position: bytes
-    def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., position: _Optional[bytes] = ...) -> None: ...
+    set_aside_in: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., position: _Optional[bytes] = ..., set_aside_in: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ListedReply(_message.Message):
-    __slots__ = ("records", "more", "size", "complete", "covered", "count", "dependencies", "absent_dependencies")
+    __slots__ = ("records", "more", "size", "complete", "covered", "count", "dependencies", "absent_dependencies", "set_aside")
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     MORE_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
@@ -409,6 +421,7 @@ class ListedReply(_message.Message):
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
     ABSENT_DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     records: _containers.RepeatedCompositeFieldContainer[ListedRecord]
     more: bool
     size: int
@@ -417,7 +430,8 @@ class ListedReply(_message.Message):
     count: int
     dependencies: _containers.RepeatedCompositeFieldContainer[Record]
     absent_dependencies: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, records: _Optional[_Iterable[_Union[ListedRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., count: _Optional[int] = ..., dependencies: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., absent_dependencies: _Optional[_Iterable[str]] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, records: _Optional[_Iterable[_Union[ListedRecord, _Mapping]]] = ..., more: _Optional[bool] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., count: _Optional[int] = ..., dependencies: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., absent_dependencies: _Optional[_Iterable[str]] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class TradeQuery(_message.Message):
     __slots__ = ("first_month", "last_month")
@@ -448,16 +462,18 @@ class TradeFigure(_message.Message):
     def __init__(self, month: _Optional[str] = ..., heading: _Optional[str] = ..., home: _Optional[str] = ..., partner: _Optional[str] = ..., declarations: _Optional[int] = ..., declared_g: _Optional[int] = ..., recognised: _Optional[int] = ..., recognised_g: _Optional[int] = ...) -> None: ...
 
 class TradeReply(_message.Message):
-    __slots__ = ("figures", "size", "complete", "covered")
+    __slots__ = ("figures", "size", "complete", "covered", "set_aside")
     FIGURES_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     COVERED_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     figures: _containers.RepeatedCompositeFieldContainer[TradeFigure]
     size: int
     complete: bool
     covered: int
-    def __init__(self, figures: _Optional[_Iterable[_Union[TradeFigure, _Mapping]]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, figures: _Optional[_Iterable[_Union[TradeFigure, _Mapping]]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class TotalsQuery(_message.Message):
     __slots__ = ("first", "last", "limit", "only_last")
@@ -480,18 +496,20 @@ class Total(_message.Message):
     def __init__(self, group: _Optional[_Iterable[str]] = ..., amounts: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class TotalsReply(_message.Message):
-    __slots__ = ("totals", "next", "size", "complete", "covered")
+    __slots__ = ("totals", "next", "size", "complete", "covered", "set_aside")
     TOTALS_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     COVERED_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     totals: _containers.RepeatedCompositeFieldContainer[Total]
     next: _containers.RepeatedScalarFieldContainer[str]
     size: int
     complete: bool
     covered: int
-    def __init__(self, totals: _Optional[_Iterable[_Union[Total, _Mapping]]] = ..., next: _Optional[_Iterable[str]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, totals: _Optional[_Iterable[_Union[Total, _Mapping]]] = ..., next: _Optional[_Iterable[str]] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class DwellQuery(_message.Message):
     __slots__ = ("post", "first_day", "last_day", "size", "utc_offset_min")
@@ -528,7 +546,7 @@ class DwellFigure(_message.Message):
     def __init__(self, post: _Optional[str] = ..., side: _Optional[str] = ..., interval: _Optional[str] = ..., day: _Optional[int] = ..., count: _Optional[int] = ..., p50_ms: _Optional[int] = ..., p95_ms: _Optional[int] = ..., max_ms: _Optional[int] = ...) -> None: ...
 
 class DwellReply(_message.Message):
-    __slots__ = ("figures", "first_day", "last_day", "size", "complete", "covered", "final_size", "utc_offset_min")
+    __slots__ = ("figures", "first_day", "last_day", "size", "complete", "covered", "final_size", "utc_offset_min", "set_aside")
     FIGURES_FIELD_NUMBER: _ClassVar[int]
     FIRST_DAY_FIELD_NUMBER: _ClassVar[int]
     LAST_DAY_FIELD_NUMBER: _ClassVar[int]
@@ -537,6 +555,7 @@ class DwellReply(_message.Message):
     COVERED_FIELD_NUMBER: _ClassVar[int]
     FINAL_SIZE_FIELD_NUMBER: _ClassVar[int]
     UTC_OFFSET_MIN_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     figures: _containers.RepeatedCompositeFieldContainer[DwellFigure]
     first_day: int
     last_day: int
@@ -545,7 +564,8 @@ class DwellReply(_message.Message):
     covered: int
     final_size: int
     utc_offset_min: int
-    def __init__(self, figures: _Optional[_Iterable[_Union[DwellFigure, _Mapping]]] = ..., first_day: _Optional[int] = ..., last_day: _Optional[int] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., final_size: _Optional[int] = ..., utc_offset_min: _Optional[int] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, figures: _Optional[_Iterable[_Union[DwellFigure, _Mapping]]] = ..., first_day: _Optional[int] = ..., last_day: _Optional[int] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., final_size: _Optional[int] = ..., utc_offset_min: _Optional[int] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class PassagesQuery(_message.Message):
     __slots__ = ("within", "side", "interval", "skip", "limit")
@@ -578,7 +598,7 @@ class PassageFound(_message.Message):
     def __init__(self, post: _Optional[str] = ..., mrn: _Optional[str] = ..., statement: _Optional[bytes] = ..., ended_ms: _Optional[int] = ..., took_ms: _Optional[int] = ..., recorded_ms: _Optional[int] = ...) -> None: ...
 
 class PassagesReply(_message.Message):
-    __slots__ = ("passages", "count", "first_day", "last_day", "size", "complete", "covered", "final_size")
+    __slots__ = ("passages", "count", "first_day", "last_day", "size", "complete", "covered", "final_size", "set_aside")
     PASSAGES_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     FIRST_DAY_FIELD_NUMBER: _ClassVar[int]
@@ -587,6 +607,7 @@ class PassagesReply(_message.Message):
     COMPLETE_FIELD_NUMBER: _ClassVar[int]
     COVERED_FIELD_NUMBER: _ClassVar[int]
     FINAL_SIZE_FIELD_NUMBER: _ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _ClassVar[int]
     passages: _containers.RepeatedCompositeFieldContainer[PassageFound]
     count: int
     first_day: int
@@ -595,7 +616,8 @@ class PassagesReply(_message.Message):
     complete: bool
     covered: int
     final_size: int
-    def __init__(self, passages: _Optional[_Iterable[_Union[PassageFound, _Mapping]]] = ..., count: _Optional[int] = ..., first_day: _Optional[int] = ..., last_day: _Optional[int] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., final_size: _Optional[int] = ...) -> None: ...
+    set_aside: SetAside
+    def __init__(self, passages: _Optional[_Iterable[_Union[PassageFound, _Mapping]]] = ..., count: _Optional[int] = ..., first_day: _Optional[int] = ..., last_day: _Optional[int] = ..., size: _Optional[int] = ..., complete: _Optional[bool] = ..., covered: _Optional[int] = ..., final_size: _Optional[int] = ..., set_aside: _Optional[_Union[SetAside, _Mapping]] = ...) -> None: ...
 
 class EntriesQuery(_message.Message):
     __slots__ = ("first", "limit", "subject", "final_only")

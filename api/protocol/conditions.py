@@ -49,6 +49,8 @@ class ConditionType(NamedTuple):
 
 
 _ELECTION_S, _RESTART_S, _STUCK_S = 10, 20, 1800
+# An error that leaves nothing behind is shown for a day, so that one at night is still seen in the morning.
+CONTAINED_ERROR_SHOWN_S = 86_400
 
 # A code never changes its meaning, because alerts and programs match on it.
 _SEVERITIES_AND_DELAYS = {
@@ -103,6 +105,8 @@ _SEVERITIES_AND_DELAYS = {
     "attachments_not_copied": (WARNING, 600),
     "store_unrecorded": (WARNING, 0),
     "reference_fault": (WARNING, 0),
+    "execution_failed": (WARNING, 0),
+    "records_set_aside": (WARNING, 0),
     "ledger_time_slowed": (WARNING, 0),
     "connector_message_stuck": (WARNING, 0),
     "connector_dead_letters": (WARNING, 0),

@@ -248,7 +248,7 @@ adapts("comity._nodes.validator.membership.identity:ValidatorIdentity.ml_dsa_key
 def _stores(
     current: _Current, self: Any, ledger: Any, records: Any, log_index: Any, chain: Any, order: Any, roster: Any
 ) -> None:
-    from comity._nodes.validator.execution.state_lists import StateLists
+    from comity._nodes.validator.indexes.state_lists import StateLists
 
     current(self, ledger, records, log_index, chain, order, roster, StateLists(ledger, chain, records))
 
@@ -270,7 +270,7 @@ def _validator_service(
     reading: Any,
 ) -> None:
     from comity._ledger.store.interface import MemoryStore
-    from comity._nodes.validator.execution.state_lists import StateLists
+    from comity._nodes.validator.indexes.state_lists import StateLists
 
     async def nothing_waits() -> None:
         return

@@ -271,6 +271,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "TRIP": "_contracts.trip.v1:TRIP",
         "declaration_4": "_contracts.declaration.v4.contract:declaration_4",
     },
+    "_contracts.declaration.additions": {
+        "decode": "_ledger.cbor:decode",
+    },
     "_contracts.declaration.numbers": {
         "NATIONAL_NUMBERS": "_contracts.kernel.identifiers:NATIONAL_NUMBERS",
         "parse_ucr": "_contracts.kernel.identifiers:parse_ucr",
@@ -286,6 +289,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.escort.record": {
         "Course": "_contracts.escort.timeline:Course",
+        "decode": "_ledger.cbor:decode",
         "decode_course": "_contracts.escort.timeline:decode_course",
     },
     "_contracts.escort.v1_2.contract": {
@@ -365,6 +369,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.kernel.parameters": {
         "parse_place": "_contracts.kernel.identifiers:parse_place",
+    },
+    "_contracts.official_documents.record": {
+        "decode": "_ledger.cbor:decode",
     },
     "_contracts.proofs.certificate_check": {
         "CourseHistory": "_contracts.proofs.recorded_history:RecordedHistory",
@@ -556,11 +563,26 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "RequestLimits": "_api.gateway.config:RequestLimits",
         "with_copying": "_nodes.setup.provisioning.document_exchange:with_copying",
     },
-    "_nodes.validator.execution.log_index": {
-        "course_dwell_writes": "_nodes.validator.execution.dwell_index:course_dwell_writes",
+    "_nodes.validator.execution.apply_loop": {
+        "DerivedIndex": "_nodes.validator.indexes.log_index:DerivedIndex",
+        "LogIndex": "_nodes.validator.indexes.log_index:LogIndex",
+        "PAUSE_S": "_nodes.validator.indexes.log_index:PAUSE_S",
+        "SLICE_RECORDS": "_nodes.validator.indexes.state_lists:SLICE_RECORDS",
+        "StateLists": "_nodes.validator.indexes.state_lists:StateLists",
+        "WAITING_MAX_RECORDS": "_nodes.validator.indexes.state_lists:WAITING_MAX_RECORDS",
+        "build_index": "_nodes.validator.indexes.log_index:build_index",
+    },
+    "_nodes.validator.execution.executor": {
+        "LogIndex": "_nodes.validator.indexes.log_index:LogIndex",
+        "RecordIndex": "_nodes.validator.indexes.record_index:RecordIndex",
+        "StateLists": "_nodes.validator.indexes.state_lists:StateLists",
+        "completed_intervals": "_nodes.validator.indexes.dwell_index:completed_intervals",
+    },
+    "_nodes.validator.indexes.log_index": {
+        "course_dwell_writes": "_nodes.validator.indexes.dwell_index:course_dwell_writes",
         "keeps_courses": "_contracts.queries.timelines:keeps_timelines",
     },
-    "_nodes.validator.execution.state_lists": {
+    "_nodes.validator.indexes.state_lists": {
         "TradeShare": "_contracts.queries.lists:TradeShare",
         "counts_of": "_contracts.queries.trade:counts_of",
         "group_of": "_contracts.queries.trade:group_of",
@@ -569,8 +591,11 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_nodes.validator.intake.pending": {
         "LineAdmission": "_nodes.validator.intake.backlog:LinkAdmission",
     },
+    "_nodes.validator.intake.precheck": {
+        "ContractBug": "_contracts.kernel.machine:ContractBug",
+    },
     "_nodes.validator.intake.service": {
-        "longest_first": "_nodes.validator.execution.dwell_index:longest_first",
+        "longest_first": "_nodes.validator.indexes.dwell_index:longest_first",
     },
     "_nodes.validator.monitoring.status": {
         "ActiveKeys": "_nodes.validator.membership.active_keys:ActiveKeys",

@@ -9,6 +9,7 @@ from typing import Any
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 LARGE_BLOCK_RECORDS = 8
 RECENT_READ_BLOCKS = 1000
+MAX_ROWS_BYTES = 1024 * 1024
 LinkCall = Callable[[Any], Any]
 LinkCalls = Generator[LinkCall, Any, bool]
 LATER: set[tuple[str, int]] = set()

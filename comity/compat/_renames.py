@@ -4,6 +4,10 @@ from typing import Final
 
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
+    "nodes.execution.dwell_index": "_nodes.validator.indexes.dwell_index",
+    "nodes.execution.log_index": "_nodes.validator.indexes.log_index",
+    "nodes.execution.record_index": "_nodes.validator.indexes.record_index",
+    "nodes.execution.state_lists": "_nodes.validator.indexes.state_lists",
     "api.bridge._cameras": "_api.bridge.drivers.cameras",
     "api.bridge._cameras.capture": "_api.bridge.drivers.cameras.capture",
     "api.bridge._cameras.dahua": "_api.bridge.drivers.cameras.dahua",
@@ -1781,7 +1785,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "_nodes.validator.execution.apply_loop": {
         "Applying": "ApplyLoop",
     },
-    "_nodes.validator.execution.dwell_index": {
+    "_nodes.validator.indexes.dwell_index": {
         "course_dwell_writes": "timeline_dwell_writes",
         "Span": "DwellRange",
         "TooMany": "TooManyIntervals",
@@ -1795,14 +1799,14 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Signed": "SignedCheckpoint",
         "Unparsable": "UnparsableStatement",
     },
-    "_nodes.validator.execution.log_index": {
+    "_nodes.validator.indexes.log_index": {
         "Derived": "DerivedIndex",
         "Found": "LookupMatch",
         "Incomplete": "IndexIncomplete",
         "REMEMBERED_MAX_SUBJECTS": "SUBJECT_CACHE_SIZE",
         "keep_up": "build_index",
     },
-    "_nodes.validator.execution.record_index": {
+    "_nodes.validator.indexes.record_index": {
         "REMEMBERED_MAX_NAMES": "NAME_CACHE_SIZE",
     },
     "_nodes.validator.execution.signature_checks": {
@@ -1820,10 +1824,11 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "answer_all": "serve_requests",
         "look": "check_statement",
     },
-    "_nodes.validator.execution.state_lists": {
+    "_nodes.validator.indexes.state_lists": {
         "ASKED_LATELY_BLOCKS": "compat._removed:RECENT_READ_BLOCKS",
         "LARGE_BLOCK_RECORDS": "compat._removed:LARGE_BLOCK_RECORDS",
         "Listed": "ListedRecord",
+        "MAX_ROWS_BYTES": "compat._removed:MAX_ROWS_BYTES",
         "RECENT_READ_BLOCKS": "compat._removed:RECENT_READ_BLOCKS",
         "REMEMBERED_MAX_DECLARANTS": "DECLARANT_CACHE_SIZE",
         "REMEMBERED_MAX_RECORDS": "RECORD_CACHE_SIZE",

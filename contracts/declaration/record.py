@@ -22,7 +22,7 @@ from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.kernel.fast_replace import make_replacer
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.kernel.working_set import WorkingSet, record_fields
+from comity._contracts.kernel.working_set import WorkingSet, decode_part, record_fields
 from comity._ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "declaration.v1"
@@ -121,7 +121,7 @@ class Content:
 
     def payload(self) -> dict[str, Any]:
         """Return the content in the form of a payload, with all fields of version 3. Each call makes a new copy."""
-        return _payload_of(self) if self.extended is None else cast(dict[str, Any], decode(self.extended))
+        return _payload_of(self) if self.extended is None else cast(dict[str, Any], decode_part(self.extended))
 
     def _fields(self) -> tuple[Any, ...]:
         return (

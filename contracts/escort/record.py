@@ -28,8 +28,8 @@ from comity._contracts.escort.record_extension import (
 )
 from comity._contracts.escort.timeline import Timeline, decode_timeline, encode_supplement
 from comity._contracts.kernel.fast_replace import make_replacer
-from comity._contracts.kernel.working_set import WorkingSet, record_fields
-from comity._ledger.cbor import decode, encode, encode_sequence, head
+from comity._contracts.kernel.working_set import WorkingSet, decode_part, record_fields
+from comity._ledger.cbor import encode, encode_sequence, head
 
 TAG = "movement.v1"
 ENCODING_CACHE_SIZE = 4096
@@ -428,7 +428,7 @@ def restore_previous(record: Movement) -> Movement:
 
     Later reports are kept: positions, incidents, controls, sightings and arrivals at the border.
     """
-    progress, seals, plan, offer, acceptance, particulars = cast(Any, decode(record.before or b""))
+    progress, seals, plan, offer, acceptance, particulars = decode_part(record.before or b"")
     changes: dict[str, Any] = dict(zip(_PROGRESS_NAMES, progress, strict=True))
     changes["incident_count"] = record.incident_count
     for name in ("truck_at_border_ms", "gate_at_border_ms"):

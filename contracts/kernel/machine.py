@@ -48,7 +48,7 @@ ROLES = (*ORIGINAL_ROLES, AGENCY)
 
 
 class ContractBug(Exception):
-    """A contract violated its own transition table. The validator must halt before it cosigns."""
+    """A contract violated its own transition table. Its statement is rejected; in a deadline, the validator halts."""
 
 
 class IssuerKey(Protocol):

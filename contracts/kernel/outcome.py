@@ -294,6 +294,8 @@ class Outcome(IntEnum):
     CONTRACT_VERSION_UNKNOWN = 900
     # A record would exceed the state's size limit.
     STATE_LIMIT_REACHED = 901
+    # The contract raised an error. That contract version must do so for ever, because old blocks are executed again.
+    EXECUTION_FAILED = 902
 
     @property
     def fact(self) -> str:

@@ -10,9 +10,8 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from comity._contracts.kernel.plain_record import PlainRecord, load_plain
-from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.kernel.working_set import WorkingSet, decode_part
 from comity._contracts.official_documents.ids import kind_in
-from comity._ledger.cbor import decode
 
 # The issuing side's states.
 VALID = "valid"
@@ -95,7 +94,7 @@ class OfficialDocument(PlainRecord):
 
     def details(self) -> dict[str, Any]:
         """Return the descriptive fields as the statement had them: goods, inspection and others."""
-        return cast(dict[str, Any], decode(self.content))
+        return cast(dict[str, Any], decode_part(self.content))
 
     def standing(self, time_ms: int | None = None) -> str:
         """Return the status without regard to the quantity. Without a time, it follows from the decisions alone."""

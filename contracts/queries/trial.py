@@ -7,10 +7,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from comity._contracts.catalogue import CONTRACT_NAMES, kind_parts
+from comity._contracts.declaration.mistyped_masses import mistyped_mass
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
 from comity._contracts.execute import BlockExecution
+from comity._contracts.kernel.containment import ContainedError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
 from comity._contracts.queries.work import LISTINGS, Work, work_of
@@ -25,7 +27,7 @@ class Prediction:
     `consulted` has the keys of the contracts' records that the rules looked for, whether or not they exist. `before` is
     the record that the statement found. `agreed` is the record once the other side has signed the same, if the last
     statement only proposes something. `observed` is what the caller's function returned before the first statement and
-    after this one.
+    after this one. `failure` is the error behind the outcome `execution_failed`.
     """
 
     outcome: Outcome
@@ -36,6 +38,7 @@ class Prediction:
     before: Any = None
     agreed: Any = None
     observed: tuple[Any, Any] | None = None
+    failure: ContainedError | None = None
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -63,15 +66,24 @@ class _Trial(BlockExecution):
     def predict(self, statement: Statement, *, is_last: bool) -> Prediction:
         before = self._subject_of(statement)
         self._watched.asked.clear()
-        outcome = self.execute(statement, lambda _statement, _key: None)
+        outcome = self._refuse_or_execute(statement)
         consulted = tuple(sorted(key for key in self._watched.asked if key.partition("/")[0] in CONTRACT_NAMES))
         if outcome is not Outcome.ACCEPTED:
-            return Prediction(outcome, self.detail, consulted)
+            failure = self.failures[-1][1] if outcome is Outcome.EXECUTION_FAILED else None
+            return Prediction(outcome, self.detail, consulted, failure=failure)
         name = kind_parts(statement.kind)[0]
         record = self._subject_of(statement)
         work = work_of(name, record, self._working) if name in LISTINGS else None
         agreed = self._countersign(statement, record) if is_last else None
         return Prediction(outcome, None, consulted, record, work, before, agreed)
+
+    def _refuse_or_execute(self, statement: Statement) -> Outcome:
+        """Execute a statement, unless a validator would refuse it at intake."""
+        fault = mistyped_mass(statement.kind, statement.payload)
+        if fault is None:
+            return self.execute(statement, lambda _statement, _key: None)
+        outcome, self.detail = fault
+        return outcome
 
     def observe(self, statement: Statement, function: Callable[[WorkingSet, Any], Any]) -> Any:
         return function(self._working, self._subject_of(statement))
@@ -90,7 +102,7 @@ class _Trial(BlockExecution):
             return None
         plan = record.plan
         other = replace(issuer, authority=plan.destination if issuer.authority == plan.departure else plan.departure)
-        outcome = self._transact(self._rules.events[statement.kind], statement, other)
+        outcome = self._transact_atomically(self._rules.events[statement.kind], statement, other)
         return self._subject_of(statement) if outcome is Outcome.ACCEPTED else None
 
 

@@ -188,7 +188,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Ask the registrar to enrol the carrier, or leave it out.",
     ),
     O.GOODS_MASS_EXCEEDS_GROSS_MASS: Advice(
-        "The net masses of the goods together are more than the gross mass.", "Correct the masses, in grams."
+        "The net masses of the goods together are more than the gross mass, or their quantities are far more.",
+        "Correct the masses, which are in grams, and the amounts and units in `quantities`.",
     ),
     O.DECLARATION_NUMBER_INVALID: Advice(
         "The number does not have the form of this country's declaration numbers.",
@@ -847,6 +848,11 @@ ADVICE: dict[Outcome, Advice] = {
     O.STATE_LIMIT_REACHED: Advice(
         "A record would become larger than the ledger's state can hold. Nothing has changed.",
         "Send less data, or continue with a new declaration or movement: this record is full.",
+    ),
+    O.EXECUTION_FAILED: Advice(
+        "The contract could not compute a result, so nothing has changed. The operators have been alerted.",
+        "Look for a mistyped number in the statement and in its declaration, and have it corrected. Then sign again. "
+        "If you find none, ask an officer.",
     ),
 }
 

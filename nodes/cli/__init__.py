@@ -15,6 +15,7 @@ import importlib
 import importlib.util
 import sys
 import traceback
+import warnings
 from typing import Any, Final, NoReturn
 
 import click
@@ -189,9 +190,15 @@ def main() -> None:
 
     defer_first_collection()
     skip_final_collection()
+    warnings.showwarning = _show_warning
     # Messages printed before a command starts or after it fails may also contain untrusted text.
     with escaping_streams():
         _run()
+
+
+def _show_warning(message: Warning | str, *_: object, **__: object) -> None:
+    """Print a library's warning as the commands print their own, without a line of source code."""
+    click.echo(f"warning: {message}", err=True)
 
 
 def _run() -> None:

@@ -31,6 +31,8 @@ from comity._nodes.validator.finality.history_draft import HistoryDrafter
 from comity._nodes.validator.finality.history_ends import PeriodEnds
 from comity._nodes.validator.finality.history_keeper import HistoryKeeper, HistoryPeers
 from comity._nodes.validator.finality.proof_service import ProofService
+from comity._nodes.validator.indexes.block_indexes import Indexes
+from comity._nodes.validator.indexes.upkeep import IndexUpkeep
 from comity._nodes.validator.intake.budgets import Budgets
 from comity._nodes.validator.intake.pending import StatementQueue
 from comity._nodes.validator.intake.rejection_limits import RejectionLimits
@@ -241,15 +243,13 @@ class ValidatorComponents(ABC):
             self._store,
             self.checks,
             cosigner,
-            self.records,
-            self.stores.log_index,
+            Indexes(self.records, self.stores.log_index, self.stores.state_lists, self.metrics),
             clock=self.clock,
             metrics=self.metrics,
             is_validator=self.roster.was_member,
             may_cosign=self.participation.cosigns,
             permits=self.promises.permits,
             clock_doubt=self.clock_doubt,
-            state_lists=self.stores.state_lists,
             on_grown=self.final_state.grown,
         )
         self.attesting = AttestationService(
@@ -333,7 +333,6 @@ class ValidatorComponents(ABC):
             self.ordering,
             self.execution,
             self.checks,
-            self.stores.log_index,
             clock=self.clock,
             thread=environment.executor(1, "execution"),
             # The event loop must never wait for a hardware token.
@@ -343,6 +342,7 @@ class ValidatorComponents(ABC):
             halted=lambda: self.halted is not None,
             hand_over=self.handing_over.now,
         )
+        self.upkeep = IndexUpkeep(self.applying, self.stores.log_index)
 
     def _assemble_background(self) -> None:
         """Build the background components: scrubbing, extra cosignatures, key history and expiry monitoring."""
@@ -520,8 +520,8 @@ class ValidatorComponents(ABC):
             ),
             self._reading,
             self.stores.state_lists,
-            self.applying.list_waiting,
-            self.applying._list_work,
+            self.upkeep.list_waiting,
+            self.upkeep.list_work,
         )
         self.metrics.gauges(self.report.gauges, GAUGES)
         self.metrics._conditions.read = self.report._conditions

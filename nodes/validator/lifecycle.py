@@ -33,8 +33,8 @@ status.
   [catches up](#when-a-validator-catches-up).
 - **Its disk is full or read-only, or it has no file descriptors left.** It stops acknowledging and cosigning, and
   resumes without loss when the cause is gone. A disk counts as full below 256 MiB, which compaction may need.
-- **It has halted.** A contract raised an error, or another validator got a different result for a block. Compare both
-  sides' releases, and then look for [evidence](#when-there-is-evidence).
+- **It has halted.** It could not execute a block, or another validator got a different result for one.
+  [Repair](docs/guides/repair.md#when-the-program-fails) says what to do for each cause.
 - **It has halted in doubt.** One validator of the other side contradicts it, and the rest cannot be reached. It retries
   at intervals of up to ten minutes, and resumes when they return.
 - **Two machines use its keys.** Peers log `peer_is_there_twice`, and the one that is behind exits with status 4. Do not
@@ -133,11 +133,11 @@ class Validator(ValidatorComponents):
             (self.proposals.propose_blocks(), "proposing"),
             (self.proposals.run_housekeeping(), "housekeeping"),
             (self._run_periodic_tasks(), "exchange"),
-            (self.applying.keep_index(), "log index"),
-            (self.applying.keep_lists(self.stores.state_lists), "state lists"),
-            (self.applying.list_deferred_records(self.stores.state_lists), "waiting records"),
-            (self.applying._list_deferred_work(self.stores.state_lists), "waiting work"),
-            (self.applying.summarise_dwell_times(), "dwell times"),
+            (self.upkeep.keep_index(), "log index"),
+            (self.upkeep.keep_lists(self.stores.state_lists), "state lists"),
+            (self.upkeep.list_deferred_records(self.stores.state_lists), "waiting records"),
+            (self.upkeep.list_deferred_work(self.stores.state_lists), "waiting work"),
+            (self.upkeep.summarise_dwell_times(), "dwell times"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)

@@ -33,7 +33,7 @@ from comity._ledger.statement import Statement, parse_statement, sign_statement
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.note import Note, NoteSigner, format_note
 from comity._ledger.tlog.tiles import parse_tile_path, tile_path
-from comity._nodes.validator.execution.record_index import LISTED
+from comity._nodes.validator.indexes.record_index import LISTED
 from comity._nodes.validator.intake.old_entries import unavailable_without_old_entries
 from comity._nodes.validator.intake.service import MAX_KEYS
 from tests.waiting import until

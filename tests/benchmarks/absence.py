@@ -38,8 +38,8 @@ from comity._ledger.store.interface import MemoryStore, Store
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import init_network, load_network
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import index_keys
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity._nodes.validator.statesync import fetch, serve

@@ -29,12 +29,12 @@ from comity._ledger.tlog.entry import Genesis
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.execution.executor import Accepted, BlockProcessor
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import RecordIndex
 from comity._nodes.validator.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity._nodes.validator.execution.signature_process import SignatureCheckProcess
-from comity._nodes.validator.execution.state_lists import StateLists
 from comity._nodes.validator.finality.cosigning import Cosigner
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.machine.clock import SystemClock
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.metrics import Metrics

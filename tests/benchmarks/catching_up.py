@@ -36,7 +36,7 @@ from comity._ledger.store.interface import MemoryStore
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.record_index import index_keys
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import REPOSITORY, describe_machine, percentiles

@@ -26,8 +26,8 @@ from comity._contracts.queries.lists import ALL, DECLARATIONS, DUE, MOVEMENTS, P
 from comity._ledger.chain.chain import Chain
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.record_index import RecordIndex
-from comity._nodes.validator.execution.state_lists import RecordsDeferred, StateLists
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import RecordsDeferred, StateLists
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.api.people import declaration, movement
 from tests.benchmarks.blocks import BLOCK_TIME_MS, BlockExecutor

@@ -24,7 +24,7 @@ from comity._ledger.tlog.note import Note, NoteSigner, format_note
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.record_index import RecordIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.identity import ValidatorIdentity, load_identity
 from comity._nodes.validator.ordering.blocks import encode_block

@@ -26,8 +26,8 @@ from comity._ledger.tlog.note import Note, NoteSignature, NoteSigner, format_not
 from comity._ledger.tlog.policy import Log, Policy, Witness
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.recent import RecentMovements
-from comity._nodes.validator.execution.record_index import index_keys
+from comity._nodes.validator.indexes.recent import RecentMovements
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity._nodes.validator.statesync import backfill, serve, summary_keeper
 from comity._nodes.validator.statesync.fetch import SnapshotFetcher

@@ -12,7 +12,7 @@ from comity._contracts.queries.figures import totals
 from comity._contracts.queries.figures.scales import SCALE_TRIPS, compare_scales
 from comity._contracts.queries.figures.weighings import PLACES, weighed_trip
 from comity._ledger.cbor import encode
-from comity._nodes.validator.execution import state_lists
+from comity._nodes.validator.indexes import state_lists
 from tests.api.tables.log_support import built, rows
 from tests.border_day.month import WRONG_SCALE, Month, with_wrong_scale
 from tests.contracts.escort.v4.post_support import CN, KZ, STEPPE

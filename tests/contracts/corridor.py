@@ -26,6 +26,7 @@ from comity._ledger.cbor import encode
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement, sign_statement
 from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
+from tests import contained_errors  # noqa: F401 (simulators and searches must not contain a bug)
 
 START_MS = 1_790_000_000_000
 OPEN_MS = START_MS + 60_000  # everybody is enrolled

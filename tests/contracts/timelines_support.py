@@ -11,7 +11,7 @@ from comity._contracts.escort.views import movement_view
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.ids import document_id
-from comity._nodes.validator.execution.log_index import LogIndex
+from comity._nodes.validator.indexes.log_index import LogIndex
 from tests.contracts.crossings import BLOCK_MS, RealLedger, check_signature
 from tests.contracts.escort.v4.post_support import (
     CN,

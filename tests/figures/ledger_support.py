@@ -14,14 +14,14 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.server.http import create_app
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._contracts.catalogue import default_versions
-from comity._contracts.execute import BlockExecution, genesis_state
+from comity._contracts.execute import BlockExecution, execute_block, genesis_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import sign_statement
 from comity._ledger.store.interface import MemoryStore
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import RecordIndex
-from comity._nodes.validator.execution.state_lists import StateLists
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.intake.service import ValidatorService
 from tests.api import tales
 from tests.api.conftest import bearer
@@ -84,8 +84,9 @@ class ChainedBorder(Border):
 
     def take(self, statement):
         self.last_statement = statement
-        execution = self._begin()
-        outcome = execution.execute(statement, lambda *_: None)
+        execution, outcome, _ = execute_block(
+            self.state, self.now_ms, self.height, lambda block: block.execute(statement, lambda *_: None)
+        )
         self.detail = execution.detail
         if outcome is Outcome.ACCEPTED or execution.fired:
             self._append(execution, [statement] if outcome is Outcome.ACCEPTED else [])

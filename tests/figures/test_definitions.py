@@ -9,7 +9,7 @@ from comity._api.protocol.problems import Problem
 from comity._api.tables.schema import TABLES, time_text
 from comity._contracts.queries.dwell import DAY_MS, date_text, day_of
 from comity._nodes.exit_status import EXIT_USAGE
-from comity._nodes.validator.execution import state_lists
+from comity._nodes.validator.indexes import state_lists
 from tests.api.tables.log_support import built, rows
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED

@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from comity._nodes.validator.execution.state_lists import AT, PREFIX, StateLists
+from comity._nodes.validator.indexes.state_lists import AT, PREFIX, StateLists
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import T
 from tests.figures.day_support import MACHINES, TRACTORS, UNCOMPARED_TONNES, date_of, played_day, query_tables

@@ -22,7 +22,7 @@ from comity._api.proto import validator_pb2, validator_pb2_grpc
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import Statement, sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkValidator, init_network
-from tests import waiting
+from tests import contained_errors, waiting
 from tests.waiting import PATIENCE_S
 
 AUTHORITIES = [("kz-kgd", "KZ"), ("cn-gacc", "CN")]
@@ -79,6 +79,7 @@ class Processes:
             process = self.running.pop(name)
             process.send_signal(signal.SIGKILL)
             process.wait()
+        self._check_logs(names)
 
     def stop(self, *names: str) -> dict[str, int]:
         """Ask them to stop. Returns their exit statuses."""
@@ -92,7 +93,14 @@ class Processes:
             except subprocess.TimeoutExpired:
                 process.kill()
                 codes[name] = process.wait()
+        self._check_logs(chosen)
         return codes
+
+    def _check_logs(self, names: Iterable[str]) -> None:
+        """Fail if a validator has contained an error. That waits until the last has ended, so that none is left."""
+        if names and not self.running and not contained_errors.is_expected():
+            logs = [self.log(each.name) for each in self.network.validators]
+            assert [line for log in logs if log.exists() for line in contained_errors.logged_in(log)] == []
 
     def events(self, name: str) -> list[dict[str, Any]]:
         lines = self.log(name).read_text(errors="replace").splitlines()

@@ -20,10 +20,11 @@ from comity._ledger.tlog.note import NoteSignature, NoteSigner
 from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts, policy_text
 from comity._nodes.validator.execution.executor import BlockProcessor
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import RecordIndex
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, Cosigner, FinalityTracker, SigningIntent
+from comity._nodes.validator.indexes.block_indexes import Indexes
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.metrics import Metrics
 
 ORIGIN = "comity.example/test"
@@ -131,8 +132,7 @@ class Node:
             store,
             self.checks,
             self.cosigner,
-            self.records,
-            self.log_index,
+            Indexes(self.records, self.log_index, None, self.metrics),
             clock=clock,
             metrics=self.metrics,
             is_validator=lambda name, index: name in validators,

@@ -10,8 +10,10 @@ from dataclasses import dataclass, field
 
 from comity._api.proto import validator_pb2
 from comity._ledger.statement import Statement
+from tests.planted_errors import IN_CONTRACTS, PLACES
 from tests.simulation.corridor import Corridor
 from tests.simulation.node import Node
+from tests.simulation.odd_records import odd_statement
 from tests.simulation.oracle import Oracle
 from tests.simulation.world import MS, S, World
 
@@ -46,6 +48,7 @@ class Client:
         self.resting = False
         self._numbers = 0
         self.reads = 0.05
+        self.odd_share = 0.0
         # How long it waits between two errands.
         self.pace_us = world.rng.choice((100, 300, 800)) * MS
 
@@ -62,6 +65,9 @@ class Client:
         rng = self.world.rng
         if self.oracle.answers and rng.random() < self.reads:
             self.read_fresh()
+            return
+        if self.odd_share and rng.random() < self.odd_share:
+            self.send(rng.sample([self.fresh(), self.odd(), self.fresh()], 3))
             return
         kind = rng.random()
         if kind < 0.1 and self.errands:
@@ -85,6 +91,14 @@ class Client:
         self._numbers += 1
         statement = self.corridor.statement(self.authority, self._numbers)
         return self._keep(Errand(statement.raw, statement))
+
+    def odd(self) -> Errand:
+        """Return an errand that meets a planted error. If that is a contract's, no validator may accept it."""
+        self._numbers += 1
+        place = self.world.rng.choice(PLACES)
+        self.world.faults[f"error in {place}"] += 1
+        statement = odd_statement(self.corridor, self.authority, self._numbers, place)
+        return Errand(statement.raw, None) if place in IN_CONTRACTS else self._keep(Errand(statement.raw, statement))
 
     def _keep(self, errand: Errand) -> Errand:
         self.errands.append(errand)
@@ -136,6 +150,8 @@ class Client:
                 self.oracle.answered(errand.raw, result.accepted.index)
             elif kind == "rejected":
                 errand.done = True
+                if errand.statement is not None and result.rejected.name == "execution_failed":
+                    self.oracle.fail("an error costs one statement", f"{node.name} rejects a sound statement")
                 if errand.accepted_at is not None and result.rejected.name == "cti_reused":
                     self.oracle.fail("reads agree", f"{node.name} rejects what is at {errand.accepted_at}")
             elif result.refused.reason in (

@@ -62,6 +62,13 @@ class Season:
     steady: bool = False
     # So many statements are final before the trouble begins. That takes long, so such a season is run only by name.
     history: int = 0
+    # The share of the statements on which a contract or an index raises an error (`odd_records`).
+    odd_share: float = 0
+
+    @property
+    def is_drawn(self) -> bool:
+        """Whether a seed without a slow link may draw it. Adding such a season changes the run of every known seed."""
+        return not (self.on_link or self.history or self.odd_share)
 
 
 SEASONS = {
@@ -166,6 +173,14 @@ SEASONS = {
         changes=("demote",),
         burns=True,
         history=560,
+    ),
+    # Bugs strike every validator on the same records, and again after each restart and snapshot.
+    "odd_records": Season(
+        ("crash", "crash_at", "all_down", "away", "cut_link", "hand_over"),
+        Weather(),
+        700 * MS,
+        {"tick_ms": 50, "order_tail_entries": 16, "block_interval_ms": 100},
+        odd_share=0.3,
     ),
     # Much of what is sent never arrives.
     "losses": Season(("cut_link", "crash", "pause"), Weather(drop=0.15), 1500 * MS, {}),

@@ -28,6 +28,7 @@ from typing import Any
 
 import structlog
 
+from tests.planted_errors import planted_errors
 from tests.simulation.border_link import BorderLink, LinkSpeed
 from tests.simulation.bulk import BulkSender
 from tests.simulation.clients import Client, Errand
@@ -137,7 +138,7 @@ class Simulation:
             "block_max_statements": rng.choice((2, 400)),
         }
         if season is None and rng.random() < SEASONAL:
-            season = rng.choice(sorted(name for name, each in SEASONS.items() if not each.on_link and not each.history))
+            season = rng.choice(sorted(name for name, each in SEASONS.items() if each.is_drawn))
         self.season_name, self.season = season, SEASONS[season] if season is not None else None
         # Whether nobody wants anything any more once the trouble is over: what is there must be settled all the same.
         self.silent = silent if silent is not None else rng.random() < SILENT
@@ -185,6 +186,7 @@ class Simulation:
             pace_us, kinds = self.season.pace_us, self.season.kinds
             for client in self.clients:
                 client.reads = self.season.reads
+                client.odd_share = self.season.odd_share
             self.links.weather = self.links.climate = self.season.climate
         if border_link is not None and not self.steady:
             kinds = (*kinds, *("burst",) * (1 + len(kinds) // 10))
@@ -465,7 +467,7 @@ def _run(seed: int, prepare: Callable[[Simulation], None] | None, events: bool, 
     if prepare is not None:
         prepare(simulation)
     violation: Violation | None = None
-    with watching(simulation.oracle):
+    with watching(simulation.oracle), planted_errors():
         try:
             simulation.run()
         except Violation as found:

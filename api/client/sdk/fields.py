@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import datetime
-import inspect
 import math
-import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from numbers import Real
 from typing import Any
 
+from comity._api.client.usage_warnings import warn as warn
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
@@ -32,16 +31,6 @@ _EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
 
 class UnsealedWarning(UsageWarning):
     """A statement has readable parties or prices. If you make this warning an error, the statement is not sent."""
-
-
-def warn(message: str, category: type[UsageWarning] = UsageWarning) -> None:
-    """Issue a warning that points at the line of the user's program."""
-    level = 1
-    frame = inspect.currentframe()
-    while frame is not None and frame.f_globals.get("__name__", "").startswith("comity."):
-        frame = frame.f_back
-        level += 1
-    warnings.warn(message, category, stacklevel=level)  # noqa: TID251
 
 
 def warn_if_unsealed(statement: Statement) -> None:

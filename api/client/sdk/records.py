@@ -1375,6 +1375,8 @@ class Work(Record):
     - `obstacles`: For customs, in the queue and in a view.
     - `not_planned`: For an open request, in its list and its view.
     - `answer_first`: The findings of a held truck that your `resume` would confirm.
+    - `set_aside_in`: What lacks it after an error: `lists`, `totals`, `search`, `dwell times` or this
+      `page`.
     """
 
     key: str
@@ -1391,6 +1393,7 @@ class Work(Record):
     answer_first: list[int] | None
     record: dict[str, Any]
     possible: list[PossibleEvent]
+    set_aside_in: list[str] | None
 
 
 class TrafficFigure(Record):

@@ -1220,6 +1220,8 @@ export interface Work {
   answer_first?: Array<number>;
   record: Record<string, any>;
   possible: Array<PossibleEvent>;
+  /** What lacks it after an error: `lists`, `totals`, `search`, `dwell times` or this `page`. */
+  set_aside_in?: Array<string>;
 }
 
 export interface TrafficFigure {

@@ -92,6 +92,6 @@ class Records:
         if not self._is_complete:
             return Outcome.ACCEPTED, ""
         with self._store.snapshot():
-            execution = BlockExecution(self._store, now_ms, self._store.meta("height", 0) + 1)
+            execution = BlockExecution(self._store, now_ms, self._store.meta("height", 0) + 1, each_fits=True)
             outcome = execution.execute(statement, lambda _statement, _key: None)
         return outcome, execution.detail or ""

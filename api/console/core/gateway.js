@@ -85,6 +85,17 @@ export const health = new Observable({
   away: /** @type {boolean} */ (false),
 });
 
+/** The keys of the records that an answer has lacked since the present screen was opened. */
+export const setAside = new Observable(/** @type {string[]} */ ([]));
+
+/** @param {Response} response */
+async function noteSetAside(response) {
+  const { set_aside: named = [], set_aside_unnamed: unnamed } = await response.json().catch(() => ({}));
+  const keys = unnamed || !named.length ? [...named, "…"] : named;
+  const fresh = keys.filter((key) => !setAside.value.includes(key));
+  if (fresh.length) setAside.set([...setAside.value, ...fresh]);
+}
+
 /** The audience and ledger stored with the user's key, for when no status is known. */
 let storedScope = { audience: "", ledger: "" };
 /** @type {TokenSource | null} */
@@ -102,6 +113,7 @@ export function scope() {
  */
 export function authenticate(tokens, { audience = "", ledger = "" } = {}) {
   userTokens = tokens;
+  if (setAside.value.length) setAside.set([]);
   storedScope = { audience, ledger };
 }
 
@@ -145,6 +157,7 @@ export async function request(path, options = {}) {
   if (token) headers.set("Authorization", `Bearer ${token}`);
   const init = { method, body, headers, signal: signal ?? AbortSignal.timeout(timeout_ms) };
   const response = await orAway(fetch(new URL(path, ROOT), { ...init, credentials: "omit" }));
+  if (response.headers.has("Comity-Set-Aside")) await noteSetAside(response.clone());
   if (response.ok || (options.knownTag && response.status === 304)) return response;
   const problem = (await response.json().catch(() => null)) ?? {};
   // The gateway always sends a problem code. A response without one comes from a proxy and decides nothing.

@@ -3,7 +3,7 @@
 import { corridor } from "../core/corridor.js";
 import { STALE_AFTER_MS, staleSince } from "../core/data.js";
 import { dateTime, time } from "../core/format.js";
-import { authorities, health, isImpaired } from "../core/gateway.js";
+import { authorities, health, isImpaired, setAside } from "../core/gateway.js";
 import { language, t, word } from "../core/i18n.js";
 import { wrappedKeyOf } from "../core/keyring.js";
 import { namesLoaded } from "../core/names.js";
@@ -146,11 +146,14 @@ function NetworkState() {
   `;
 }
 
+route.subscribe(() => setAside.value.length && setAside.set([]));
+
 function Banners({ person, expires_ms }) {
   const { tone, text } = healthState(useObservable(health));
   const stale_ms = useObservable(staleSince);
   const isStale = stale_ms > 0 && (health.value.away || Date.now() - stale_ms > STALE_AFTER_MS);
   const renew = (label) => html`<${Button} small href=${href("renewal")}>${t(label)}<//>`;
+  const missing = useObservable(setAside);
   const isUnprotected = !wrappedKeyOf(person) && !person.isDemo;
   return html`
     <div id="notice" class="banners" role="status">
@@ -161,6 +164,7 @@ function Banners({ person, expires_ms }) {
           ${isStale && t("health.stale", { time: dateTime(stale_ms) })}
         <//>`
       }
+      ${missing.length > 0 && html`<${Notice} tone="warning">${t("set_aside.page", { records: missing.join(", ") })}<//>`}
       ${isUnprotected && html`<${Notice} tone="warning" action=${renew("account.protect")}>${t("account.unprotected")}<//>`}
       ${expires_ms && html`<${Notice} tone="warning" action=${renew("enter.renew")}>${t("enter.ends", { time: dateTime(expires_ms) })}<//>`}
     </div>

@@ -2,6 +2,7 @@
 
 import { saveBlob, toCsv } from "../core/files.js";
 import { decimal, localIso, zoneName } from "../core/format.js";
+import { setAside } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { language, t } from "../core/i18n.js";
 import { route, setQuery } from "../core/router.js";
@@ -78,6 +79,7 @@ function exportCsv(name, columns, rows) {
   };
   const titles = exported.map(({ title, type }) => (type === "time" ? `${title} (${zoneName()})` : title));
   const lines = [titles, ...rows.map((row) => exported.map((each) => cell(each, row)))];
+  if (setAside.value.length) lines.push([t("set_aside.page", { records: setAside.value.join(", ") })]);
   saveBlob(new Blob([toCsv(lines)], { type: "text/csv" }), `${name}.csv`);
 }
 

@@ -7,6 +7,8 @@ from collections import OrderedDict
 from collections.abc import Callable, Coroutine, Hashable
 from typing import Any, NamedTuple, TypeVar, cast
 
+from comity._api.gateway.upstream.set_aside import shared_result
+
 T = TypeVar("T")
 
 
@@ -28,11 +30,11 @@ class ReportCache:
             del self._reports[stale]
         report = self._reports.get(key)
         if report is None:
-            report = self._reports[key] = _Report(asyncio.create_task(query()), now_s + ttl_s)
+            report = self._reports[key] = _Report(asyncio.create_task(shared_result(query)), now_s + ttl_s)
             if len(self._reports) > self._capacity:
                 self._reports.popitem(last=False)
         # A cancelled caller must not cancel the query for the others.
-        return cast(T, await asyncio.shield(report.task))
+        return cast(T, (await asyncio.shield(report.task)).take())
 
 
 def _is_stale(report: _Report, now_s: float) -> bool:

@@ -175,7 +175,11 @@ class LegalHolds(SignedRequests):
         after = b""
         while True:
             reply = await self._pool.find("participant", participant, after, RECORDS_PER_QUERY)
-            raw = await self._pool.records([each.key for each in reply.found]) if reply.found else {}
+            if reply.set_aside.unnamed:
+                raise Problem("index_incomplete", "too many records are set aside to tell what a hold covers")
+            # A record that the index lacks may be this participant's too.
+            keys = [*(each.key for each in reply.found), *reply.set_aside.keys]
+            raw = await self._pool.records(keys) if keys else {}
             for key, value in raw.items():
                 name, _, subject = key.partition("/")
                 record = read_record(name, value)[1]

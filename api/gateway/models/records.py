@@ -642,6 +642,9 @@ class Work(DescribedRecord):
     """A record that needs an action by the caller."""
 
     possible: list[PossibleEvent]
+    set_aside_in: list[str] = Field(
+        [], description="What lacks it after an error: `lists`, `totals`, `search`, `dwell times` or this `page`."
+    )
 
 
 class WorkPage(Model):

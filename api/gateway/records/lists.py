@@ -8,6 +8,7 @@ from typing import Any
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.upstream.set_aside import note_missing_records
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.machine import DECLARANT, TERMINAL
 from comity._contracts.queries.lists import ALL, WORK, all_terminals
@@ -38,6 +39,8 @@ class ListedRecords:
     next: str | None
     # For the work list: state that the records' tasks depend on, which saves the queries for it.
     dependencies: dict[str, bytes | None] = field(default_factory=dict)
+    # For the work list: by key, the parts of the validator's indexes that lack a record.
+    set_aside: dict[str, list[str]] = field(default_factory=dict)
 
 
 async def viewers_of(gateway: Gateway, caller: Principal) -> tuple[str, ...]:
@@ -76,6 +79,7 @@ async def listed_records(
 ) -> ListedRecords:
     """Return a page of the records that pass `keep`. It may have fewer than `limit` even if there are more."""
     found: list[tuple[str, Any, dict[str, Any]]] = []
+    set_aside: dict[str, list[str]] = {}
     scanned, at, batch_size = 0, after.encode("latin-1"), limit
     while True:
         reply = await gateway.pool.listed(
@@ -85,18 +89,23 @@ async def listed_records(
         dependencies = dict.fromkeys(reply.absent_dependencies) | {each.key: each.value for each in reply.dependencies}
         for position, listed in enumerate(reply.records, 1):
             at = listed.position
-            contract = listed.key.partition("/")[0]
-            record_type, record = read_record(contract, listed.value)
-            if keep(record):
-                found.append((listed.key, record, record_type.view(record)))
-                if len(found) == limit:
-                    more = reply.more or position < len(reply.records)
-                    return ListedRecords(found, at.decode("latin-1") if more else None, dependencies)
+            if listed.set_aside_in:
+                set_aside[listed.key] = list(listed.set_aside_in)
+            try:
+                record_type, record = read_record(listed.key.partition("/")[0], listed.value)
+                if keep(record):
+                    found.append((listed.key, record, record_type.view(record)))
+            except Exception as error:
+                gateway.unreadable.contain(listed.key, error)
+                note_missing_records([listed.key])
+            if len(found) == limit:
+                more = reply.more or position < len(reply.records)
+                return ListedRecords(found, at.decode("latin-1") if more else None, dependencies, set_aside)
         scanned += len(reply.records)
         if not reply.more:
-            return ListedRecords(found, None, dependencies)
+            return ListedRecords(found, None, dependencies, set_aside)
         if scanned >= SCAN_MAX_RECORDS:
-            return ListedRecords(found, at.decode("latin-1"), dependencies)
+            return ListedRecords(found, at.decode("latin-1"), dependencies, set_aside)
         batch_size = min(2 * batch_size, BATCH_MAX_RECORDS)
 
 

@@ -12,6 +12,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import RecordSource, viewers_by_key
 from comity._api.gateway.records.scales import listed_scales, scale_task
 from comity._contracts.catalogue import read_record
+from comity._contracts.kernel.listing import Summary
 from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import LISTINGS, Work, work_of
@@ -97,6 +98,25 @@ async def scales_to_check(gateway: Gateway, caller: Principal) -> list[Found]:
             if not work.tasks:
                 found.append((key, record, record_type.view(record)))
     return found
+
+
+def bare_row(found: Found) -> dict[str, Any]:
+    """Return the queue's row of a record whose tasks cannot be worked out. It is urgent, because they may be."""
+    key, _, view = found
+    contract, _, subject = key.partition("/")
+    return {
+        "key": key,
+        "contract": contract,
+        "subject": subject,
+        "since_ms": view.get("since_ms") or 0,
+        "summary": asdict(Summary(view.get("state") or view.get("status") or "", view.get("since_ms") or 0)),
+        "tasks": [],
+        "urgent": True,
+        "priority": None,
+        "record": view,
+        "possible": [],
+        "set_aside_in": ["page"],
+    }
 
 
 def _list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:

@@ -62,7 +62,7 @@ from comity._api.gateway.routes.records import whereabouts as _whereabouts
 from comity._api.gateway.routes.reports import mirror as _mirror
 from comity._api.gateway.routes.reports import statistics
 from comity._api.gateway.routes.reports import traffic as _traffic
-from comity._api.gateway.server import ignored_filters
+from comity._api.gateway.server import response_notes
 from comity._api.gateway.server.admission import RequestAdmission, needs_slot, reads_ledger
 from comity._api.gateway.server.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity._api.gateway.server.openapi import complete
@@ -142,6 +142,10 @@ something, the answer is 404, as if it did not exist.
 Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address. Not every route supports every filter.
 If you pass one that only other routes support, the answer is not filtered by it. The ignored filters are then named
 in the header `Comity-Ignored-Filters`, and in JSON as `ignored_filters`.
+
+A list, search or figure may lack a record that the servers have set aside after an error. Its JSON then has
+`set_aside`, with the keys of those that you may see. Past a hundred, `set_aside_unnamed` counts the rest. The header
+`Comity-Set-Aside` has the sum of both.
 """
 
 
@@ -237,7 +241,7 @@ def create_app(gateway: Gateway) -> FastAPI:
         openapi_url="/openapi.json",
     )
     app.state.gateway = gateway
-    app.add_middleware(ignored_filters.IgnoredFiltersMiddleware)
+    app.add_middleware(response_notes.ResponseNotesMiddleware, gateway=gateway)
     app.add_middleware(FastPathMiddleware, gateway=gateway)
     app.add_middleware(AdmissionMiddleware, gateway=gateway)  # the last is the outermost
     if gateway.config.cors_origins:
@@ -248,7 +252,7 @@ def create_app(gateway: Gateway) -> FastAPI:
             allow_methods=["*"],
             allow_headers=["*"],
             expose_headers=[
-                ignored_filters.HEADER,
+                *response_notes.HEADERS,
                 "Content-Disposition",
                 "Date",
                 "ETag",

@@ -28,6 +28,7 @@ _BATCH_RECORDS = 6
 # So many closed movements in a row mark the beginning of the past.
 _CLOSED_RUN = 4
 _CLOSED_SHOWN = 2
+_NEWEST = b"\xff" * 8
 
 
 def _claimant_key(claim: bytes) -> str:
@@ -60,12 +61,15 @@ class CurrentMovementSource:
         is_closed = await self._read_until_past(list(matches))
         keys = [key for key in is_closed if not is_closed[key]]
         keys += map(_claimant_key, claims.values())
+        keys += await self._open_but_set_aside(reply.set_aside.keys, identifier)
         if not keys and kind in ("vehicle", "container") and (reply.more or len(is_closed) < len(matches)):
             keys = await self._oldest_without_claim(identifier)
         keys += [key for key in is_closed if is_closed[key]][:_CLOSED_SHOWN]
         for key in {*keys} - matches.keys():
             by_mrn = await self._index.find("mrn", key.partition("/")[2], b"", _MATCHES_READ)
-            matches |= {match.key: match for match in by_mrn.found if match.key == key}
+            # The index may have set the movement aside. A lane that missed it could take the truck for another.
+            unindexed = wire.FoundRecord(key=key, position=_NEWEST + key.encode())
+            matches[key] = next((match for match in by_mrn.found if match.key == key), unindexed)
         found = [match for key, match in matches.items() if key in keys and (not after or match.position < after)]
         found.sort(key=lambda match: match.position, reverse=True)
         return wire.FindReply(size=reply.size, complete=True, found=found)
@@ -80,6 +84,12 @@ class CurrentMovementSource:
                 break
         return is_closed
 
+    async def _open_but_set_aside(self, keys: Iterable[str], identifier: str) -> list[str]:
+        """Return those of the records that the index lacks which are open movements with this identifier."""
+        raws = await self.records(key for key in keys if key.startswith(movement_key("")))
+        records = {key: decode_movement(raw) for key, raw in raws.items()}
+        return [key for key, each in records.items() if timeline_of(each).phase != CLOSED and _has(each, identifier)]
+
     async def _oldest_without_claim(self, identifier: str) -> list[str]:
         """A movement claims its vehicle only from its start to its arrival, so later trips can overtake a mere plan."""
         facets = ((ALL,), (movements.PLANNED, movements.ARRIVED))
@@ -90,8 +100,9 @@ class CurrentMovementSource:
                 raise
             return []
         records = (decode_movement(row.value) for row in reply.records)
-        return [
-            movement_key(record.plan.mrn)
-            for record in records
-            if identifier in (record.vehicle, timeline_of(record).trailer, *record.plan.containers)
-        ]
+        return [movement_key(record.plan.mrn) for record in records if _has(record, identifier)]
+
+
+def _has(record: movements.Movement, identifier: str) -> bool:
+    plan = record.plan
+    return identifier in (plan.mrn, record.vehicle, timeline_of(record).trailer, record.truck, *plan.containers)

@@ -29,6 +29,7 @@ from comity._api.gateway.supervisor import keep_running, task_is_cancelled
 from comity._api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
 from comity._api.gateway.upstream.finality import FinalityTracker
 from comity._api.gateway.upstream.proof_batcher import ProofBatcher
+from comity._api.gateway.upstream.set_aside import note_missing_records
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, lacks_old_entries, unconfirmed_reason
 from comity._api.gateway.upstream.submit_streams import SubmitStreams
 from comity._api.gateway.upstream.traces import StatementTraces
@@ -461,12 +462,15 @@ class ValidatorPool:
             return Freshness.CURRENT if current(reply, known) else Freshness.BEHIND
 
         try:
-            return await self._query(method, query, reply_type, age)
+            reply = await self._query(method, query, reply_type, age)
         except Problem as problem:
             if not incomplete or problem.code != "validators_unreachable":
                 raise
             detail = f"{incomplete[-1].covered} of {incomplete[-1].size} entries are indexed"
             raise Problem("index_incomplete", detail, retry_after_ms=INDEX_RETRY_AFTER_MS) from problem
+        if reply.HasField("set_aside"):
+            note_missing_records(reply.set_aside.keys, reply.set_aside.unnamed)
+        return reply
 
     async def entries(self, first: int, limit: int, subject: str = "", *, may_lag: bool = False) -> wire.EntriesReply:
         """Return final entries from index `first`. With `may_lag`, a lagging validator's response is accepted."""

@@ -8,15 +8,16 @@ Guarantees:
 - A statement that would write too much is rejected, and cannot stop a validator. So are the last statements of a block
   whose writes would not fit into one batch.
 
-Runs in one thread at a time. An exception in a contract is a bug: `execute` raises `ExecutionHalted` before anything
-from that block is written or signed.
+Runs in one thread at a time. A statement on which its contract raises an error is rejected and logged. After any other
+error, `execute` raises `ExecutionHalted` before anything from that block is written or signed.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from typing import Protocol
 
 import structlog
 
@@ -33,11 +34,7 @@ from comity._ledger.state.value_cache import StateCache
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import Store, StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
-from comity._nodes.validator.execution.dwell_index import completed_intervals
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import RecordIndex
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
-from comity._nodes.validator.execution.state_lists import StateLists
 from comity._nodes.validator.execution.statement_results import result_writes
 from comity._nodes.validator.finality.cosigning import (
     INTENT_KEY,
@@ -62,7 +59,7 @@ MAX_CHANGES_BYTES = 128 * 1024 * 1024
 
 
 class ExecutionHalted(Exception):
-    """Execution must stop: a contract failed, or a signature would contradict an earlier one."""
+    """Execution must stop: a block cannot be executed, or a signature would contradict an earlier one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +126,19 @@ class ExecutedBlock:
     keys: AuthorityKeys
 
 
+class BlockIndexes(Protocol):
+    """All that execution knows of the indexes. They contain their own bugs, and raise only errors of the machine."""
+
+    def additions(
+        self, statements: Sequence[Statement], time_ms: int, changes: Mapping[str, bytes | None], size: int
+    ) -> Mapping[bytes, bytes | None]:
+        """Return the writes to store with the next block, which extends the log to `size`."""
+        ...
+
+    def added(self, statements: Sequence[Statement], changes: Mapping[str, bytes | None]) -> None:
+        """Note that the block has been written with its additions."""
+
+
 class BlockProcessor:
     """Executes blocks and signs checkpoints. Call `open_signature` first, and never two methods concurrently."""
 
@@ -138,8 +148,7 @@ class BlockProcessor:
         store: Store,
         checks: SignatureChecker,
         cosigner: Cosigner,
-        records: RecordIndex,
-        log_index: LogIndex,
+        indexes: BlockIndexes,
         *,
         clock: Clock,
         metrics: Metrics,
@@ -147,7 +156,6 @@ class BlockProcessor:
         may_cosign: Callable[[], bool],
         permits: Callable[[Checkpoint], bool],
         clock_doubt: Callable[[], str | None],
-        state_lists: StateLists | None = None,
         on_grown: Callable[[int], None] = lambda _: None,
     ) -> None:
         """Create the executor.
@@ -160,9 +168,7 @@ class BlockProcessor:
         self._store = store
         self._checks = checks
         self._cosigner = cosigner
-        self._records = records
-        self._log_index = log_index
-        self._state_lists = state_lists
+        self._indexes = indexes
         self._clock = clock
         self._metrics = metrics
         self._is_validator = is_validator
@@ -179,6 +185,8 @@ class BlockProcessor:
         self._authorities = [authority.name for authority in chain.genesis.authorities]
         # Why our keys cannot sign now: their hardware token is unavailable. `sign_now` retries.
         self.key_trouble: str | None = None
+        # When a contract last raised an error on a statement, by the monotonic clock.
+        self.last_failure_s: float | None = None
         # Which log keys and CAs are valid at which heights. Replaced when both authorities decide on a change.
         self.keys = read_authority_keys(chain.state, self._authorities)
 
@@ -312,6 +320,7 @@ class BlockProcessor:
         last = chain.last_block
         time_ms = max(block.time_ms, last.time_ms if last is not None else chain.genesis.time_ms)
         execution, draft, changes = self._execute_what_fits(block, time_ms)
+        self._report_failures(index, execution)
         accepted = draft.accepted
         results = tuple(draft.results)
         is_idle_block = not block.statements and needs_idle_block(self._state, chain.height)
@@ -323,16 +332,10 @@ class BlockProcessor:
         self._metrics.late.inc(execution.late)
         sign = self._should_sign(height, time_ms, behind)
         intents: list[SigningIntent] = []
-        ended: list[tuple[str, str, int]] = []
 
         def extra(checkpoint: Checkpoint) -> dict[bytes, bytes | None]:
-            own: dict[bytes, bytes | None] = {**self._records.additions(changes)}
-            indexed = self._log_index.additions(accepted, time_ms, changes)
-            own.update(indexed)
+            own = dict(self._indexes.additions(accepted, time_ms, changes, checkpoint.size))
             own.update(result_writes(height, execution.results))
-            ended[:] = completed_intervals(indexed)
-            if self._state_lists is not None:
-                own.update(self._state_lists.additions(changes, checkpoint.size))
             # Called for every checkpoint, signed or not: see `nodes.validator.storage.signing_watermark`.
             if self._permits(checkpoint) and sign:
                 intents.append(self._cosigner.intend(checkpoint, self._clock.now_ms() // 1000))
@@ -341,10 +344,8 @@ class BlockProcessor:
 
         checkpoint = chain.append_block(index, time_ms, block.proposer, accepted, changes, extra)
         self._metrics.accepted.inc(len(accepted))
-        for interval, side, took_ms in ended:
-            self._metrics.dwell_s.labels(interval, side).observe(took_ms / 1000)
         try:
-            self._update_memory(changes, len(accepted))
+            self._update_memory(changes, accepted)
         except StoreUnavailable as error:
             # A retry is unsafe: the block would be all duplicates, and the state in memory would lag behind the disk.
             raise WriteFailed(
@@ -353,13 +354,23 @@ class BlockProcessor:
         signed = self._sign(checkpoint, intents[0], height, time_ms) if intents else None
         return self._finish(index, block, results, checkpoint, time_ms, signed, started)
 
-    def _update_memory(self, changes: Mapping[str, bytes | None], accepted: int) -> None:
+    def _report_failures(self, index: int, execution: BlockExecution) -> None:
+        for statement, error in execution.failures:
+            self.last_failure_s = self._clock.monotonic_s()
+            self._log.error(
+                "execution_failed",
+                index=index,
+                statement=statement.id_hex,
+                kind=statement.kind,
+                subject=statement.sub,
+                error=error.name,
+                traceback=error.traceback,
+            )
+
+    def _update_memory(self, changes: Mapping[str, bytes | None], accepted: Sequence[Statement]) -> None:
         """Update the state in memory after a block has been written."""
         self.on_grown(self._chain.size)
-        self._records.added(changes)
-        self._log_index.added(accepted)
-        if self._state_lists is not None:
-            self._state_lists.added()
+        self._indexes.added(accepted, changes)
         self._state.written(changes)
         self.next_due_ms = self._next_due_ms()
         if INVALIDATION_KEY in changes:

@@ -4,8 +4,9 @@ it.
 Every proposed statement stays in the Raft logs of both authorities for days, even if it is rejected. That would expose
 the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
-Only what the contracts reject in the current state is refused, and only if the payload itself is invalid or reveals a
-hidden field. Any other statement is proposed, because a pending statement may change its result.
+What the contracts reject in the current state is refused only if the payload itself is invalid or reveals a hidden
+field. So is a mistyped mass, which they would accept. Any other statement is proposed, because a pending statement may
+change its result.
 
 The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
 so a validator that is behind must not refuse a statement permanently because of it.
@@ -13,10 +14,12 @@ so a validator that is behind must not refuse a statement permanently because of
 
 from __future__ import annotations
 
+from comity._contracts.declaration.mistyped_masses import mistyped_mass
 from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity._contracts.execute import BlockExecution
-from comity._contracts.kernel.machine import ContractBug
+from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.chain.chain import Chain
@@ -47,18 +50,32 @@ def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
     if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
         return None
     for _ in range(ATTEMPTS):
-        last = chain.last_block
         try:
-            # Use the last block's time: all deadlines up to then have been processed.
-            execution = BlockExecution(chain.state, 0 if last is None else last.time_ms, chain.height + 1)
-            outcome = execution.execute(statement, _was_checked)
-        # a block was written during the read, so its deadlines were only partly visible
-        except (ContractBug, IndexError):
-            continue
+            return _refusal_of_mistyped_mass(chain, statement) or _rejection_by_contract(chain, statement)
         except ReleaseNeeded:  # the ledger needs a newer release
             return None
-        return Rejected(outcome, execution.detail) if outcome in PAYLOAD_OUTCOMES else None
+        except Exception as error:
+            # Either a block was written during the read, or the statement meets a bug. Execution then rejects it and
+            # alerts both sides, whereas an error here would make the sender retry for ever.
+            if is_machine_error(error) or isinstance(error, UnreadableRecord):
+                raise
     return None
+
+
+def _rejection_by_contract(chain: Chain, statement: Statement) -> Rejected | None:
+    last = chain.last_block
+    # Use the last block's time: all deadlines up to then have been processed.
+    execution = BlockExecution(chain.state, 0 if last is None else last.time_ms, chain.height + 1)
+    outcome = execution.execute(statement, _was_checked)
+    return Rejected(outcome, execution.detail) if outcome in PAYLOAD_OUTCOMES else None
+
+
+def _refusal_of_mistyped_mass(chain: Chain, statement: Statement) -> Rejected | None:
+    fault = mistyped_mass(statement.kind, statement.payload)
+    # A validator of an earlier release may have admitted it. Its sender must then get the original result.
+    if fault is None or chain.find_cti(statement.iss, statement.cti) is not None:
+        return None
+    return Rejected(*fault)
 
 
 def _was_checked(_statement: Statement, _key: PublicKey) -> None:

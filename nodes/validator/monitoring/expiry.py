@@ -30,7 +30,7 @@ from comity._contracts.registry.record import ACTIVE, Participant, decode_author
 from comity._contracts.releases import UnsupportedVersion, upcoming_unsupported_versions
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ValidatorConfig
-from comity._nodes.validator.execution.record_index import RecordIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.machine.data_files import DataFiles
 

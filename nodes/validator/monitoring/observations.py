@@ -11,7 +11,7 @@ from datetime import timedelta
 from pathlib import Path
 
 from comity._api.gateway.expiry import _expiry_observations
-from comity._api.protocol.conditions import Observation
+from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
 from comity._contracts.catalogue import CONTRACT_NAMES
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.parameters import parameter_value
@@ -20,6 +20,7 @@ from comity._contracts.registry.terminal_steps import steps_required_key
 from comity._contracts.release_history import current_release, first_release, has_version, release_number
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import production
+from comity._nodes.validator.indexes.set_aside import parts_lacking
 from comity._nodes.validator.machine.ledger_clock import rejoining_time_s
 from comity._nodes.validator.monitoring.sources import StatusSources
 from comity._nodes.validator.ordering.raft_ordering import MAX_AHEAD_MS
@@ -39,6 +40,7 @@ def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     # While it is not ready, a lack of signatures is a mere consequence.
     yield from (each for each in impairments(sources, final_lag_ms) if each.subject or not blocking)
     yield from _leaps(sources)
+    yield from _contained_errors(sources)
     yield from pending_work(sources)
     yield from _expiry_observations(sources.expiry.endings(), sources.clock.now_ms())
     if sources.participation.role is not None:  # the members refuse a newcomer until its admission
@@ -143,6 +145,16 @@ def pending_work(sources: StatusSources) -> Iterator[Observation]:
     ):
         if causes:
             yield Observation(code, sources.config.name, "; ".join(causes), progress)
+
+
+def _contained_errors(sources: StatusSources) -> Iterator[Observation]:
+    failed_s = sources.execution.last_failure_s
+    if failed_s is not None and sources.clock.monotonic_s() - failed_s < CONTAINED_ERROR_SHOWN_S:
+        yield Observation("execution_failed", "", "a contract raised an error on a statement, which was rejected")
+    if set_aside := parts_lacking(sources.stores.state_lists.set_aside, sources.stores.log_index.set_aside):
+        yield Observation(
+            "records_set_aside", "", f"records that lists or figures lack after an error: {len(set_aside)}"
+        )
 
 
 def _leaps(sources: StatusSources) -> Iterator[Observation]:

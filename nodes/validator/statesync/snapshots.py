@@ -40,7 +40,7 @@ from comity._ledger.tlog.policy import Policy
 from comity._nodes.config import ValidatorConfig
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.record_index import index_keys
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.membership.roster import configuration_of
 from comity._nodes.validator.ordering.log_retention import LogRetention

@@ -18,10 +18,10 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.interface import Store
 from comity._nodes.config import ValidatorConfig
-from comity._nodes.validator.execution.log_index import LogIndex
-from comity._nodes.validator.execution.record_index import RecordIndex
-from comity._nodes.validator.execution.state_lists import StateLists
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.membership.roster import Roster

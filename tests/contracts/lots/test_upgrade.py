@@ -10,8 +10,8 @@ from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.chain.chain import Chain
 from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity._nodes.validator.execution.record_index import RecordIndex
-from comity._nodes.validator.execution.state_lists import ROW, StateLists
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import ROW, StateLists
 from tests.contracts.crossings import POLICY
 from tests.releases import Checkout
 

@@ -22,6 +22,7 @@ import cbor2
 
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.release_history import release_number
+from tests import contained_errors
 from tests.contracts.replay.in_release.block_runner import (
     Input,
     Result,
@@ -107,7 +108,8 @@ def _replay(before: dict[str, bytes], content) -> tuple[dict[str, bytes] | None,
     time_ms, height, inputs, recorded = content
     expected = Result(*recorded)
     try:
-        result, changes = run_block(before, time_ms, height, [Input(*each) for each in inputs])
+        with contained_errors.expected(*([Exception] if Outcome.EXECUTION_FAILED in expected.outcomes else [])):
+            result, changes = run_block(before, time_ms, height, [Input(*each) for each in inputs])
     except Exception as error:  # the release raised none
         return None, f"{_describe(content)}: raised {error!r}"
     if expected.results is None:

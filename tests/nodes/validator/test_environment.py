@@ -12,7 +12,7 @@ from comity import _nodes as nodes
 # What runs inside a validator. The command line, the demo and the making of networks are not in the simulator.
 PARTS = (
     "execution/executor",
-    "execution/record_index",
+    "indexes/record_index",
     "execution/signature_checks",
     "finality/cosigning",
     "finality/divergence",

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Annotated, Literal
+from collections.abc import Mapping, Sequence
+from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
@@ -21,7 +21,7 @@ from comity._api.gateway.routes.subjects import ParticipantInPath
 from comity._api.gateway.upstream.recent import RecentMovementSource
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.escort.record import Movement, decode_movement
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.proofs.expected_trucks import (
     EXPECTED_STATES,
@@ -129,8 +129,17 @@ async def list_expected_trucks(
     found, following = await _movements(gateway, EXPECTED_STATES, position_of(cursor, filters, gateway.cursors))
     found = [each for each in found if expects(terminal, step, each)]
     records = await gateway.pool.records({declaration_key(ucr) for each in found for ucr, _ in each.plan.declarations})
-    views = [expected_view(records.get, each) for each in found]
+    views = [_expected_truck(gateway, records, each) for each in found]
     return list_response("trucks", views, following, filters, gateway.cursors)
+
+
+def _expected_truck(gateway: Gateway, declarations: Mapping[str, bytes], record: Movement) -> dict[str, Any]:
+    """Return a truck's row. If it cannot be worked out, the truck is stopped and the lane drops its pass."""
+    try:
+        return expected_view(declarations.get, record)
+    except Exception as error:
+        gateway.unreadable.contain(movement_key(record.plan.mrn), error)
+        return {"mrn": record.plan.mrn, "revision": "", "stopped": True, "suspended": False}
 
 
 @router.get(

@@ -135,7 +135,7 @@ class QueueFilter:
 
     def needs_officer(self, row: dict[str, Any], record: object) -> bool:
         events = [task["event"] for task in row["tasks"] if task["mine"]]
-        if row["urgent"] or row.get("obstacles") or row.get("hold"):
+        if row["urgent"] or row.get("obstacles") or row.get("hold") or row.get("set_aside_in"):
             return True
         return not all(self._is_for_others(event, row["key"], record) for event in events)
 

@@ -14,6 +14,7 @@ import secrets
 from dataclasses import replace
 from typing import Any, Literal
 
+import structlog
 from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from pydantic import Field, ValidationError
@@ -165,6 +166,7 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: CallerDe
             predictions = await evaluate_on_snapshot(gateway, run)
         except ReleaseNeeded as error:
             raise Problem("validators_unreachable", f"this gateway cannot execute the contracts: {error}") from error
+        _log_failures(statements, predictions)
         results: list[dict[str, Any]] = []
         for statement, prediction in zip(statements, predictions, strict=True):
             if not await _may_know(gateway, caller, statement, prediction, subjects):
@@ -175,6 +177,15 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: CallerDe
             results[-1] |= await predicted_verdicts(gateway, caller, predictions[0].before, predictions[-1].record)
     results += [{"result": "undisclosed"}] * (len(statements) - len(results))
     return json_response({"results": results}, 200, NO_STORE)
+
+
+def _log_failures(statements: list[Statement], predictions: list[Prediction]) -> None:
+    """Log each error of a contract. Nobody signs what a trial rejects, so no validator may ever meet it."""
+    for statement, prediction in zip(statements, predictions, strict=True):
+        if (error := prediction.failure) is not None:
+            structlog.get_logger().error(
+                "trial_failed", kind=statement.kind, subject=statement.sub, error=error.name, traceback=error.traceback
+            )
 
 
 async def _statements(gateway: Gateway, caller: Principal, body: bytes) -> list[Statement]:
@@ -232,7 +243,7 @@ def _result(caller: Principal, statement: Statement, prediction: Prediction) -> 
     outcome = prediction.outcome
     if outcome is not Outcome.ACCEPTED:
         # A guard's explanation may quote an index, which names other people's records.
-        is_explained = caller.sees_all or outcome.name.startswith(("PAYLOAD_", "SUBJECT_"))
+        is_explained = caller.sees_all or outcome.name.startswith(("PAYLOAD_", "SUBJECT_", "GOODS_MASS_"))
         detail = prediction.detail if is_explained else None
         return {"result": "rejected", "outcome_code": int(outcome), "outcome": outcome.name.lower(), "detail": detail}
     if prediction.work is None:

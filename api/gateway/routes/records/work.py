@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Annotated, Any, Literal
 
@@ -27,7 +27,7 @@ from comity._api.gateway.models.records import (
     WorkPage,
 )
 from comity._api.gateway.records.lists import ListedRecords, listed_records, viewers_of
-from comity._api.gateway.records.summaries import describe, scales_to_check, visible_to
+from comity._api.gateway.records.summaries import Found, bare_row, describe, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -45,12 +45,13 @@ from comity._api.gateway.routes.records.contracts import MAX_CONTRACT_CHARS
 from comity._api.gateway.routes.records.own_work import rows_needing
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity._api.gateway.routes.spelling import require_one_of
+from comity._api.gateway.unreadable_records import concerns_a_record
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
-from comity._contracts.kernel.machine import Contract
+from comity._contracts.kernel.machine import OFFICER, Contract
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions, schema_name
 from comity._contracts.queries.figures.posts import concerns_post
@@ -275,14 +276,10 @@ async def get_work(
     if page.next is None and contract in (None, "", "registry"):
         page = await _with_scales(gateway, caller, page, after, limit)
     found = await visible_to(gateway, caller, page.found)
-    work = await describe(gateway, caller, found, page.dependencies)
-    await add_obstacles(gateway, caller, work, found)
-    for item, (_, record, _) in zip(work, found, strict=True):
-        item["possible"] = actions.possible(item["contract"], record)
-        if [each["event"] for each in item["tasks"] if each["mine"]] == ["clear"]:
-            # The task arose with the last truck, which leaves no time in the declaration's own record.
-            query = partial(last_movement_ms, gateway, item["subject"])
-            item["since_ms"] = max(item["since_ms"], await gateway.reports.get(("ended", item["key"]), 30, query))
+    work = await _queue_rows(gateway, caller, actions, found, page.dependencies)
+    for item in work:
+        if OFFICER in caller.roles and item["key"] in page.set_aside:
+            item["set_aside_in"] = [*page.set_aside[item["key"]], *item.get("set_aside_in", ())]
     if needs_me:
         work = await rows_needing(gateway, caller, work, found)
     tag = page_tag(work, page.next, filters, gateway.cursors)
@@ -294,6 +291,35 @@ async def get_work(
     return response
 
 
+async def _queue_rows(
+    gateway: Gateway,
+    caller: Principal,
+    actions: _AllowedActions,
+    found: Sequence[Found],
+    known: Mapping[str, bytes | None],
+) -> list[dict[str, Any]]:
+    """Return the row of each record. One that cannot be described gets a bare row, so that the queue still opens."""
+    try:
+        rows = await describe(gateway, caller, found, known)
+        await add_obstacles(gateway, caller, rows, found)
+        for row, (_, record, _) in zip(rows, found, strict=True):
+            row["possible"] = actions.possible(row["contract"], record)
+            if [each["event"] for each in row["tasks"] if each["mine"]] == ["clear"]:
+                # The task arose with the last truck, which leaves no time in the declaration's own record.
+                query = partial(last_movement_ms, gateway, row["subject"])
+                row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
+        return rows
+    except Exception as error:
+        if not found or not concerns_a_record(error):
+            raise
+        if len(found) == 1:
+            gateway.unreadable.contain(found[0][0], error)
+            return [bare_row(found[0])]
+    half = len(found) // 2
+    first = await _queue_rows(gateway, caller, actions, found[:half], known)
+    return first + await _queue_rows(gateway, caller, actions, found[half:], known)
+
+
 async def _with_scales(
     gateway: Gateway, caller: Principal, page: ListedRecords, after: str, limit: int
 ) -> ListedRecords:
@@ -301,7 +327,7 @@ async def _with_scales(
     scales = [found for found in await scales_to_check(gateway, caller) if _AFTER_WORK_LIST + found[0] >= after]
     room = limit - len(page.found)
     following = _AFTER_WORK_LIST + scales[room][0] if len(scales) > room else None
-    return ListedRecords([*page.found, *scales[:room]], following, page.dependencies)
+    return ListedRecords([*page.found, *scales[:room]], following, page.dependencies, page.set_aside)
 
 
 def _work_facets(caller: Principal, contract: str | None, post: str) -> tuple[tuple[str, ...], ...]:

@@ -9,7 +9,7 @@ from typing import Any
 from comity._api.gateway.access.access import AccessControl, Principal
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._nodes.cli.archives import archive_lookup
-from comity._nodes.validator.execution.log_index import LogIndex
+from comity._nodes.validator.indexes.log_index import LogIndex
 from tests.contracts.crossings import RealLedger
 from tests.ledger.corridor import ORIGIN
 

@@ -16,7 +16,7 @@ from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
 from tests.ledger.corridor import ORIGIN
 from tests.nodes.cli_support import run_light
-from tests.nodes.validator.execution.state_lists_support import Book, lodging
+from tests.nodes.validator.indexes.state_lists_support import Book, lodging
 
 
 @pytest.fixture(scope="module")

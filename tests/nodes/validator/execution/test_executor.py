@@ -20,7 +20,6 @@ from comity._ledger.store.interface import MAX_BATCH_BYTES, Batch, MemoryStore, 
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.tlog.note import NoteSigner
 from comity._nodes.validator.execution import executor
-from comity._nodes.validator.execution.dwell_index import INTERVAL
 from comity._nodes.validator.execution.executor import (
     MAX_AHEAD_MS,
     Accepted,
@@ -29,6 +28,7 @@ from comity._nodes.validator.execution.executor import (
     UnparsableStatement,
 )
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
+from comity._nodes.validator.indexes.dwell_index import INTERVAL
 from comity._nodes.validator.ordering.blocks import MAX_BLOCK_BYTES, encode_block
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
 from tests.nodes.world import HandClock, World
@@ -246,7 +246,7 @@ def test_all_validators_derive_the_same_ledger_from_the_same_raft_log() -> None:
     assert len(roots) == 1
 
 
-def test_an_exception_in_a_contract_halts_before_anything_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_exception_outside_the_contracts_halts_before_anything_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
     node = WORLD.node()
     before = node.whole()
 

@@ -10,9 +10,11 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.deadlines import ROOT as DEADLINES
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger import cbor
+from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import Statement
 from comity._nodes.validator.execution.executor import Rejected
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
@@ -22,6 +24,9 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
 from tests.api.access import story as s
 from tests.contracts import corridor as c
+from tests.contracts import mistyped_lot_support as lot
+from tests.contracts.today import NEWEST_ESCORT
+from tests.figures.ledger_support import ChainedBorder
 from tests.nodes.validator.intake.submissions_support import answers_of
 from tests.nodes.world import HandClock
 
@@ -144,3 +149,29 @@ def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
 
     torn: Any = SimpleNamespace(state=SimpleNamespace(get=get), last_block=chain.last_block, height=chain.height)
     assert precheck_payload(torn, lodging(told, goods=HEAVY)) is None
+
+
+def test_a_mistyped_mass_is_refused_unless_its_statement_is_on_the_log() -> None:
+    border = ChainedBorder(NEWEST_ESCORT)
+    *earlier, mistyped = lot.released(lot.SERIAL_NUMBER)[:4]
+    for step in earlier:
+        border.must(*step)
+    before = Chain.open(border.store.view())
+    border.must(*mistyped)
+    refusal = precheck_payload(before, border.last_statement)
+    assert refusal is not None
+    assert refusal.outcome is Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
+    assert "202,611,170,000,000,017 kg" in refusal.detail
+    assert precheck_payload(border.chain, border.last_statement) is None
+
+
+def test_a_statement_on_which_its_contract_fails_is_left_to_execution(
+    told: s.Story[Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """An error here would be a 503, which an outbox retries for ever."""
+
+    def fail(*_: object) -> None:
+        raise KeyError
+
+    monkeypatch.setattr(BlockExecution, "_apply", fail)
+    assert precheck_payload(told.book.chain, lodging(told)) is None

@@ -24,7 +24,7 @@ from comity._api.gateway.expiry import (
 from comity._contracts.governance.record import proposal_key
 from comity._contracts.registry.record import REVOKED, EnrolledKey, Participant, participant_key
 from comity._ledger.cbor import encode
-from comity._nodes.validator.execution.record_index import RecordIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.monitoring.expiry import (
     COUNTED_AT_ONCE,

@@ -3,10 +3,10 @@
 from dataclasses import fields, replace
 from types import SimpleNamespace
 
-from comity._nodes.validator.execution import log_index, state_lists
-from comity._nodes.validator.execution.log_index import LogIndex
+from comity._nodes.validator.indexes import log_index, state_lists
+from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.monitoring.status import StatusReport, StatusSources
-from tests.nodes.validator.execution.state_lists_support import Book, lodging
+from tests.nodes.validator.indexes.state_lists_support import Book, lodging
 
 
 def test_an_operator_waits_for_both_indexes_and_sees_their_progress(monkeypatch):

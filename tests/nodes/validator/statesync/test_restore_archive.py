@@ -30,7 +30,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.execution.log_index import LogIndex
+from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.active_keys import read_active_keys
 from comity._nodes.validator.membership.identity import load_identity

@@ -14,13 +14,13 @@ from comity._contracts.queries import dwell
 from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from comity._nodes.validator.execution import dwell_index as dwell_rows
-from comity._nodes.validator.execution.dwell_index import TooManyIntervals, complete_blocks, measured_in
+from comity._nodes.validator.indexes import dwell_index as dwell_rows
+from comity._nodes.validator.indexes.dwell_index import TooManyIntervals, complete_blocks, measured_in
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY, crossed
 from tests.ledger.corridor import ORIGIN
 from tests.nodes.cli.archives.lookup_support import Validators
-from tests.nodes.validator.execution.log_index_support import MRNS, WORLD, Ledger, plan
+from tests.nodes.validator.indexes.log_index_support import MRNS, WORLD, Ledger, plan
 
 OTHER_POST = {"exit_post": "KZ/DOSTYK@45250000,82480000"}
 EVENTS = st.one_of(
@@ -174,7 +174,7 @@ def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> No
 
 
 def test_an_index_rebuilt_in_slices_is_byte_identical(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity._nodes.validator.execution.log_index.SLICE_ENTRIES", 3)
+    monkeypatch.setattr("comity._nodes.validator.indexes.log_index.SLICE_ENTRIES", 3)
     ledger = Ledger()
     for mrn in MRNS:
         pass_over(ledger, mrn)

@@ -2,7 +2,7 @@
 
 Once an hour is over, its intervals at a post are stored as one summary, in columns. Days are put together from hours,
 because they begin at different times in each country, and their sorted durations are cached. Every hour has the last
-entry that changed it (`nodes.validator.execution.dwell_index`). A summary or a cached day is used only if it was made
+entry that changed it (`nodes.validator.indexes.dwell_index`). A summary or a cached day is used only if it was made
 from that same entry, so a late record makes exactly its own hour and day be computed again.
 """
 
@@ -17,6 +17,9 @@ from itertools import chain as chained
 from threading import Lock
 from typing import Any, NamedTuple
 
+import structlog
+
+from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
     BORDER_WAIVED,
@@ -30,7 +33,7 @@ from comity._contracts.queries.dwell import (
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.store.interface import Store
-from comity._nodes.validator.execution.dwell_index import (
+from comity._nodes.validator.indexes.dwell_index import (
     _CHANGED,
     _HOUR_MS,
     _SUMMARY,
@@ -97,6 +100,13 @@ class DwellTimes:
             rows: Any = [[*series, *each] for series, each in columns.items()]
             summary = cbor.encode([int.from_bytes(self._store.get(_CHANGED + hour) or b"", "big"), rows])
         except TooManyIntervals:
+            summary = None
+        except Exception as error:
+            if is_machine_error(error):
+                raise
+            # Nothing is lost, because readers scan an hour that has no summary.
+            contained = ContainedError.of(error)
+            structlog.get_logger().error("hour_not_summarised", error=contained.name, traceback=contained.traceback)
             summary = None
         # Not synced: if the write is lost, the mark is still there.
         self._store.write({_SUMMARY + hour: summary, found[0]: None}, sync=False)

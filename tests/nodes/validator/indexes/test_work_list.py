@@ -10,8 +10,8 @@ import pytest
 from comity._contracts.catalogue import default_versions
 from comity._contracts.queries.lists import DUE, WORK
 from comity._ledger.store.interface import MemoryStore, StoreUnavailable
-from comity._nodes.validator.execution import state_lists
-from comity._nodes.validator.execution.state_lists import DEPENDENCY, PREFIX, ROW, TRADE, RecordsDeferred, StateLists
+from comity._nodes.validator.indexes import state_lists
+from comity._nodes.validator.indexes.state_lists import DEPENDENCY, PREFIX, ROW, TRADE, RecordsDeferred, StateLists
 from comity._nodes.validator.intake import service
 from tests.contracts.crossings import DECLARED
 from tests.contracts.escort.v4.post_support import CN_SYSTEM, KZ_SYSTEM

@@ -1,6 +1,6 @@
 """The dwell-time part of the log index: the progress of each passage, and each completed interval.
 
-`contracts.queries.dwell` derives them from the entries in order. `nodes.validator.execution.log_index` keeps them in
+`contracts.queries.dwell` derives them from the entries in order. `nodes.validator.indexes.log_index` keeps them in
 step with the log.
 
     index/p/ MRN                                                  -> progress of the passage
@@ -9,7 +9,7 @@ step with the log.
     index/h/ post NUL start of an hour in ms                      -> the last entry that changed the hour's intervals
     index/u/ start of an hour in ms, post                         -> nothing: the hour has changed since its summary
     index/f/ post NUL start of an hour in ms                      -> the summary, see
-    `nodes.validator.execution.dwell_times`
+    `nodes.validator.indexes.dwell_times`
 
 The entry in a key is the one that completed the interval, so filtering by entry gives the figures as of any log size.
 If the decision that completed an interval is reverted, the row stays and a second row cancels it. Its key has the
@@ -31,7 +31,7 @@ from comity._contracts.queries.dwell import (
 )
 from comity._contracts.queries.timeline_dwell import IntervalTally, recount
 from comity._ledger.chain.chain import Chain
-from comity._ledger.errors import LedgerError, UnknownDurableState
+from comity._ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import Store
 
@@ -43,6 +43,9 @@ _UNSUMMARISED = b"index/u/"
 _SUMMARY = b"index/f/"
 _HOUR_MS = 3_600_000
 _TIME_AND_ENTRY_BYTES = 16
+# Summaries keep times as signed numbers of 64 bits.
+_MAX_MS = 2**63 - 1
+_MAX_WORD_CHARS = 128
 
 
 class TooManyIntervals(Exception):
@@ -70,9 +73,9 @@ def dwell_writes(
         stored = writes[key] if key in writes else get(key)
         try:
             before = None if stored is None else PassageState.decode(stored)
-            after, measured, undone = advance_state(before, statement, time_ms, index)
         except LedgerError as error:
             raise UnknownDurableState(f"passage {statement.sub} in the index cannot be read: {error}") from error
+        after, measured, undone = advance_state(before, statement, time_ms, index)
         if after != before:
             writes[key] = None if after is None else after.encode()
         rows = [(each, "") for each in measured]
@@ -118,13 +121,24 @@ def timeline_dwell_writes(
 
 
 def _interval_writes(measured: Measurement, entry: int, place: bytes, row: str) -> dict[bytes, bytes]:
-    """Return an interval's row, and the rows that outdate the summary of its hour."""
+    """Return an interval's row, and the rows that outdate the summary of its hour.
+
+    Raises Misuse if they could not be read back, which a reader would take for damage.
+    """
+    are_times_storable = 0 <= measured.took_ms <= _MAX_MS and 0 <= measured.ended_ms <= _MAX_MS
+    if not are_times_storable or measured.interval not in INTERVALS or not _are_words(measured.side, measured.post):
+        raise Misuse(f"expected an interval that the index can store, got {measured}")
     post, hour = measured.post.encode(), (measured.ended_ms - measured.ended_ms % _HOUR_MS).to_bytes(8, "big")
     return {
         INTERVAL + post + b"\x00" + place: row.encode(),
         _CHANGED + post + b"\x00" + hour: entry.to_bytes(8, "big"),
         _UNSUMMARISED + hour + post: b"",
     }
+
+
+def _are_words(*texts: str) -> bool:
+    """Return whether each text is short, and free of the separators in keys and rows."""
+    return all(len(text) <= _MAX_WORD_CHARS and not {" ", "@", "\x00"}.intersection(text) for text in texts)
 
 
 def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:

@@ -10,7 +10,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import sign_statement
 from comity._ledger.store.interface import MemoryStore
-from comity._nodes.validator.execution.log_index import PREFIX, LogIndex
+from comity._nodes.validator.indexes.log_index import PREFIX, LogIndex
 from tests.nodes.world import World
 
 KEY = PrivateKey.generate(EDDSA)

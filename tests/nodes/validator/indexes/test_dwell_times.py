@@ -7,9 +7,9 @@ import pytest
 
 from comity._contracts.queries import dwell
 from comity._ledger.store.interface import MemoryStore
-from comity._nodes.validator.execution import dwell_times
-from comity._nodes.validator.execution.dwell_index import DwellRange, _interval_writes, longest_first, passages_in
-from comity._nodes.validator.execution.dwell_times import DwellTimes
+from comity._nodes.validator.indexes import dwell_times
+from comity._nodes.validator.indexes.dwell_index import DwellRange, _interval_writes, longest_first, passages_in
+from comity._nodes.validator.indexes.dwell_times import DwellTimes
 
 FIRST_DAY, HOUR_MS = 20_000, 3_600_000
 POSTS = ("CNBKT", "KZ/BAKHTY")

@@ -8,14 +8,18 @@ The index covers exactly the entries up to `covered`, and a block's rows are wri
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the
 validator runs. It answers no queries until it covers all entries.
 
+If a statement cannot be indexed, its record is set aside, and the record's later statements are tried as usual. The
+statement itself never changes, so only another release can index it. That release rebuilds the index.
+
 Only the executing thread may call `additions` and `catch_up`. Any thread may call the rest.
 
     index/at                                                     -> version, how many entries are covered
     index/m/ kind NUL identifier NUL first entry of the subject, record key   -> the last entry that mentions it
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
     index/s/ fragment NUL kind NUL identifier NUL                -> nothing, see `contracts.queries.search`
+    index/a/                                                     -> see `nodes.validator.indexes.set_aside`
     index/p/, index/d/, index/h/, index/u/, index/f/             -> dwell times, see
-    `nodes.validator.execution.dwell_index`
+    `nodes.validator.indexes.dwell_index`
 
 ### Rebuilding an index
 
@@ -31,7 +35,7 @@ crossing passes only for movements with a recent statement, so they are less pre
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Protocol
@@ -39,7 +43,9 @@ from typing import Protocol
 import structlog
 
 from comity._api.proto.validator_pb2 import RecordState
+from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries import search
+from comity._contracts.queries.attachment_references import attachment_references
 from comity._contracts.queries.dwell import Measurement
 from comity._contracts.queries.mentions import BATCH, Mention, search_terms
 from comity._contracts.queries.timelines import keeps_timelines
@@ -48,11 +54,12 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
 from comity._ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity._ledger.statement import Statement
-from comity._ledger.store.interface import Store, StoreUnavailable, flush
+from comity._ledger.store.interface import Store, StoreUnavailable, check_batch, flush
 from comity._ledger.tlog.entry import parse_entry
-from comity._nodes.validator.execution.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
-from comity._nodes.validator.execution.dwell_times import DwellTimes
 from comity._nodes.validator.execution.statement_results import read_results
+from comity._nodes.validator.indexes.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
+from comity._nodes.validator.indexes.dwell_times import DwellTimes
+from comity._nodes.validator.indexes.set_aside import DWELL_TIMES, SEARCH, SetAsideRecords, Writes
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
 VERSION = 8
@@ -60,6 +67,7 @@ PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
 FRAGMENT = b"index/s/"
+SET_ASIDE = b"index/a/"
 MAX_AT_BYTES = 64
 NUMBER_BYTES = 8
 # How much is indexed or deleted in one step. Blocks are executed between steps.
@@ -108,6 +116,11 @@ class LogIndex:
         self._covered = None if stored is None else _decode_at(stored)
         if self._covered is not None and chain.initialised and self._covered > chain.size:
             self._covered = None
+        self.set_aside = SetAsideRecords(store, SET_ASIDE)
+        # What the block in progress sets aside.
+        self._setting_aside: Writes = {}
+        if self.set_aside.has_other_release():
+            self._covered = None
 
     @property
     def covered(self) -> int:
@@ -144,18 +157,19 @@ class LogIndex:
             return {}
         first = self._chain.size
         self._becoming_searchable = set()
-        writes = self._mentions(first, statements)
 
         def state(key: str) -> bytes | None:
             return changes[key] if changes and key in changes else self._chain.state.get(key)
 
-        writes.update(_dwell_writes(self._store.get, state, self._chain.height + 1, first, statements, time_ms))
+        writes: Writes = {}
+        self._index_block(writes, state, self._chain.height + 1, first, statements, time_ms)
         writes[AT] = _encode_at(first + len(statements) + 1)
         return writes
 
     def added(self, count: int) -> None:
         """Record that a block of `count` statements has been written with its additions."""
         if self._covered == self._chain.size - count - 1:
+            self.set_aside.written(self._setting_aside)
             self._covered = self._chain.size
             if len(self._searchable) >= SUBJECT_CACHE_SIZE:
                 self._searchable.clear()
@@ -173,11 +187,7 @@ class LogIndex:
             raise OldEntriesMissing(gap)
         # Index complete blocks: a statement's time is in the block record that follows it.
         record = chain.block_of(at)
-        writes: dict[bytes, bytes | None] = {}
-
-        def get(key: bytes) -> bytes | None:
-            return writes[key] if key in writes else self._store.get(key)
-
+        writes: Writes = {}
         while True:
             statements = []
             for raw in chain.entries(record.first, record.first + record.count):
@@ -188,8 +198,7 @@ class LogIndex:
                 if not isinstance(entry, Statement):
                     raise UnknownDurableState(f"block {record.height} has an entry that is not a statement")
                 statements.append(entry)
-            writes.update(self._mentions(record.first, statements))
-            writes.update(_dwell_writes(get, chain.state.get, record.height, record.first, statements, record.time_ms))
+            self._index_block(writes, chain.state.get, record.height, record.first, statements, record.time_ms)
             after = record.first + record.count + 1
             if after >= chain.size or after - at >= SLICE_ENTRIES:
                 break
@@ -197,20 +206,23 @@ class LogIndex:
         writes[AT] = _encode_at(after)
         # Synced: otherwise a later block could persist the index position while these rows are lost.
         self._store.write(writes, sync=True)
+        self.set_aside.written(writes)
         self._covered = after
         return after < chain.size
 
     def _delete_some(self) -> bool:
-        batch: dict[bytes, bytes | None] = {}
+        # The position goes first. Without it, a restart halfway through continues to delete.
+        batch: Writes = {AT: None}
         for key, _ in self._store.iterate(PREFIX, PREFIX + b"\xff"):
             batch[key] = None
-            if len(batch) == DELETE_KEYS:
+            if len(batch) >= DELETE_KEYS:
                 break
         all_gone = len(batch) < DELETE_KEYS
         if all_gone:
             batch[AT] = _encode_at(1)
         # Synced for the same reason: rows of another version must not reappear among the new ones.
         self._store.write(batch, sync=True)
+        self.set_aside.written(batch)
         if all_gone:
             self._covered = 1
             if len(batch) > 1:
@@ -218,25 +230,60 @@ class LogIndex:
                 flush(self._store)
         return True
 
-    def _mentions(self, first: int, statements: Sequence[Statement]) -> dict[bytes, bytes | None]:
-        """Return the index rows for the identifiers that one block's statements mention."""
-        writes: dict[bytes, bytes | None] = {}
+    def _index_block(
+        self,
+        writes: Writes,
+        state: Callable[[str], bytes | None],
+        height: int,
+        first: int,
+        statements: Sequence[Statement],
+        time_ms: int,
+    ) -> None:
+        """Add the rows of one block to `writes`. A statement's rows in a part are added whole, or not at all."""
+
+        def get(key: bytes) -> bytes | None:
+            return writes[key] if key in writes else self._store.get(key)
+
+        has_timelines = bool(statements) and keeps_timelines(state, height)
+        self._setting_aside = {}
         begun: dict[str, int] = {}
         for index, statement in enumerate(statements, first):
             begun.setdefault(statement.sub, index)
-            found = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
-            if not found:
-                continue
-            since = self._first_entry(statement.sub, begun)
-            key = f"{statement.kind.partition('.')[0]}/{statement.sub}"
-            for kind, text in found:
-                at = index if kind == BATCH else since
-                writes[_mention_key(kind, text, at, key)] = index.to_bytes(NUMBER_BYTES, "big")
-                if kind != BATCH and (kind, text) not in self._searchable:
-                    self._becoming_searchable.add((kind, text))
-                    for fragment in search.fragments(kind, text):
-                        writes[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
-        return writes
+            try:
+                terms = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
+                writes.update(self._mention_rows(statement, index, terms, begun))
+            except Exception as error:
+                self._setting_aside |= self.set_aside.add(_record_key(statement), SEARCH, error)
+                # A gateway deletes a file that no statement seems to name.
+                writes.update(self._mention_rows(statement, index, _named_files(statement), begun))
+            try:
+                if has_timelines:
+                    writes.update(timeline_dwell_writes(get, state, index, [statement], time_ms))
+                else:
+                    writes.update(dwell_writes(get, index, [statement], time_ms))
+            except Exception as error:
+                self._setting_aside |= self.set_aside.add(_record_key(statement), DWELL_TIMES, error)
+        writes.update(self._setting_aside)
+
+    def _mention_rows(
+        self, statement: Statement, index: int, terms: Collection[Mention], begun: Mapping[str, int]
+    ) -> Writes:
+        """Return the rows by which these terms find a statement's record."""
+        if not terms:
+            return {}
+        since = self._first_entry(statement.sub, begun)
+        key = _record_key(statement)
+        rows: Writes = {}
+        new_terms = [term for term in terms if term[0] != BATCH and term not in self._searchable]
+        for kind, text in terms:
+            at = index if kind == BATCH else since
+            rows[_mention_key(kind, text, at, key)] = index.to_bytes(NUMBER_BYTES, "big")
+        for kind, text in new_terms:
+            for fragment in search.fragments(kind, text):
+                rows[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
+        check_batch(rows)
+        self._becoming_searchable.update(new_terms)
+        return rows
 
     def _first_entry(self, sub: str, begun: Mapping[str, int]) -> int:
         """Return the first entry about a subject. `begun` has the current block's, which the chain has not indexed
@@ -321,17 +368,18 @@ class LogIndex:
         return list(passages_in(self._store, post, span, MEASURED_MAX))
 
 
-def _dwell_writes(
-    get: Callable[[bytes], bytes | None],
-    state: Callable[[str], bytes | None],
-    height: int,
-    first: int,
-    statements: Sequence[Statement],
-    time_ms: int,
-) -> dict[bytes, bytes | None]:
-    if statements and keeps_timelines(state, height):
-        return timeline_dwell_writes(get, state, first, statements, time_ms)
-    return dwell_writes(get, first, statements, time_ms)
+def _record_key(statement: Statement) -> str:
+    return f"{statement.kind.partition('.')[0]}/{statement.sub}"
+
+
+def _named_files(statement: Statement) -> list[Mention]:
+    """Return the terms of the files that a statement names, or none if they are why its record was set aside."""
+    try:
+        return [(BATCH, digest.hex()) for digest in attachment_references(statement.kind, statement.payload)]
+    except Exception as error:
+        if is_machine_error(error):
+            raise
+        return []
 
 
 def _encode_at(covered: int) -> bytes:

@@ -13,6 +13,8 @@ Guarantees:
 - A reader of the work list waits only for that list. The keys stay deferred for the other lists and the totals, which
   cost more and are read less often. Only memory knows of this head start: after a restart, it is made again.
 - Lists that are missing, incomplete or of another version are rebuilt between blocks, and cannot be read until then.
+- A record whose rows or totals cannot be derived or stored loses them, and is set aside. It is tried again when it or a
+  record that it depends on changes, and at every start.
 
 Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `_list_work`. Any thread may read.
 
@@ -21,6 +23,7 @@ Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `
     listed/k/ record key                                   -> the rows of this record
     listed/d/ state key NUL record key                     -> nothing: the record's rows depend on this key
     listed/c/ state key                                    -> nothing: its rows, and those that depend on it, are stale
+    listed/a/                                              -> see `nodes.validator.indexes.set_aside`
     listed/s/ record key                                   -> what this record adds to the totals
     listed/t/ kind NUL rest of the group                   -> the sums (`contracts.queries.figures.totals`)
 """
@@ -28,21 +31,27 @@ Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `
 from __future__ import annotations
 
 from collections import Counter, OrderedDict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from heapq import merge
 from itertools import chain as chained
 from itertools import groupby, islice
-from typing import Any, NamedTuple, cast
+from operator import itemgetter
+from typing import Any, NamedTuple
 
 from comity._contracts.catalogue import read_record
+from comity._contracts.escort.record import Movement
+from comity._contracts.kernel.containment import is_machine_error
+from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet, cached_record
 from comity._contracts.queries.figures import totals
 from comity._contracts.queries.figures.totals import Total
 from comity._contracts.queries.figures.trade import BILATERAL
 from comity._contracts.queries.lists import (
+    ALL,
     FACETS,
+    MOVEMENTS,
     NUMBER_BYTES,
     NUMBERED,
     WORK,
@@ -56,19 +65,20 @@ from comity._contracts.queries.work import LISTINGS, TrackedState
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Malformed, Misuse
-from comity._ledger.store.interface import Store
-from comity._nodes.validator.execution.log_index import IndexIncomplete
-from comity._nodes.validator.execution.record_index import RecordIndex
+from comity._ledger.store.interface import Store, check_batch
+from comity._nodes.validator.indexes.list_encoding import NUL, PREFIX, ROW, decode_stored, group_key, row_keys, share_of
+from comity._nodes.validator.indexes.log_index import IndexIncomplete
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.set_aside import LISTS, TOTALS, SetAsideRecords, Writes
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 15
-PREFIX = b"listed/"
+VERSION = 16
 AT = PREFIX + b"at"
-ROW = PREFIX + b"r/"
 ROWS_OF = PREFIX + b"k/"
 DEPENDENCY = PREFIX + b"d/"
 # Earlier releases use `w/`, and would fail on a key there that is not a listed record.
 WAITING = PREFIX + b"c/"
+SET_ASIDE = PREFIX + b"a/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
@@ -84,11 +94,9 @@ COUNT_MAX = 10_000
 _PAGE_MAX_TOTALS = 1_000
 RECORD_CACHE_SIZE = 8_192
 DECLARANT_CACHE_SIZE = 16_384
-MAX_ROWS_BYTES = 1024 * 1024
-_NUL = b"\x00"
-_CARRIED = totals.CARRIED.encode() + _NUL
+_CARRIED = totals.CARRIED.encode() + NUL
 # Tasks and priorities are all that is derived from other records, so the dependencies belong to the work list.
-_OF_WORK = (ROW + WORK.encode() + _NUL, DEPENDENCY)
+_OF_WORK = (ROW + WORK.encode() + NUL, DEPENDENCY)
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +137,8 @@ class StateLists:
         self._waiting = OrderedDict.fromkeys(
             key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
         )
+        self.set_aside = SetAsideRecords(store, SET_ASIDE)
+        self._waiting.update(dict.fromkeys(self.set_aside.parts))
         # Those that the work list still lacks, each with the last of its dependents that is listed again.
         self._waiting_work = dict.fromkeys(self._waiting, "")
         # The first segments of the keys that some record's rows depend on. Any other key affects only its own rows.
@@ -231,8 +241,8 @@ class StateLists:
     def _dependents(self, key: str, after: str) -> Iterator[str]:
         """Yield the records whose rows depend on a key, in order, starting after `after`."""
         if _family(key) in self._tracked_families:
-            prefix = DEPENDENCY + key.encode() + _NUL
-            for row, _ in self._store.iterate(prefix + after.encode() + _NUL, prefix + b"\xff"):
+            prefix = DEPENDENCY + key.encode() + NUL
+            for row, _ in self._store.iterate(prefix + after.encode() + NUL, prefix + b"\xff"):
                 yield row[len(prefix) :].decode()
 
     def _list(self, keys: Sequence[str], writes: dict[bytes, bytes | None], *, only_work: bool = False) -> None:
@@ -251,6 +261,7 @@ class StateLists:
         if writes:
             # Synced: later writes are differences from these rows, and could otherwise outlive them.
             self._store.write(writes, sync=True)
+        self.set_aside.written(writes)
         self._waiting.update(deferred)
         if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
@@ -264,77 +275,128 @@ class StateLists:
             self._values[key] = value
         return value
 
-    def _put(
-        self, writes: dict[bytes, bytes | None], key: str, read: Callable[[str], bytes | None], only_work: bool
-    ) -> None:
+    def _put(self, writes: Writes, key: str, read: Callable[[str], bytes | None], only_work: bool) -> None:
         """Replace a record's old rows and totals with its current ones: all, or those that the work list needs."""
-        raw, contract = read(key), _family(key)
-        record = None if raw is None else cached_record(raw) or read_record(contract, raw)[1]
-        inputs = None if key.startswith(DECLARED) else row_inputs(record)
-        known = self._rows.get(key)
-        if known is not None and inputs is not None and known.inputs == inputs and (only_work or not known.only_work):
+        raw, known = read(key), self._rows.get(key)
+        state = TrackedState(read)
+        is_set_aside = key in self.set_aside.parts
+        try:
+            record = None if raw is None else cached_record(raw) or read_record(_family(key), raw)[1]
+            inputs = None if key.startswith(DECLARED) else row_inputs(record)
+        except Exception as error:
+            writes.update(self.set_aside.add(key, TOTALS, error) | self.set_aside.add(key, LISTS, error))
+            self._add_up(writes, key, ())
+            self._replace_rows(writes, key, _Listed(None, (), False, []), state)
+            return
+        is_unchanged = known is not None and inputs is not None and known.inputs == inputs
+        if known is not None and is_unchanged and (only_work or not known.only_work) and not is_set_aside:
             return
         posts = self._posts(writes, key) if key.startswith(DECLARED) else []
-        before = known.rows if known is not None else self._stored_rows(key)
-        state = TrackedState(read)
-        rows: Iterable[Row]
-        if only_work:
-            carried = totals.carried_totals(record)
-            if key.startswith(_MOVEMENT) and (known is None or known.carried != carried):
-                self._add_up(writes, key, carried, _CARRIED)
-            rows = () if record is None else _work_rows(contract, record, WorkingSet(state), posts)
-            kept = [row for row in before if not row.startswith(_OF_WORK)]
-        else:
+        if only_work and not is_set_aside:
+            try:
+                listed = self._derive_work(writes, key, record, posts, state)
+            except Exception as error:
+                if is_machine_error(error):
+                    raise
+            else:
+                self._replace_rows(writes, key, listed._replace(inputs=inputs), state)
+                return
+        # A record that has failed is always listed in full, which shows whether its rows or its totals are at fault.
+        carried = self._put_totals(writes, key, record, posts)
+        rows = self._derive_rows(writes, key, record, posts, state)
+        self._replace_rows(writes, key, _Listed(inputs, rows, False, carried), state)
+
+    def _derive_work(self, writes: Writes, key: str, record: Any, posts: list[str], state: TrackedState) -> _Listed:
+        """Return a record's rows with only those of the work list renewed, and update the totals that this needs."""
+        known = self._rows.get(key)
+        carried = totals.carried_totals(record)
+        rows = () if record is None else _work_rows(_family(key), record, WorkingSet(state), posts)
+        current = row_keys(rows, key)
+        if key.startswith(_MOVEMENT) and (known is None or known.carried != carried):
+            self._add_up(writes, key, carried, _CARRIED)
+        kept = [row for row in self._present_rows(key) if not row.startswith(_OF_WORK)]
+        return _Listed(None, (*kept, *current), True, carried)
+
+    def _put_totals(self, writes: Writes, key: str, record: Any, posts: list[str]) -> list[Total]:
+        """Replace what a record adds to the totals, or set it aside. Return what it adds to `carried`."""
+        try:
             added = list(totals.totals_of(record, posts))
-            carried = [each for each in added if each.group[0] == totals.CARRIED]
             if key.startswith((DECLARED, _MOVEMENT)):
                 self._add_up(writes, key, added)
-            rows, kept = rows_of(record, self._declarant, WorkingSet(state), posts), []
-        current = {_row_key(row, key) for row in rows}
+        except Exception as error:
+            writes.update(self.set_aside.add(key, TOTALS, error))
+            self._add_up(writes, key, ())
+            return []
+        writes.update(self.set_aside.remove(key, TOTALS))
+        return [each for each in added if each.group[0] == totals.CARRIED]
+
+    def _derive_rows(
+        self, writes: Writes, key: str, record: Any, posts: list[str], state: TrackedState
+    ) -> tuple[bytes, ...]:
+        """Return a record's rows in all lists, or set it aside."""
+        try:
+            rows = row_keys(rows_of(record, self._declarant, WorkingSet(state), posts), key)
+        except Exception as error:
+            writes.update(self.set_aside.add(key, LISTS, error))
+            # Lanes learn from this row which plates are in use, and which trucks they must stop in an outage.
+            return row_keys([Row(MOVEMENTS, (ALL, record.state))], key) if isinstance(record, Movement) else ()
+        writes.update(self.set_aside.remove(key, LISTS))
+        return rows
+
+    def _replace_rows(self, writes: Writes, key: str, listed: _Listed, state: TrackedState) -> None:
+        """Store a record's rows, and one for each key that was read to derive them."""
         self._tracked_families.update(map(_family, state.read))
         dependencies = [DEPENDENCY + f"{each}\x00{key}".encode() for each in state.read]
-        after = tuple(sorted([*kept, *current, *dependencies]))
-        self._changed[key] = _Listed(inputs, after, only_work, carried)
+        before = self._present_rows(key)
+        after = tuple(sorted([*listed.rows, *dependencies]))
+        self._changed[key] = listed._replace(rows=after)
         if after == before:
             return
         for row in set(before).symmetric_difference(after):
             writes[row] = b"" if row in after else None
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
-    def _add_up(self, writes: dict[bytes, bytes | None], key: str, added: Iterable[Total], prefix: bytes = b"") -> None:
-        """Replace a record's old contribution to the totals whose groups begin with `prefix`."""
+    def _add_up(self, writes: Writes, key: str, added: Iterable[Total], prefix: bytes = b"") -> None:
+        """Replace a record's old contribution to the totals whose groups begin with `prefix`: wholly, or not at all."""
         place = SHARES_OF + key.encode()
         stored = self._store.get(place)
-        before: list[Any] = [] if stored is None else cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES))
-        after: list[Any] = [[_group_key(each.group), *each.amounts] for each in added]
+        before: list[Any] = [] if stored is None else decode_stored(stored)
+        after: list[Any] = [share_of(each) for each in added]
         after += (each for each in before if not each[0].startswith(prefix))
         after.sort()
         if after == before:
             return
-        writes[place] = cbor.encode(after) if after else None
+        own: Writes = {}
         changes = Counter(map(tuple, after))
         changes.subtract(map(tuple, before))
-        for (group, *amounts), times in changes.items():
+        # Subtract first, so that no sum is ever larger than its result.
+        for (group, *amounts), times in sorted(changes.items(), key=itemgetter(1)):
             if not times:
                 continue
             row = TRADE + group
-            found = writes[row] if row in writes else self._store.get(row)
-            sums: Any = [0] * len(amounts) if found is None else cbor.decode(found, max_bytes=MAX_ROWS_BYTES)
+            found = own[row] if row in own else writes[row] if row in writes else self._store.get(row)
+            sums: Any = [0] * len(amounts) if found is None else decode_stored(found)
             sums = [old + times * new for old, new in zip(sums, amounts, strict=True)]
-            writes[row] = cbor.encode(sums) if any(sums) else None
-            if group.startswith(_CARRIED):
-                self._carried.setdefault(DECLARED + group.split(_NUL)[1].decode(), set()).add(row)
+            own[row] = cbor.encode(sums) if any(sums) else None
+        check_batch(own)
+        writes[place] = cbor.encode(after) if after else None
+        writes.update(own)
+        for row in own:
+            if row.startswith(TRADE + _CARRIED):
+                self._carried.setdefault(DECLARED + row.split(NUL)[1].decode(), set()).add(row)
 
     def _posts(self, writes: Mapping[bytes, bytes | None], key: str) -> list[str]:
         """Return the posts that a declaration's goods are carried through, after the write in progress."""
-        prefix = TRADE + _CARRIED + key.removeprefix(DECLARED).encode() + _NUL
+        prefix = TRADE + _CARRIED + key.removeprefix(DECLARED).encode() + NUL
         rows: dict[bytes, bytes | None] = dict(self._store.iterate(prefix, prefix + b"\xff"))
         rows.update({row: writes[row] for row in self._carried.get(key, ())})
         return sorted(row[len(prefix) :].decode() for row, value in rows.items() if value is not None)
 
-    def _stored_rows(self, key: str) -> tuple[bytes, ...]:
+    def _present_rows(self, key: str) -> tuple[bytes, ...]:
+        if (known := self._rows.get(key)) is not None:
+            return known.rows
         stored = self._store.get(ROWS_OF + key.encode())
-        return () if stored is None else tuple(cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES)))
+        return () if stored is None else tuple(decode_stored(stored))
 
     def _declarant(self, ucr: str) -> str | None:
         """Return who lodged a declaration. That never changes, so it is cached."""
@@ -371,17 +433,25 @@ class StateLists:
     # --- reading -----------------------------------------------------------------------------------------------------
 
     def page(
-        self, name: str, facets: Sequence[Sequence[str]], *, after: bytes = b"", limit: int, newest_first: bool = False
+        self,
+        name: str,
+        facets: Sequence[Sequence[str]],
+        *,
+        after: bytes = b"",
+        limit: int,
+        newest_first: bool = False,
+        for_officers: Collection[str] = (),
     ) -> tuple[list[ListedRecord], bool]:
         """Return a page of a list, without duplicates, and whether more follows. Raises IndexIncomplete, Misuse.
 
-        `facets` has the allowed values of each facet; an empty sequence allows any.
+        `facets` has the allowed values of each facet; an empty sequence allows any. The records whose keys are in
+        `for_officers` come first in every officer's work list, whatever their own rows say.
         """
-        groups = self._checked_groups(name, facets)
+        positions = self._positions(name, facets, after, newest_first, for_officers)
         limit = min(limit, PAGE_MAX_LISTED)
         found: list[ListedRecord] = []
         last = b""
-        for position in merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first):
+        for position in positions:
             if position == last:  # the record matches in more than one group
                 continue
             if len(found) == limit:
@@ -390,24 +460,44 @@ class StateLists:
             found.append(ListedRecord(_key_of(name, position), position))
         return found, False
 
-    def count(self, name: str, facets: Sequence[Sequence[str]], count_to: int) -> int:
+    def count(
+        self, name: str, facets: Sequence[Sequence[str]], count_to: int, for_officers: Collection[str] = ()
+    ) -> int:
         """Count the records of a list, stopping at `count_to`. Raises IndexIncomplete, Misuse."""
-        groups = self._checked_groups(name, facets)
         # A record that matches in more than one group has the same position in each.
-        records = groupby(merge(*(self._rows_in(group, b"", False) for group in groups)))
+        records = groupby(self._positions(name, facets, b"", False, for_officers))
         return sum(1 for _ in islice(records, min(count_to, COUNT_MAX)))
+
+    def _positions(
+        self,
+        name: str,
+        facets: Sequence[Sequence[str]],
+        after: bytes,
+        newest_first: bool,
+        for_officers: Collection[str],
+    ) -> Iterator[bytes]:
+        """Return the positions of a list's records in order, once for each group that matches."""
+        groups = self._checked_groups(name, facets)
+        positions = merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first)
+        if not for_officers or name != WORK or OFFICER not in facets[1]:
+            return positions
+        contracts = {each.partition("@")[0] for each in facets[2]}
+        keys = {key for key in for_officers if not contracts or _family(key) in contracts}
+        first = sorted((bytes(NUMBER_BYTES) + key.encode() for key in keys), reverse=newest_first)
+        remaining = [each for each in first if not after or (each < after if newest_first else each > after)]
+        others = (each for each in positions if _key_of(name, each) not in keys)
+        return merge(remaining, others, reverse=newest_first)
 
     def _dependencies(self, key: str) -> list[str]:
         """Return the state keys from which a listed record's tasks and priority were derived."""
-        known = self._rows.get(key)
-        rows = self._stored_rows(key) if known is None else known.rows
-        return [row[len(DEPENDENCY) :].partition(_NUL)[0].decode() for row in rows if row.startswith(DEPENDENCY)]
+        rows = self._present_rows(key)
+        return [row[len(DEPENDENCY) :].partition(NUL)[0].decode() for row in rows if row.startswith(DEPENDENCY)]
 
     def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
         """Return the bilateral trade of these months (as `2026-12`). Raises IndexIncomplete."""
         self._begin_read()
         prefix = (totals.TRADE, "", BILATERAL)
-        found = self._totals(_group_key((*prefix, first_month)), _group_key((*prefix, last_month)))
+        found = self._totals(group_key((*prefix, first_month)), group_key((*prefix, last_month)))
         return [TradeTotal._make((*group[3:], *amounts[:4])) for group, amounts in found if amounts[0]]
 
     def totals(
@@ -421,17 +511,17 @@ class StateLists:
         self._begin_read()
         limit = min(limit or _PAGE_MAX_TOTALS, _PAGE_MAX_TOTALS)
         read = self._last_totals if only_last else self._totals
-        found = list(islice(read(_group_key(first), _group_key(last)), limit + 1))
+        found = list(islice(read(group_key(first), group_key(last)), limit + 1))
         return found[:limit], found[limit].group if len(found) > limit else ()
 
     def _totals(self, first: bytes, last: bytes, *, reverse: bool = False) -> Iterator[Total]:
         for key, value in self._store.iterate(TRADE + first, TRADE + last + b"\x01", reverse=reverse):
-            amounts: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
+            amounts = decode_stored(value)
             yield Total(tuple(key[len(TRADE) :].decode().split("\x00")), tuple(amounts))
 
     def _last_totals(self, first: bytes, last: bytes) -> Iterator[Total]:
         while (found := next(self._totals(first, last), None)) is not None:
-            shared = _group_key(found.group[:2])
+            shared = group_key(found.group[:2])
             yield next(self._totals(shared, shared, reverse=True), found)
             first = shared + b"\x01"
 
@@ -447,7 +537,7 @@ class StateLists:
         self._begin_read(only_work=name == WORK)
         if name not in FACETS or len(facets) != len(FACETS[name]):
             raise Misuse(f"list {name[:40]!r}: expected one of {', '.join(FACETS)}, with all of its facets")
-        return self._groups(ROW + name.encode() + _NUL, [[each.encode() for each in values] for values in facets])
+        return self._groups(ROW + name.encode() + NUL, [[each.encode() for each in values] for values in facets])
 
     def _groups(self, prefix: bytes, facets: Sequence[Sequence[bytes]]) -> Iterator[bytes]:
         """Yield the key prefixes of the matching rows. For an unrestricted facet, use only the values that exist."""
@@ -456,20 +546,27 @@ class StateLists:
             return
         if facets[0]:
             for value in dict.fromkeys(facets[0]):
-                yield from self._groups(prefix + value + _NUL, facets[1:])
+                yield from self._groups(prefix + value + NUL, facets[1:])
             return
         start = prefix
         while (row := next(self._store.iterate(start, prefix + b"\xff"), None)) is not None:
-            value = row[0][len(prefix) :].partition(_NUL)[0]
-            yield from self._groups(prefix + value + _NUL, facets[1:])
+            value = row[0][len(prefix) :].partition(NUL)[0]
+            yield from self._groups(prefix + value + NUL, facets[1:])
             start = prefix + value + b"\x01"
 
     def _rows_in(self, group: bytes, after: bytes, newest_first: bool) -> Iterator[bytes]:
         start, stop = group, group + b"\xff"
         if after:
-            start, stop = (group, group + after) if newest_first else (group + after + _NUL, stop)
+            start, stop = (group, group + after) if newest_first else (group + after + NUL, stop)
         for key, _ in self._store.iterate(start, stop, reverse=newest_first):
             yield key[len(group) :]
+
+
+def counted_keys(group: Sequence[str]) -> str:
+    """Return the beginning of the keys of the records on which a group of totals depends."""
+    is_trade = bool(group) and group[0] == totals.TRADE
+    # Trade counts declarations, but takes their posts from movements.
+    return "" if is_trade else _MOVEMENT
 
 
 def _family(key: str) -> str:
@@ -480,18 +577,10 @@ def _families_with_dependents(store: Store) -> Iterator[str]:
     """Yield the families of the keys that have dependents, skipping from one family to the next."""
     start = DEPENDENCY
     while (found := next(store.iterate(start, DEPENDENCY + b"\xff"), None)) is not None:
-        key = found[0][len(DEPENDENCY) :].partition(_NUL)[0]
+        key = found[0][len(DEPENDENCY) :].partition(NUL)[0]
         family, slash, _ = key.partition(b"/")
         yield family.decode()
-        start = DEPENDENCY + family + (slash or _NUL) + b"\xff"
-
-
-def _group_key(group: Sequence[str]) -> bytes:
-    return "\x00".join(group).encode()
-
-
-def _row_key(row: Row, key: str) -> bytes:
-    return b"".join((ROW, "\x00".join((row.list, *row.facets)).encode(), _NUL, row.order, key.encode()))
+        start = DEPENDENCY + family + (slash or NUL) + b"\xff"
 
 
 def _key_of(name: str, position: bytes) -> str:

@@ -16,10 +16,10 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import Batch, MemoryStore, StoreUnavailable
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
-from comity._nodes.validator.execution import log_index
-from comity._nodes.validator.execution.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
+from comity._nodes.validator.indexes import log_index
+from comity._nodes.validator.indexes.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.nodes.validator.execution.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
+from tests.nodes.validator.indexes.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
 from tests.waiting import until
 
 BOX, OTHER_BOX = "CSQU3054383", "CBHU3202732"

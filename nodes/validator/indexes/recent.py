@@ -18,7 +18,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
 from comity._ledger.merkle import TILE_WIDTH
 from comity._ledger.statement import STATEMENT_START, parse_statement, parse_statement_header
-from comity._nodes.validator.execution.log_index import NUMBER_BYTES, LookupMatch
+from comity._nodes.validator.indexes.log_index import NUMBER_BYTES, LookupMatch
 
 _STATE_KEYS = {"vehicle": vehicle_key, "container": container_key, "seal": seal_key}
 _MOST_FOUND = 50

@@ -15,8 +15,8 @@ from comity._contracts.queries.lists import (
 from comity._contracts.queries.work import LISTINGS
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import Store
-from comity._nodes.validator.execution.record_index import RecordIndex
-from comity._nodes.validator.execution.state_lists import AT, PREFIX, StateLists
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import AT, PREFIX, StateLists
 from tests.contracts import corridor as c
 from tests.contracts.crossings import DECLARED, RealLedger, check_signature
 

@@ -1,0 +1,46 @@
+"""Keeps one record on which the gateway's code fails from failing a whole page."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+
+import structlog
+
+from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
+from comity._api.protocol.problems import Problem
+from comity._contracts.kernel.containment import ContainedError, is_machine_error
+
+_MAX_REMEMBERED = 1_000
+
+
+def concerns_a_record(error: Exception) -> bool:
+    """Return whether an error may be one record's, instead of the request's or the machine's."""
+    return not isinstance(error, Problem) and not is_machine_error(error)
+
+
+class UnreadableRecords:
+    """The records that this gateway has recently failed to show."""
+
+    def __init__(self) -> None:
+        self._logged: set[str] = set()
+        self._failed_s: float | None = None
+
+    def contain(self, key: str, error: Exception) -> None:
+        """Report an error in showing a record. Any other error is raised."""
+        if not concerns_a_record(error):
+            raise error
+        contained = ContainedError.of(error)
+        self._failed_s = time.monotonic()
+        # A console asks for the same page every few seconds.
+        if key not in self._logged:
+            if len(self._logged) >= _MAX_REMEMBERED:
+                self._logged.clear()
+            self._logged.add(key)
+            structlog.get_logger().error(
+                "record_set_aside", record=key, part="page", error=contained.name, traceback=contained.traceback
+            )
+
+    def observations(self, gateway: str) -> Iterator[Observation]:
+        if self._failed_s is not None and time.monotonic() - self._failed_s < CONTAINED_ERROR_SHOWN_S:
+            yield Observation("records_set_aside", gateway, "it could not show a record on a page")

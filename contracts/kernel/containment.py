@@ -1,0 +1,56 @@
+"""Tells the errors that may cost one statement or record from those that must stop a program.
+
+Every validator runs the same code on the same record, so a bug strikes all of them alike. Such an error is contained:
+the statement is rejected, or the record is left out of an index. An error that depends on the machine is never
+contained, because other machines would get another result.
+"""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from comity._ledger.errors import UnknownDurableState
+from comity._ledger.store.interface import StoreUnavailable
+
+# Failures of the machine, its storage or its installation. A warning is an error only under some settings.
+_MACHINE_ERRORS = (
+    MemoryError,
+    RecursionError,
+    OSError,
+    ImportError,
+    SystemError,
+    Warning,
+    StoreUnavailable,
+    UnknownDurableState,
+)
+
+
+def causes(error: BaseException) -> Iterator[BaseException]:
+    """Yield an error, and then each error that led to it."""
+    seen: set[int] = set()
+    current: BaseException | None = error
+    while current is not None and id(current) not in seen:
+        seen.add(id(current))
+        yield current
+        current = current.__cause__ or current.__context__
+
+
+def is_machine_error(error: BaseException) -> bool:
+    """Return whether an error, or one that led to it, need not occur on another machine."""
+    return any(isinstance(each, _MACHINE_ERRORS) for each in causes(error))
+
+
+@dataclass(frozen=True, slots=True)
+class ContainedError:
+    """What operators are told of a contained error. Its message is left out, because it may quote a payload."""
+
+    name: str
+    traceback: str
+
+    @classmethod
+    def of(cls, error: BaseException) -> ContainedError:
+        """Describe an error that is being contained. The tests replace this, so that no bug can hide behind it."""
+        parts = [f"{''.join(traceback.format_tb(each.__traceback__))}{type(each).__name__}" for each in causes(error)]
+        return cls(type(error).__name__, "\nwhich led to:\n".join(reversed(parts)))

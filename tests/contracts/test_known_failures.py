@@ -1,0 +1,60 @@
+"""Statements on which a released contract version raises an error. Each must stay rejected under that version."""
+
+import pytest
+
+from comity._contracts.execute import BlockExecution
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.queries.trial import predict
+from comity._ledger.errors import Misuse
+from tests.contained_errors import expected
+from tests.contracts import corridor as c
+from tests.contracts import mistyped_lot_support as lot
+from tests.contracts.escort.v4.post_support import KZ_SYSTEM
+from tests.contracts.replay import corpus, known_failures
+
+
+@pytest.fixture
+def at_the_far_gate():
+    return lot.post_after(*lot.released(lot.SERIAL_NUMBER), *lot.TO_THE_FAR_GATE)
+
+
+def test_the_truck_of_a_mistyped_lot_is_rejected_and_finishes_after_a_correction(at_the_far_gate):
+    post = at_the_far_gate
+    before = dict(post.state.records)
+    with expected(Misuse):
+        assert post.send(*lot.ACCEPT) is Outcome.EXECUTION_FAILED
+    assert post.state.records == before
+    for step in (*lot.CORRECTION, lot.ACCEPT, *lot.TO_THE_END):
+        post.must(*step)
+    assert post.movement(lot.MRN).state == "discharged"
+
+
+def test_a_mistyped_amendment_after_the_crossing_is_rejected():
+    request, acceptance = lot.MISTYPED_AMENDMENT
+    post = lot.post_after(*lot.released("30000"), *lot.TO_THE_FAR_GATE, lot.ACCEPT, request)
+    with expected(Misuse):
+        assert post.send(*acceptance) is Outcome.EXECUTION_FAILED
+    post.must("declaration.refuse_amendment", KZ_SYSTEM, lot.UCR, {"reason": "a serial number was typed"})
+
+
+def test_a_dry_run_predicts_the_rejection(at_the_far_gate):
+    post = at_the_far_gate
+    statement = c.fake_statement(*lot.ACCEPT, post.now_ms // 1000)
+    with expected(Misuse):
+        (prediction,) = predict(post.state, post.now_ms, post.height, [statement])
+    assert (prediction.outcome, prediction.failure.name) == (Outcome.EXECUTION_FAILED, "Misuse")
+
+
+def test_an_audit_skips_nothing(at_the_far_gate):
+    post = at_the_far_gate
+    audit = BlockExecution(post.state, post.now_ms, post.height)
+    audit.execute(c.fake_statement(*lot.ACCEPT, post.now_ms // 1000), c.CHECK)
+    with expected(Misuse), pytest.raises(Misuse):
+        _ = audit.changes
+
+
+def test_the_replay_corpus_pins_each_of_them():
+    steps, _ = corpus.load(known_failures.NAME)
+    blocks = [content for _, _, content in steps if isinstance(content, list)]
+    failed = [inputs[0][0] for _, _, inputs, result in blocks if result[0] == [Outcome.EXECUTION_FAILED]]
+    assert failed == ["escort.accept", "declaration.accept_amendment"]
