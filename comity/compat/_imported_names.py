@@ -279,10 +279,16 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "parse_ucr": "_contracts.kernel.identifiers:parse_ucr",
     },
     "_contracts.declaration.v1.contract": {
+        "LISTING": "_contracts.declaration.listing:LISTING",
+        "declaration_view": "_contracts.declaration.views:declaration_view",
         "parse_national_number": "_contracts.kernel.identifiers:parse_national_number",
     },
     "_contracts.declaration.views": {
         "View": "_contracts.kernel.plain_view:View",
+    },
+    "_contracts.document.v1.contract": {
+        "LISTING": "_contracts.document.listing:LISTING",
+        "document_view": "_contracts.official_documents.views:document_view",
     },
     "_contracts.escort.changeover": {
         "Course": "_contracts.escort.timeline:Course",
@@ -294,6 +300,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.escort.v1_2.contract": {
         "Deadlines": "_contracts.kernel.machine:Deadlines",
+        "LISTING": "_contracts.escort.listing:LISTING",
         "RecordType": "_contracts.kernel.machine:RecordType",
         "Subject": "_contracts.kernel.machine:Subject",
         "decode_movement": "_contracts.escort.record:decode_movement",
@@ -364,6 +371,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "course_view": "_contracts.escort.timeline_views:timeline_view",
         "pending_view": "_contracts.kernel.plain_view:pending_view",
     },
+    "_contracts.governance.v1_3.contract": {
+        "LISTING": "_contracts.governance.listing:LISTING",
+        "proposal_view": "_contracts.governance.views:proposal_view",
+    },
     "_contracts.kernel.notes": {
         "View": "_contracts.kernel.plain_view:View",
     },
@@ -386,6 +397,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_contracts.proofs.crossing_pass": {
         "parse_vehicle": "_contracts.kernel.identifiers:parse_vehicle",
     },
+    "_contracts.proofs.pass_facts": {
+        "TrackedState": "_contracts.queries.work:TrackedState",
+    },
     "_contracts.proofs.proof_verifiers": {
         "Pin": "_ledger.tlog.policy:Pin",
         "parse_pass": "_contracts.proofs.crossing_pass:parse_pass",
@@ -407,6 +421,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.queries.trade": {
         "shares_of": "_contracts.queries.lists:shares_of",
+    },
+    "_contracts.registry.v1_2.contract": {
+        "LISTING": "_contracts.registry.listing:LISTING",
+        "participant_view": "_contracts.registry.views:participant_view",
     },
     "_contracts.registry.v4.contract": {
         "ROLES": "_contracts.kernel.machine:ROLES",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 
 from comity._contracts.catalogue import CONTRACTS, _newest_first
@@ -12,9 +12,10 @@ from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.errors import Misuse
 
-# The listing of each contract: that of the newest version which declares one.
+# The listing of each contract: that of the newest version which declares one. Copying imports a deferred listing
+# now, and not in the middle of a block, when an upgrade may have replaced its file.
 LISTINGS: dict[str, Listing] = {
-    name: listing
+    name: replace(listing)
     for name in sorted({name for name, _ in CONTRACTS})
     if (listing := next((each.listing for each in _newest_first(name) if each.listing is not None), None)) is not None
 }

@@ -25,7 +25,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from comity._contracts.declaration.listing import LISTING
 from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS, private_fields_fault
 from comity._contracts.declaration.record import (
     ACCEPTED,
@@ -52,8 +51,8 @@ from comity._contracts.declaration.record import (
     number_key,
 )
 from comity._contracts.declaration.v1.payloads import SCHEMAS
-from comity._contracts.declaration.views import declaration_view
 from comity._contracts.governance.legal_basis import legal_basis_is_registered
+from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.machine import (
     ABSENT,
@@ -563,9 +562,14 @@ DECLARATION = Contract(
     version=1,
     title="One electronic declaration, and the other side's recognition of it",
     subject=Subject(parse_ucr, "UCR"),
-    listing=LISTING,
+    listing=deferred_listing("declaration.listing:LISTING"),
     record=RecordType(
-        Declaration, declaration_key, decode_declaration, load_declaration, declaration_view, _visible_to
+        Declaration,
+        declaration_key,
+        decode_declaration,
+        load_declaration,
+        deferred_view("declaration.views:declaration_view"),
+        _visible_to,
     ),
     machines=(
         Machine(

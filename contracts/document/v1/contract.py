@@ -10,9 +10,9 @@ The kinds of document, and the goods that need them, are data that both authorit
 
 from __future__ import annotations
 
-from comity._contracts.document.listing import LISTING
 from comity._contracts.document.v1 import effects, guards
 from comity._contracts.document.v1.payloads import SCHEMAS
+from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.machine import (
     ABSENT,
     AGENCY,
@@ -49,7 +49,6 @@ from comity._contracts.official_documents.record import (
     document_readers,
     load_document,
 )
-from comity._contracts.official_documents.views import document_view
 
 
 def _customs(side: Side) -> tuple[AllowedSender, ...]:
@@ -138,7 +137,12 @@ _WITHOUT_NOTES = Contract(
     title="Certificates, approvals, inspection results and permits of one side, recognised by the other",
     subject=Subject(parse_document_id, "document id"),
     record=RecordType(
-        OfficialDocument, OfficialDocument.key, OfficialDocument.decode, load_document, document_view, document_readers
+        OfficialDocument,
+        OfficialDocument.key,
+        OfficialDocument.decode,
+        load_document,
+        deferred_view("official_documents.views:document_view"),
+        document_readers,
     ),
     machines=(
         Machine(
@@ -165,7 +169,7 @@ _WITHOUT_NOTES = Contract(
     exists=Outcome.DOCUMENT_ALREADY_ISSUED,
     outcomes=range(520, 550),
     deadlines=Deadlines("document", lambda record: record.due_s, {VALID: _EXPIRY, SUSPENDED: _EXPIRY}),
-    listing=LISTING,
+    listing=deferred_listing("document.listing:LISTING"),
     sources=("ISPM 12 (phytosanitary certificates)", "WCO SAFE Framework of Standards (mutual recognition)"),
 )
 DOCUMENT = with_notes(

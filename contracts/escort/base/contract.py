@@ -6,14 +6,21 @@ from collections.abc import Mapping
 
 from comity._contracts.escort.incidents import INCIDENTS_3, Incident
 from comity._contracts.escort.record import Movement, decode_movement, load_movement, movement_key, movement_parties
-from comity._contracts.escort.views import movement_view
+from comity._contracts.kernel.deferred import deferred_view
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.listing import Listing
 from comity._contracts.kernel.machine import Contract, DeadlineRule, Deadlines, Machine, RecordType, Subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import Schema
 
-_RECORD = RecordType(Movement, movement_key, decode_movement, load_movement, movement_view, movement_parties)
+_RECORD = RecordType(
+    Movement,
+    movement_key,
+    decode_movement,
+    load_movement,
+    deferred_view("escort.views:movement_view"),
+    movement_parties,
+)
 
 
 def escort_contract(

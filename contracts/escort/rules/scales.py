@@ -13,8 +13,6 @@ outvotes customs](#terminals-and-their-steps).
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.rules.answers import close_findings
@@ -22,12 +20,9 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.stale_readings import agrees_with_record, was_signed_before
 from comity._contracts.escort.rules.terminals import may_overrule
 from comity._contracts.escort.timeline import MISREAD, Finding, Reading
-from comity._contracts.kernel.listing import Task
-from comity._contracts.kernel.machine import OFFICER, TERMINAL
-from comity._contracts.kernel.notes import notes_of
+from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.kernel.parameters import DAY_S
-from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.registry.record import Participant, load_participant
+from comity._contracts.registry.record import load_participant
 
 _COUNTED_MS = 7 * DAY_S * 1000
 
@@ -86,16 +81,6 @@ def count_outvoted(draft: MovementDraft, terminal: str) -> None:
     limit = draft.parameters.outvoted_scale_limit
     times = [*(each for each in earlier if draft.time_ms - each < _COUNTED_MS), draft.time_ms][-limit:]
     draft.working.put(scale_key(terminal), (draft.time_ms if len(times) == limit else reached_ms, *times))
-
-
-def scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
-    """Ask for a note on a scale that has been outvoted often since its authority last made one."""
-    row = working.row(scale_key(record.id)) if TERMINAL in record.roles else None
-    noted_ms = max(
-        (each.recorded_ms for each in notes_of(record.notes) if each.authority == record.authority), default=0
-    )
-    if row is not None and int(row[0]) > noted_ms:
-        yield Task("note", record.authority, (OFFICER,), "other scales have outvoted this one repeatedly: check it")
 
 
 def outvote_plates(draft: MovementDraft, reading: Reading) -> None:

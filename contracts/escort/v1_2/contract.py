@@ -40,7 +40,6 @@ from comity._contracts.escort.base.positions import (
     report_is_of_its_journey,
 )
 from comity._contracts.escort.incidents import INCIDENTS_2
-from comity._contracts.escort.listing import LISTING
 from comity._contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -67,6 +66,7 @@ from comity._contracts.escort.v1_2 import guards as guard
 from comity._contracts.escort.v1_2 import late_reports as reports
 from comity._contracts.escort.v1_2 import sides as by_2
 from comity._contracts.escort.v1_2.payloads import SCHEMAS
+from comity._contracts.kernel.deferred import deferred_listing
 from comity._contracts.kernel.machine import (
     ABSENT,
     DEADLINE,
@@ -341,7 +341,15 @@ def _escort(version: int, transitions: Transitions) -> Contract:
     not_allowed = Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
     machine = Machine("movement", transitions, _state, not_allowed, _STATES, ends=(REFUSED, DISCHARGED))
     title = "The unmanned escort of goods and its handover at the border"
-    return escort_contract(version, machine, SCHEMAS, DEADLINES, listing=LISTING, codes=INCIDENTS_2, title=title)
+    return escort_contract(
+        version,
+        machine,
+        SCHEMAS,
+        DEADLINES,
+        listing=deferred_listing("escort.listing:LISTING"),
+        codes=INCIDENTS_2,
+        title=title,
+    )
 
 
 ESCORT = _escort(1, TRANSITIONS)

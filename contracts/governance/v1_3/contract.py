@@ -33,7 +33,6 @@ from comity._contracts.governance.changes import (
     take_effect,
     topics_of,
 )
-from comity._contracts.governance.listing import LISTING
 from comity._contracts.governance.payloads import SCHEMAS, SCHEMAS_3, parse_proposal_id
 from comity._contracts.governance.record import (
     APPROVED,
@@ -57,8 +56,8 @@ from comity._contracts.governance.record import (
     put_schedule,
     schedule,
 )
-from comity._contracts.governance.views import proposal_view
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
+from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.machine import (
     ABSENT,
     DEADLINE,
@@ -419,9 +418,14 @@ GOVERNANCE = Contract(
     version=1,
     title="Changes that both authorities must sign: parameters, contracts, keys, legal bases and membership",
     subject=Subject(parse_proposal_id, "proposal id"),
-    listing=LISTING,
+    listing=deferred_listing("governance.listing:LISTING"),
     record=RecordType(
-        Proposal, proposal_key, decode_proposal, load_proposal, proposal_view, lambda proposal: frozenset()
+        Proposal,
+        proposal_key,
+        decode_proposal,
+        load_proposal,
+        deferred_view("governance.views:proposal_view"),
+        lambda proposal: frozenset(),
     ),
     machines=(
         Machine(

@@ -20,6 +20,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any, cast
 
+from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.identifiers import ParticipantId, parse_participant_id
 from comity._contracts.kernel.machine import (
     ABSENT,
@@ -37,7 +38,6 @@ from comity._contracts.kernel.machine import (
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.released_tables import KEY_ALGORITHMS_1
 from comity._contracts.registry.envelope_keys import EnvelopeKeys, envelope_keys_key, load_envelope_keys
-from comity._contracts.registry.listing import LISTING
 from comity._contracts.registry.payloads import SCHEMAS
 from comity._contracts.registry.record import (
     ACTIVE,
@@ -51,7 +51,6 @@ from comity._contracts.registry.record import (
     load_participant,
     participant_key,
 )
-from comity._contracts.registry.views import participant_view
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed
 
@@ -359,13 +358,13 @@ def _registry(version: int, participants: Transitions) -> Contract:
         version=version,
         title="Who may sign, with which key, in which roles",
         subject=Subject(parse_participant_id, "participant id"),
-        listing=LISTING,
+        listing=deferred_listing("registry.listing:LISTING"),
         record=RecordType(
             Participant,
             participant_key,
             decode_participant,
             load_participant,
-            participant_view,
+            deferred_view("registry.views:participant_view"),
             lambda participant: frozenset((participant.id,)),
         ),
         machines=(
