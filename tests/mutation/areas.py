@@ -1,6 +1,7 @@
 """The areas that `areas.toml` defines, and the conditions in them that are listed as harmless."""
 
 import tomllib
+from functools import cache
 from pathlib import Path
 
 from tests.selection.runs import ROOT
@@ -9,20 +10,23 @@ HERE = Path(__file__).parent
 AREAS = tomllib.loads((HERE / "areas.toml").read_text(encoding="utf-8"))
 
 
-def files_of(area):
-    """Return the paths of an area's source files, relative to the repository."""
-    excluded = AREAS[area].get("except", [])
-    paths = {path for pattern in AREAS[area]["sources"] for path in ROOT.glob(pattern)}
-    return sorted(path.relative_to(ROOT) for path in paths if not any(map(path.match, excluded)))
+@cache
+def area_by_file():
+    """Return the area of each source file, which is the first that lists it. Paths are relative to the repository."""
+    areas = {}
+    for area, definition in AREAS.items():
+        paths = {path for pattern in definition["sources"] for path in ROOT.glob(pattern)}
+        for path in sorted(paths):
+            if not any(map(path.match, definition.get("except", []))):
+                areas.setdefault(path.relative_to(ROOT), area)
+    return areas
 
 
 def chosen_files(targets):
     """Return the area of each source file that these areas, folders or files have."""
     chosen = {}
     for target in targets:
-        found = {
-            path: area for area in AREAS for path in files_of(area) if target == area or path.is_relative_to(target)
-        }
+        found = {path: area for path, area in area_by_file().items() if target == area or path.is_relative_to(target)}
         if not found:
             raise LookupError(f"{target} has no safety code; name a folder or file of it, or one of {', '.join(AREAS)}")
         chosen |= found
