@@ -73,3 +73,14 @@ def test_wrong_arguments_are_refused(wrong):
 @pytest.mark.parametrize("text", [None, 7, "", "ab" * 31, "zz" * 32, "ab" * 31 + "  "])
 def test_only_64_hexadecimal_digits_are_a_genesis_hash(text):
     assert parse_genesis_sha256(text) is None
+
+
+@pytest.mark.parametrize("text", [LIVE.hex() + " ", LIVE.hex()[:-2] + "  ", LIVE.hex().encode()])
+def test_a_hash_is_exactly_64_hexadecimal_digits(text):
+    assert parse_genesis_sha256(text) is None
+
+
+@pytest.mark.parametrize("genesis_sha256", ["a" * 32, bytes(31)])
+def test_a_ledger_is_named_by_32_bytes(genesis_sha256):
+    with pytest.raises(Misuse, match="expected 32 bytes"):
+        bound_cti(genesis_sha256, MRN, bytes(16))

@@ -17,6 +17,7 @@ from comity._ledger.statement import (
     MAX_IAT_S,
     MAX_PARTICIPANT_ID_CHARS,
     MAX_STATEMENT_BYTES,
+    is_participant_id,
     max_payload_bytes,
     parse_statement,
     parse_statement_sequence,
@@ -357,3 +358,74 @@ def test_the_payload_limit_is_exact_for_the_longest_issuer_name() -> None:
     assert len(signed(**longest, payload={"a": bytes(room - around)}).raw) == MAX_STATEMENT_BYTES
     with pytest.raises(Misuse, match="too large"):
         signed(**longest, payload={"a": bytes(room - around + 1)})
+
+
+def _fast_and_general(protected: bytes) -> tuple[Any, Any]:
+    try:
+        general = statement._parse_header(protected)
+    except Malformed:
+        general = None
+    return statement._parse_header_fast(protected), general
+
+
+@pytest.mark.parametrize(("iss", "sub"), [("kz/a", "a"), ("kz/" + "a" * 40, "a" * 40)], ids=["short", "long"])
+def test_no_cut_or_changed_byte_makes_the_header_parsers_differ(iss: str, sub: str) -> None:
+    good = cbor2.dumps(header(c1=iss, c2=sub))
+    fast, general = _fast_and_general(good)
+    assert fast == general is not None
+    altered = [good + b"\x00", *(good[:end] for end in range(len(good)))]
+    altered += [good[:at] + bytes([good[at] ^ 1]) + good[at + 1 :] for at in range(len(good))]
+    for protected in altered:
+        fast, general = _fast_and_general(protected)
+        assert fast in (None, general), protected.hex()
+
+
+def test_an_early_time_in_four_bytes_is_not_canonical() -> None:
+    protected = cbor2.dumps(header(c6=1 << 16)).replace(b"\x1a\x00\x01\x00\x00", b"\x1a\x00\x00\xff\xff")
+    with pytest.raises(Malformed) as raised:
+        parse_statement(spell(protected))
+    assert raised.value.code == "non_canonical_cbor"
+
+
+@pytest.mark.parametrize(
+    ("raw", "message"),
+    [
+        (b"", "statement is empty"),
+        (b"\xd1", "must start with tag 18"),
+        (b"\xd2", "ends after its tag"),
+        (b"\xd2\x83", "expected an array of 4 items"),
+        (b"\xd2\x84", "must be a byte string: got the end"),
+        (b"\xd2\x84\x01", "must be a byte string: got 0x01"),
+        (b"\xd2\x84\x59\x01", "is truncated"),
+        (b"\xd2\x84\x58\x17", "not in its shortest form"),
+        (b"\xd2\x84\x59\x00\xff", "not in its shortest form"),
+        (b"\xd2\x84\x5f", "must have a definite length"),
+        (b"\xd2\x84\x5a", "must have a definite length"),
+        (b"\xd2\x84\x40", "ends before its unprotected header"),
+        (b"\xd2\x84\x40\x80", "unprotected header must be a map"),
+        (spell(payload={"mass_g": 1.5}), "payload.mass_g: expected an integer, got a float"),
+    ],
+    ids=lambda each: each if isinstance(each, str) else "",
+)
+def test_a_refusal_says_what_is_wrong_with_the_envelope(raw: bytes, message: str) -> None:
+    with pytest.raises(Malformed, match=message):
+        parse_statement(raw)
+
+
+def test_only_a_float_is_reported_as_one() -> None:
+    with pytest.raises(Malformed) as raised:
+        parse_statement(spell(payload=b"\xa1"))
+    assert "float" not in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [({"kind": "escort"}, "^kind must be"), ({"iss": "é"}, "^iss must be"), ({"sub": "a b"}, "^iss must be")],
+)
+def test_an_invalid_argument_is_named_before_the_key_is_used(changes: dict[str, Any], message: str) -> None:
+    with pytest.raises(Misuse, match=message):
+        signed(**changes)
+
+
+def test_a_participant_id_has_no_space() -> None:
+    assert (is_participant_id("kz/truck/t-001"), is_participant_id("kz/truck t-001")) == (True, False)

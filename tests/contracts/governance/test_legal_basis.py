@@ -281,3 +281,26 @@ def test_the_number_of_dates_per_article_is_limited() -> None:
 def test_malformed_zones_are_rejected(text: str) -> None:
     with pytest.raises(Misuse):
         check_parameter("zones", text)
+
+
+@pytest.mark.parametrize(
+    ("agreement", "periods", "advice"),
+    [
+        (AGREEMENT, [("2020-01-01", "2021-01-01"), ("2024-01-01", "2099-01-01"), ("2099-01-01", "")], "2024-01-01"),
+        (AGREEMENT, [("2099-01-01", "")], "an article that is valid today in the authorities' register"),
+        (
+            AGREEMENT.replace(" ", "  "),
+            [(EFFECTIVE, "")],
+            f"agreement {AGREEMENT!r}, article '4', as the register spells them",
+        ),
+        ("Another  pilot", [(EFFECTIVE, "")], "an article that is valid today in the authorities' register"),
+    ],
+)
+def test_a_rejection_advises_only_what_could_be_cited_today(agreement, periods, advice) -> None:
+    ledger = accepted()
+    working = WorkingSet(ledger.state)
+    put_legal_basis_periods(working, AGREEMENT, ARTICLE, tuple(periods))
+    ledger.state.write(working.changes())
+    payload = c.decision(1, number=c.make_cn_number(1)) | {"legal_basis": c.BASIS | {"agreement": agreement}}
+    assert ledger.send("declaration.recognise", "cn-gacc/officer", c.UCR, payload) is Outcome.LEGAL_BASIS_UNKNOWN
+    assert ledger.detail.partition("expected ")[2] == advice

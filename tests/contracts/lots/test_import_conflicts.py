@@ -46,3 +46,20 @@ def test_a_note_on_another_matter_confirms_neither_these_figures_nor_later_ones(
     for tonnes, tasks in ((30, []), (300, [TASK])):
         lot.do("amend", 2, figures={"goods": [{"hs": MACHINES, "mass_g": grams(tonnes)}]})
         assert lot.partners_tasks() == tasks
+
+
+def test_a_confirmation_does_not_cover_a_later_step_of_the_import(lot):
+    lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": f"{number(2)} is right."})
+    assert lot.partners_tasks() == []
+    lot.do("cancel", 2)
+    lot.declare(2, "release", tonnes=400)
+    assert TASK in lot.partners_tasks()
+
+
+def test_an_excess_in_total_is_attributed_to_the_released_imports_only():
+    lot = Lot(2)
+    lot.declare(1, "release", tonnes=30)
+    lot.declare(2, "release", tonnes=40)
+    lot.declare(3, tonnes=10)
+    lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": f"{number(3)} is right."})
+    assert TASK in lot.partners_tasks()
