@@ -250,28 +250,28 @@ def _parse_header_fast(protected: bytes) -> Header | None:
 
 
 @lru_cache(_TEXT_CACHE_SIZE)
-def _usual_kind(spelled: bytes) -> str | None:
+def _usual_kind(encoded: bytes) -> str | None:
     """Return the kind in an encoded content type, or None if it is invalid or not canonical."""
-    match = _match_content_type(text) if (text := _usual_text(spelled)) is not None else None
+    match = _match_content_type(text) if (text := _usual_text(encoded)) is not None else None
     return None if match is None else match[1]
 
 
 @lru_cache(_TEXT_CACHE_SIZE)
-def _usual_participant_id(spelled: bytes) -> str | None:
-    text = _usual_text(spelled)
+def _usual_participant_id(encoded: bytes) -> str | None:
+    text = _usual_text(encoded)
     return text if text is not None and _match_participant_id(text) else None
 
 
 @lru_cache(_TEXT_CACHE_SIZE)
-def _usual_subject(spelled: bytes) -> str | None:
-    text = _usual_text(spelled)
+def _usual_subject(encoded: bytes) -> str | None:
+    text = _usual_text(encoded)
     return text if text is not None and _match_subject(text) else None
 
 
-def _usual_text(spelled: bytes) -> str | None:
+def _usual_text(encoded: bytes) -> str | None:
     """Decode a canonical CBOR text that is ASCII and shorter than 256 bytes. Return None for anything else."""
-    content = spelled[2:] if spelled[:1] == b"\x78" else spelled[1:]
-    if len(content) < 256 and content.isascii() and spelled == cbor.head(3, len(content)) + content:
+    content = encoded[2:] if encoded[:1] == b"\x78" else encoded[1:]
+    if len(content) < 256 and content.isascii() and encoded == cbor.head(3, len(content)) + content:
         return content.decode("ascii")
     return None
 

@@ -10,6 +10,7 @@ STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
 LARGE_BLOCK_RECORDS = 8
 RECENT_READ_BLOCKS = 1000
 MAX_ROWS_BYTES = 1024 * 1024
+CONFIRMED_ATTEMPT_NUMBER = 5
 LinkCall = Callable[[Any], Any]
 LinkCalls = Generator[LinkCall, Any, bool]
 LATER: set[tuple[str, int]] = set()

@@ -1915,6 +1915,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.validator.intake.submissions": {
         "AnsweredStream": "ResultStream",
+        "CONFIRMED": "compat._removed:CONFIRMED_ATTEMPT_NUMBER",
         "KEY_LOOKS_MAX": "KEY_RETRIES_MAX",
         "KEY_LOOK_S": "KEY_RETRY_S",
         "LOOKING_MAX_STATEMENTS": "RETRYING_MAX_STATEMENTS",

@@ -119,7 +119,7 @@ class CertificateReport:
         """The index of the last replayed entry, if the replay stops before the movement's latest state."""
         if self.story is None or self.abridgement is None or not self.abridgement.is_partial:
             return None
-        return max(told.index for told in self.story.told if told.state)
+        return max(event.index for event in self.story.told if event.state)
 
     @property
     def _missing(self) -> list[bytes]:
@@ -163,7 +163,7 @@ class CertificateReport:
         )
         if isinstance(self.story, RecordedHistory):
             unlisted = (_DOCUMENTS_NOT_CHECKED,) if not self.story.lists_documents else ()
-            withheld = (_WITHHELD,) if any(told.is_withheld for told in self.story.told) else ()
+            withheld = (_WITHHELD,) if any(event.is_withheld for event in self.story.told) else ()
             return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unlisted, *withheld, _DECISIONS_NOT_CHECKED, *undeclared)
         unproven = (_NOT_CHECKED_WITHOUT_RECORD, _VERSION_NOT_CHECKED) if self.record is None else ()
         return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
@@ -173,33 +173,33 @@ class CertificateReport:
         """The certificate's content in one sentence; empty if verification failed."""
         if not self.holds or self.story is None or self.checkpoint is None:
             return ""
-        story, record, until = self.story, self.record, self.replayed_until
-        last = story.custody[-1]
-        vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.time_ms
+        history, record, until = self.story, self.record, self.replayed_until
+        last = history.custody[-1]
+        vehicle, authority, liable, since_ms = history.vehicle, last.authority, last.liable, last.since.time_ms
         if record is not None:
             vehicle, (authority, liable, since_ms, _) = record.vehicle, record.custody.fields()
         if record is not None and (crossed_on := summarise(record).vehicle) != record.vehicle:
             vehicle += f" (crossed with {crossed_on})"
-        said = (
-            f"movement {story.mrn} with {vehicle} is {self.state.replace('_', ' ')}; custody has been with "
+        text = (
+            f"movement {history.mrn} with {vehicle} is {self.state.replace('_', ' ')}; custody has been with "
             f"{authority}, and {liable} liable, since {time_text_ms(since_ms)}"
         )
         if record is None and until is not None:
-            said = f"as of entry {until}, not of the checkpoint: {said}"
+            text = f"as of entry {until}, not of the checkpoint: {text}"
         elif record is None:
-            said += "; that nothing came after it is not proven"
-        if isinstance(story, RecordedHistory):
-            if goods := _goods_text(story.record):
-                said += f"; goods: {goods}"
-            if by_rule := sum(each.answered_by == BY_RULE for each in story.timeline.findings):
-                said += f"; findings closed by rule: {by_rule}"
-            if story.timeline.open_findings():
-                said += f"; open findings: {len(story.timeline.open_findings())}"
-            if BREACH in story.timeline.flags:
-                said = f"BREACH recorded: {said}"
+            text += "; that nothing came after it is not proven"
+        if isinstance(history, RecordedHistory):
+            if goods := _goods_text(history.record):
+                text += f"; goods: {goods}"
+            if by_rule := sum(each.answered_by == BY_RULE for each in history.timeline.findings):
+                text += f"; findings closed by rule: {by_rule}"
+            if history.timeline.open_findings():
+                text += f"; open findings: {len(history.timeline.open_findings())}"
+            if BREACH in history.timeline.flags:
+                text = f"BREACH recorded: {text}"
         if self.abridgement is not None:
-            said = f"ABRIDGED, {self._omitted_count} statements omitted: {said}"
-        return said
+            text = f"ABRIDGED, {self._omitted_count} statements omitted: {text}"
+        return text
 
     def add(self, number: int, name: str, verdict: Verdict, detail: str, code: str | None = None) -> None:
         self.checks.append(Check(number, name, verdict, detail, code))
@@ -214,21 +214,21 @@ def _goods_text(record: Movement) -> str:
 def check_certificate(policy_bytes: bytes, raw: bytes) -> CertificateReport:
     """Run all checks on a crossing certificate. Never raises for invalid files."""
     report = CertificateReport()
-    policy = _policy(report, policy_bytes)
-    certificate = _certificate(report, raw)
+    policy = _check_policy(report, policy_bytes)
+    certificate = _check_format(report, raw)
     _check_signatures(report, policy, certificate)
-    _inclusion(report, certificate)
-    _genesis(report, policy, certificate)
-    times = _blocks(report, certificate)
+    _check_inclusion(report, certificate)
+    _check_genesis(report, policy, certificate)
+    times = _check_blocks(report, certificate)
     if certificate is not None and certificate.states is not None:
-        _story_of_record(report, certificate, times)
+        _check_recorded_history(report, certificate, times)
     else:
-        _story(report, certificate, times)
-        _record(report, certificate)
+        _check_history(report, certificate, times)
+        _check_record(report, certificate)
     return report
 
 
-def _policy(report: CertificateReport, data: bytes) -> Policy | None:
+def _check_policy(report: CertificateReport, data: bytes) -> Policy | None:
     try:
         policy = parse_policy(data)
     except Malformed as error:
@@ -238,7 +238,7 @@ def _policy(report: CertificateReport, data: bytes) -> Policy | None:
     return policy
 
 
-def _certificate(report: CertificateReport, raw: bytes) -> Certificate | None:
+def _check_format(report: CertificateReport, raw: bytes) -> Certificate | None:
     try:
         certificate = parse_certificate(raw)
     except Malformed as error:
@@ -276,7 +276,7 @@ def _check_signatures(report: CertificateReport, policy: Policy | None, certific
         report.add(4, "quorum", Verdict.FAILS, result.told, "quorum_not_met")
 
 
-def _inclusion(report: CertificateReport, certificate: Certificate | None) -> None:
+def _check_inclusion(report: CertificateReport, certificate: Certificate | None) -> None:
     checkpoint = report.checkpoint
     if certificate is None or checkpoint is None:
         report.add(5, "inclusion", Verdict.NOT_REACHED, "needs a certificate and a checkpoint")
@@ -290,7 +290,7 @@ def _inclusion(report: CertificateReport, certificate: Certificate | None) -> No
     report.add(5, "inclusion", Verdict.HOLDS, detail)
 
 
-def _genesis(report: CertificateReport, policy: Policy | None, certificate: Certificate | None) -> None:
+def _check_genesis(report: CertificateReport, policy: Policy | None, certificate: Certificate | None) -> None:
     if certificate is None or policy is None or report.checkpoint is None:
         report.add(6, "genesis", Verdict.NOT_REACHED, "needs a certificate, a policy and a checkpoint")
         return
@@ -311,7 +311,7 @@ def _genesis(report: CertificateReport, policy: Policy | None, certificate: Cert
         report.add(6, "genesis", Verdict.HOLDS, detail)
 
 
-def _blocks(report: CertificateReport, certificate: Certificate | None) -> dict[int, int] | None:
+def _check_blocks(report: CertificateReport, certificate: Certificate | None) -> dict[int, int] | None:
     """Check the block records. Return the block time of each statement by its index, or None if the check fails."""
     if certificate is None:
         report.add(7, "blocks", Verdict.NOT_REACHED, "needs a certificate")
@@ -366,7 +366,7 @@ def authority_of(genesis: Genesis, participant_id: str) -> str:
     return ""
 
 
-def _story(report: CertificateReport, certificate: Certificate | None, times: dict[int, int] | None) -> None:
+def _check_history(report: CertificateReport, certificate: Certificate | None, times: dict[int, int] | None) -> None:
     if certificate is None or times is None:
         report.add(8, "story", Verdict.NOT_REACHED, "needs a certificate with valid block records")
         return
@@ -374,7 +374,7 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
     try:
         if genesis.contracts.get("escort", 1) > LAST_REPLAYED_VERSION:
             raise Untrue("story_breaks", "this ledger's movements are told by their records: get a newer certificate")
-        story = replay_history(
+        history = replay_history(
             certificate.mrn,
             (
                 (index, times[index], statement, authority_of(genesis, statement.iss))
@@ -383,31 +383,31 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
             frozenset(certificate.abridgement.listed if certificate.abridgement is not None else ()),
         )
         for index, statement in certificate.statements:
-            if not belongs_in_certificate(statement, certificate.mrn, story.plan["declarations"]):
+            if not belongs_in_certificate(statement, certificate.mrn, history.plan["declarations"]):
                 raise Untrue("story_breaks", f"entry {index}: {statement.kind} about {statement.sub} does not belong")
     except LedgerError as error:
         report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
         return
-    report.story = story
-    last = next(told for told in reversed(story.told) if told.state)
-    detail = f"{story.state.replace('_', ' ')} since {time_text_ms(last.block_time_ms)}, custody "
-    detail += f"{story.custody[-1].authority}, liable {story.custody[-1].liable}"
+    report.story = history
+    last = next(event for event in reversed(history.told) if event.state)
+    detail = f"{history.state.replace('_', ' ')} since {time_text_ms(last.block_time_ms)}, custody "
+    detail += f"{history.custody[-1].authority}, liable {history.custody[-1].liable}"
     if report.replayed_until is not None:
         detail = f"up to entry {report.replayed_until}: {detail}"
     report.add(8, "story", Verdict.HOLDS, detail)
 
 
-def _record(report: CertificateReport, certificate: Certificate | None) -> None:
+def _check_record(report: CertificateReport, certificate: Certificate | None) -> None:
     if certificate is None or certificate.record is None:
         return
-    checkpoint, story = report.checkpoint, report.story
+    checkpoint, history = report.checkpoint, report.story
     # An unverified record is untrusted input, so it is not even decoded.
-    if checkpoint is None or story is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
+    if checkpoint is None or history is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
         report.add(9, "record", Verdict.NOT_REACHED, "needs all earlier checks to pass")
         return
     try:
         record = _decoded(_proven_value(certificate, checkpoint))
-        _compare(story, record, certificate.abridgement)
+        _compare(history, record, certificate.abridgement)
     except LedgerError as error:
         report.add(9, "record", Verdict.FAILS, str(error), code_of(error))
         return
@@ -420,7 +420,7 @@ def _accept_record(report: CertificateReport, record: Movement, checkpoint: Chec
     report.add(9, "record", Verdict.HOLDS, detail)
 
 
-def _story_of_record(report: CertificateReport, certificate: Certificate, times: dict[int, int] | None) -> None:
+def _check_recorded_history(report: CertificateReport, certificate: Certificate, times: dict[int, int] | None) -> None:
     """Run checks 8 and 9 on a certificate whose history is in the movement's record."""
     checkpoint = report.checkpoint
     if checkpoint is None or times is None or any(check.verdict is not Verdict.HOLDS for check in report.checks):
@@ -449,21 +449,21 @@ def _story_of_record(report: CertificateReport, certificate: Certificate, times:
         for index, statement in certificate.statements
     )
     try:
-        story = RecordedHistory(
+        history = RecordedHistory(
             record,
             {key: value for key, value, _ in certificate.states or ()},
             events,
             last.time_ms,
             checkpoint.size - 1,
         )
-        if certificate.abridgement is None and (missing := story.missing_statements()):
+        if certificate.abridgement is None and (missing := history.missing_statements()):
             raise Untrue(
                 "story_breaks", f"statement {missing[0].hex()}, which the record names, is not in the certificate"
             )
     except (LedgerError, UnreadableRecord) as error:
         report.add(8, "story", Verdict.FAILS, str(error), code_of(error))
     else:
-        report.story = story
+        report.story = history
         detail = f"{record.state.replace('_', ' ')} since {time_text_ms(record.since_ms)}, custody "
         report.add(8, "story", Verdict.HOLDS, f"{detail}{record.custody.authority}, liable {record.custody.liable}")
     _accept_record(report, record, checkpoint)
@@ -485,10 +485,10 @@ def _decoded(value: bytes) -> Movement:
         raise Malformed("bad_record", f"record cannot be read by this release: {error}") from error
 
 
-def _compare(story: CrossingHistory, record: Movement, abridgement: Abridgement | None = None) -> None:
+def _compare(history: CrossingHistory, record: Movement, abridgement: Abridgement | None = None) -> None:
     """Raise Untrue if the record contradicts the statements, which means that some of them are missing."""
     omitted = 0 if abridgement is None else abridgement.count("escort.incident")
-    found = differences(story, record, len(story.incidents) + omitted)
+    found = differences(history, record, len(history.incidents) + omitted)
     if abridgement is not None and abridgement.is_partial:
         found = {name: text for name, text in found.items() if name in ("plan", "incidents")}
     for name, text in found.items():
@@ -509,9 +509,9 @@ def differences(story: CrossingHistory, record: Movement, incident_count: int) -
         ("seals", _seals_of(record), {seal.id: seal.state for seal in story.seals.values()}),
     )
     found = {
-        name: f"the record says {_format_value(got)}, the statements {_format_value(told)}"
-        for name, got, told in pairs
-        if got != told
+        name: f"the record says {_format_value(got)}, the statements {_format_value(expected)}"
+        for name, got, expected in pairs
+        if got != expected
     }
     # Only a time limit can change the state without a statement.
     if record.state not in story.states_now():

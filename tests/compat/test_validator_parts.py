@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import importlib
+import inspect
 
 import pytest
 from comity.nodes.config import load_validator_config
@@ -53,3 +55,28 @@ async def test_membership_changes_update_the_components_of_the_validator(validat
     validator.halted = "a test"
     changes.take_effect()
     assert passive == [False, True]
+
+
+async def test_components_that_are_built_without_their_safety_checks_allow_everything_as_they_did(validator):
+    proofs = released("finality.proof_service:ProofService")(validator.chain, None, None)
+    assert proofs._is_current(b"any note")
+    arguments = (validator.chain, validator.checks, None, validator.rejections, validator.metrics, None)
+    traces = object()
+    submissions = released("intake.submissions:SubmissionHandler")(*arguments, traces)
+    assert submissions._traces is traces
+    confirmed = asyncio.get_running_loop().create_future()
+    submissions._freshness.ask(confirmed.set_result)
+    assert await confirmed is None
+
+
+@pytest.mark.parametrize(
+    ("target", "checks"),
+    [
+        ("execution.executor:BlockProcessor", ("may_cosign", "permits", "clock_doubt")),
+        ("intake.submissions:SubmissionHandler", ("confirm",)),
+        ("finality.proof_service:ProofService", ("is_current",)),
+    ],
+)
+def test_only_the_released_form_of_a_constructor_has_defaults_for_safety_checks(target, checks):
+    parameters = inspect.signature(released(target)).parameters
+    assert [name for name in checks if parameters[name].default is not inspect.Parameter.empty] == []

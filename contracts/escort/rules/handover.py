@@ -65,7 +65,7 @@ from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 # The obstacles that one side can still clear after the barrier has opened.
-_MENDABLE = (OPEN_FINDING, FindingKind.INSPECTION, FindingKind.UNWEIGHED)
+_CORRECTABLE_KINDS = (OPEN_FINDING, FindingKind.INSPECTION, FindingKind.UNWEIGHED)
 
 
 def offer(ctx: Context, draft: MovementDraft) -> None:
@@ -129,7 +129,7 @@ def _accept_late(ctx: Context, draft: MovementDraft) -> None:
 
 def _accept_offline(draft: MovementDraft) -> None:
     """The lane has opened on a pass, so the goods are across whatever stood in their way."""
-    _doubt_acceptance(draft)
+    _open_acceptance_findings(draft)
     refer_to_both_sides(draft)
     hand_over(draft)
 
@@ -141,7 +141,7 @@ def is_way_clear(draft: MovementDraft) -> bool:
 
 def _hand_over_or_dispute(draft: MovementDraft) -> None:
     timeline = draft.timeline
-    _doubt_acceptance(draft)
+    _open_acceptance_findings(draft)
     has_own_finding = any(each.authority == draft.authority for each in timeline.open_findings())
     if is_way_clear(draft):
         hand_over(draft)
@@ -189,7 +189,7 @@ def _obstacles_to_offer(draft: MovementDraft) -> Iterable[Violation]:
     return [*missing_documents(draft, offered_ms), *adverse_inspections(draft)]
 
 
-def _doubt_acceptance(draft: MovementDraft) -> None:
+def _open_acceptance_findings(draft: MovementDraft) -> None:
     """Open a finding if the acceptance may not be of the load on record, or reports a difference that has none yet."""
     timeline = draft.timeline
     signed_ms = (draft.signed_s + draft.parameters.iat_skew_soft_s) * 1000
@@ -252,7 +252,7 @@ def _judge_past_crossing(draft: MovementDraft) -> None:
     """The barrier has opened already. If it should not have, one side cannot close the matter by accepting again."""
     found = obstacles(draft, draft.happened_ms)
     open_findings_for(draft, as_findings(found))
-    if any(each.kind not in _MENDABLE for each in found):
+    if any(each.kind not in _CORRECTABLE_KINDS for each in found):
         open_finding(draft, FindingKind.OUT_OF_PLACE)
 
 

@@ -61,9 +61,9 @@ class Finaliser:
             # An honest peer verifies a line before forwarding it.
             self._on_refused(peer, "invalid cosignatures")
         if divergence is not None:
-            why = self._divergences.add(divergence, self._clock.monotonic_s())
-            if why is not None:
-                self._halt(why)
+            reason = self._divergences.add(divergence, self._clock.monotonic_s())
+            if reason is not None:
+                self._halt(reason)
 
     def receive_early(self) -> None:
         """Process the cosignatures that arrived before we had executed their blocks."""

@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from concurrent.futures import Future
+from dataclasses import dataclass
 from functools import partial
 from typing import Protocol
 
@@ -44,10 +45,20 @@ MAX_UNANSWERED = 32_768
 KEY_RETRY_S = 0.2
 KEY_RETRIES_MAX = 4
 RETRYING_MAX_STATEMENTS = 1024
-# The number of the final attempt, which uses state that a majority has confirmed.
-CONFIRMED = KEY_RETRIES_MAX + 1
 # The retry delay for a statement that could be neither committed to the Raft log nor refused.
 RETRY_MS = 2000
+
+
+@dataclass(frozen=True, slots=True)
+class _Attempt:
+    """One attempt to check a statement. The last uses state that a majority has confirmed, and only it may refuse."""
+
+    key_retries: int = 0
+    is_confirmed: bool = False
+
+
+_FIRST_ATTEMPT = _Attempt()
+_CONFIRMED_ATTEMPT = _Attempt(is_confirmed=True)
 
 
 class ResultStream:
@@ -108,7 +119,7 @@ class SubmissionHandler:
         self._readiness = readiness
         self._traces = traces
         self._binding = BindingCheck(chain, metrics)
-        self._confirming = FreshnessCheck(confirm)
+        self._freshness = FreshnessCheck(confirm)
         self._log = structlog.get_logger().bind(part="service")
         # Retry timers of statements whose key is unknown.
         self._retry_timers: set[asyncio.TimerHandle] = set()
@@ -120,10 +131,10 @@ class SubmissionHandler:
 
     def close(self) -> None:
         """Cancel all retries, because the signature checker is about to close."""
-        for waiting in self._retry_timers:
-            waiting.cancel()
+        for timer in self._retry_timers:
+            timer.cancel()
         self._retry_timers.clear()
-        self._confirming.close()
+        self._freshness.close()
 
     async def _read(self, requests: AsyncIterator[validator_pb2.SubmitRequest], replies: ReplyQueue) -> None:
         try:
@@ -131,7 +142,7 @@ class SubmissionHandler:
                 try:
                     items = list(request.items)
                     replies.unanswered += len(items)
-                    self._start(self._admit_items(items, replies), replies)
+                    self._start(self._admit_items(items, replies), replies, _FIRST_ATTEMPT)
                 except Exception:
                     self._log.error("submit_stream_failed", exc_info=True)
                     break
@@ -158,52 +169,54 @@ class SubmissionHandler:
         checked = self._checks.expect(item.statement for item in within)
         return list(zip((item.tag for item in within), checked, strict=True))
 
-    def _start(self, admitted: list[tuple[int, CheckedStatement]], replies: ReplyQueue, looked: int = 0) -> None:
+    def _start(self, admitted: list[tuple[int, CheckedStatement]], replies: ReplyQueue, attempt: _Attempt) -> None:
         """Process each statement once it is checked, with one callback for each chunk that a thread checks."""
         by_chunk: dict[Future[None], list[tuple[int, CheckedStatement]]] = {}
         for tag, checked in admitted:
             future = checked.future
             if future is None or future.done():
-                self._checked(tag, checked, replies, looked)
+                self._handle_checked(tag, checked, replies, attempt)
             else:
                 by_chunk.setdefault(future, []).append((tag, checked))
         loop = asyncio.get_running_loop()
         for future, part in by_chunk.items():
-            future.add_done_callback(partial(self._call_back, loop, part, replies, looked))
+            future.add_done_callback(partial(self._call_back, loop, part, replies, attempt))
 
     def _call_back(
         self,
         loop: asyncio.AbstractEventLoop,
         part: list[tuple[int, CheckedStatement]],
         replies: ReplyQueue,
-        looked: int,
+        attempt: _Attempt,
         _: object,
     ) -> None:
         """Pass a checked chunk from the checking thread to the event loop."""
-        loop.call_soon_threadsafe(self._checked_chunk, part, replies, looked)
+        loop.call_soon_threadsafe(self._handle_checked_chunk, part, replies, attempt)
 
-    def _checked_chunk(self, part: list[tuple[int, CheckedStatement]], replies: ReplyQueue, looked: int) -> None:
+    def _handle_checked_chunk(
+        self, part: list[tuple[int, CheckedStatement]], replies: ReplyQueue, attempt: _Attempt
+    ) -> None:
         for tag, checked in part:
-            self._checked(tag, checked, replies, looked)
+            self._handle_checked(tag, checked, replies, attempt)
         # Break the reference cycle between the future, its callback and the statements, so that they are freed.
         part.clear()
 
-    def _checked(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
+    def _handle_checked(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, attempt: _Attempt) -> None:
         """Refuse a checked statement or propose it for the Raft log. An internal error becomes a temporary refusal."""
         try:
-            self._refuse_or_propose(tag, checked, replies, looked)
+            self._refuse_or_propose(tag, checked, replies, attempt)
         except OldEntriesMissing as error:
             self._checks.forget([checked.raw])
             replies.put(to_result(tag, OldRepeat(str(error))))
         except Exception:
-            self._failed(tag, replies)
+            self._report_failure(tag, replies)
 
-    def _failed(self, tag: int, replies: ReplyQueue) -> None:
+    def _report_failure(self, tag: int, replies: ReplyQueue) -> None:
         """Log an internal error, and tell the sender to retry."""
         self._log.error("submission_failed", exc_info=True)
         replies.put(to_result(tag, TemporaryRefusal(False, "this validator could not process the statement", 1000)))
 
-    def _refuse_or_propose(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
+    def _refuse_or_propose(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, attempt: _Attempt) -> None:
         if checked.malformed is not None:
             self._checks.forget([checked.raw])
             self._metrics.refused.labels("malformed").inc()
@@ -231,34 +244,34 @@ class SubmissionHandler:
             replies.put(to_result(tag, foreign))
             return
         if index is None and checked.verified_kid is None:
-            self._unknown_key(tag, checked, replies, looked)
+            self._retry_unknown_key(tag, checked, replies, attempt)
             return
-        self._order(tag, checked.raw, checked.statement, replies, looked, is_new=index is None)
+        self._order(tag, checked.raw, checked.statement, replies, attempt, is_new=index is None)
 
     def _order(
-        self, tag: int, raw: bytes, statement: Statement, replies: ReplyQueue, looked: int, *, is_new: bool
+        self, tag: int, raw: bytes, statement: Statement, replies: ReplyQueue, attempt: _Attempt, *, is_new: bool
     ) -> None:
         """Queue a correctly signed statement for the Raft log, unless its issuer has reached a limit."""
         if is_new and self._binding.is_missing(statement):
-            self._refuse_unbound(tag, statement, replies, looked)
+            self._refuse_unbound(tag, statement, replies, attempt)
             return
         issuer = self._rejections.account_of(statement)
         # A repetition may come from anybody, and must not even reserve a part of the signer's budget.
         budgets = self._budgets if is_new and issuer == statement.iss else None
-        limited = self._limited(statement, issuer, is_new)
+        limited = self._limit_refusal(statement, issuer, is_new)
         if limited is not None:
             self._checks.forget([raw])
             replies.put(to_result(tag, limited))
             return
-        wrong = precheck_payload(self._chain, statement) if is_new else None
-        if wrong is not None:
+        rejection = precheck_payload(self._chain, statement) if is_new else None
+        if rejection is not None:
             self._checks.forget([raw])
-            again = partial(self._order, tag, raw, statement, replies, CONFIRMED, is_new=True)
-            if self._may_refuse(tag, replies, looked, again, issuer):
+            again = partial(self._order, tag, raw, statement, replies, _CONFIRMED_ATTEMPT, is_new=True)
+            if self._may_refuse(tag, replies, attempt, again, issuer):
                 # Count it as if it had been committed and rejected.
                 self._rejections.charge(statement)
-                self._metrics.refused.labels(wrong.outcome.fact).inc()
-                replies.put(to_result(tag, wrong))
+                self._metrics.refused.labels(rejection.outcome.fact).inc()
+                replies.put(to_result(tag, rejection))
             return
 
         def answered(result: object) -> None:
@@ -274,19 +287,19 @@ class SubmissionHandler:
             self._traces.taken(raw)
         self._proposals.submit(raw, answered)
 
-    def _refuse_unbound(self, tag: int, statement: Statement, replies: ReplyQueue, looked: int) -> None:
+    def _refuse_unbound(self, tag: int, statement: Statement, replies: ReplyQueue, attempt: _Attempt) -> None:
         """Refuse it without counting it against its issuer: anybody may have replayed it."""
         self._checks.forget([statement.raw])
 
         def again() -> None:
             # From the start: the confirmed state may have it on the log, from before binding was required.
-            self._start([(tag, self._checks.expect([statement.raw])[0])], replies, CONFIRMED)
+            self._start([(tag, self._checks.expect([statement.raw])[0])], replies, _CONFIRMED_ATTEMPT)
 
-        if self._may_refuse(tag, replies, looked, again):
+        if self._may_refuse(tag, replies, attempt, again):
             self._metrics.refused.labels(Outcome.LEDGER_BINDING_REQUIRED.fact).inc()
             replies.put(to_result(tag, Rejected(Outcome.LEDGER_BINDING_REQUIRED, None)))
 
-    def _limited(self, statement: Statement, account: str, is_new: bool) -> TemporaryRefusal | None:
+    def _limit_refusal(self, statement: Statement, account: str, is_new: bool) -> TemporaryRefusal | None:
         """Return the refusal if too many of the issuer's statements were rejected, or its budget is spent."""
         if wait_ms := self._rejections.wait_ms(account):
             self._metrics.refused.labels("too_many_rejections").inc()
@@ -298,7 +311,7 @@ class SubmissionHandler:
         return None
 
     def _may_refuse(
-        self, tag: int, replies: ReplyQueue, looked: int, again: Callable[[], None], issuer: str | None = None
+        self, tag: int, replies: ReplyQueue, attempt: _Attempt, again: Callable[[], None], issuer: str | None = None
     ) -> bool:
         """Return whether our state is confirmed, so that a statement may be refused permanently.
 
@@ -308,45 +321,46 @@ class SubmissionHandler:
         ready, state = self._readiness()
         if not ready:
             replies.put(to_result(tag, TemporaryRefusal(False, state, RETRY_MS)))
-        elif looked < CONFIRMED:
+        elif not attempt.is_confirmed:
             if issuer is not None:
                 self._rejections.begun(issuer)
-            self._confirming.ask(partial(self._confirmed, tag, replies, again, issuer))
-        return ready and looked == CONFIRMED
+            self._freshness.ask(partial(self._after_confirmation, tag, replies, again, issuer))
+        return ready and attempt.is_confirmed
 
-    def _confirmed(
-        self, tag: int, replies: ReplyQueue, again: Callable[[], None], issuer: str | None, why_not: str | None
+    def _after_confirmation(
+        self, tag: int, replies: ReplyQueue, again: Callable[[], None], issuer: str | None, failure: str | None
     ) -> None:
         if issuer is not None:
             self._rejections.ended(issuer)
-        if why_not is not None:
-            replies.put(to_result(tag, TemporaryRefusal(False, why_not, RETRY_MS)))
+        if failure is not None:
+            replies.put(to_result(tag, TemporaryRefusal(False, failure, RETRY_MS)))
             return
         try:
             again()
         except Exception:
-            self._failed(tag, replies)
+            self._report_failure(tag, replies)
 
-    def _unknown_key(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
+    def _retry_unknown_key(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, attempt: _Attempt) -> None:
         """Retry briefly, then refuse, a statement whose key is unknown. Its enrolment may be pending.
 
         It is never proposed: its signature is unchecked, and the Raft log is stored on every validator.
         """
         self._checks.forget([checked.raw])
 
-        def look(looked: int) -> None:
-            self._start([(tag, self._checks.expect([checked.raw])[0])], replies, looked)
+        def check_again(next_attempt: _Attempt) -> None:
+            self._start([(tag, self._checks.expect([checked.raw])[0])], replies, next_attempt)
 
-        if looked < KEY_RETRIES_MAX and len(self._retry_timers) < RETRYING_MAX_STATEMENTS:
+        has_retries_left = not attempt.is_confirmed and attempt.key_retries < KEY_RETRIES_MAX
+        if has_retries_left and len(self._retry_timers) < RETRYING_MAX_STATEMENTS:
 
-            def look_again() -> None:
-                self._retry_timers.discard(waiting)
-                look(looked + 1)
+            def retry() -> None:
+                self._retry_timers.discard(timer)
+                check_again(_Attempt(attempt.key_retries + 1))
 
-            waiting = asyncio.get_running_loop().call_later(KEY_RETRY_S, look_again)
-            self._retry_timers.add(waiting)
+            timer = asyncio.get_running_loop().call_later(KEY_RETRY_S, retry)
+            self._retry_timers.add(timer)
             return
-        if not self._may_refuse(tag, replies, looked, partial(look, CONFIRMED)):
+        if not self._may_refuse(tag, replies, attempt, partial(check_again, _CONFIRMED_ATTEMPT)):
             return
         statement = checked.statement
         known = statement is not None and self._chain.state.get(participant_key(statement.iss)) is not None

@@ -226,7 +226,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
     except Malformed as error:
         raise problem_from_malformed(error.code, str(error.args[0])) from error
     results: list[dict[str, Any] | None] = []
-    good: list[IncomingStatement] = []
+    parsed: list[IncomingStatement] = []
     retry_after_ms = 0
     # Checks get half of the time, so that checked statements can still be answered. A retry handles the rest.
     begun_s = asyncio.get_running_loop().time()
@@ -235,7 +235,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
         try:
             signed_one = gateway.signed(raw)
             await _require(gateway, signed_one, required_s)
-            good.append(signed_one)
+            parsed.append(signed_one)
             results.append(None)
         except Problem as problem:
             state = "refused" if problem.outcome_code is None else "rejected"
@@ -243,11 +243,11 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
             if problem.is_for_later:
                 retry_after_ms = max(retry_after_ms, problem.retry_after_ms, 1)
     submitted = iter(
-        await SubmissionBatch(gateway.pool, good, gateway.submit, until_final=until_final).wait(
+        await SubmissionBatch(gateway.pool, parsed, gateway.submit, until_final=until_final).wait(
             deadline_s - asyncio.get_running_loop().time()
         )
     )
-    signed = iter(good)
+    signed = iter(parsed)
     for position, result in enumerate(results):
         if result is not None:
             continue
