@@ -18,8 +18,8 @@ from tests.selection.runs import ROOT
 _SETTINGS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
 DECIDING = next(each for each in _SETTINGS["tool"]["importlinter"]["contracts"] if each.get("id") == "deciding")
 
-# A validator also trusts the code that executes its blocks, keeps its data and authenticates its peers.
-_VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("execution", "statesync", "storage", "transport")]
+# A validator also trusts the code that keeps its data, catches up and authenticates its peers.
+_VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("statesync", "storage", "transport")]
 # An audit executes every contract again.
 _VERIFIER = ["comity.verify", *(each for each in DECIDING["source_modules"] if each.startswith("comity._contracts"))]
 # Settings, texts, metrics, generated messages, aliases and the plumbing of a process check no statement or proof.
@@ -37,8 +37,8 @@ _NOT_COUNTED = [
     "comity._nodes.validator.environment",
     "comity._nodes.validator.metrics",
 ]
-# A validator stores what these derive beside its ledger, but signs none of it.
-_DERIVED = [*DECIDING["forbidden_modules"], "comity._nodes.validator.indexes", "comity._nodes.validator.intake"]
+# These only derive lists and figures, or refuse statements. A validator signs nothing on their word.
+_NOT_DECIDING = [*DECIDING["forbidden_modules"], "comity._nodes.validator.intake"]
 
 # The rows of the table, each with its areas of the mutation search.
 PARTS = {
@@ -92,7 +92,7 @@ def _imported_files(roots, excluded):
 def trusted_files():
     """Return the files that each program trusts."""
     return {
-        "validator": _imported_files([*DECIDING["source_modules"], *_VALIDATOR], [*_NOT_COUNTED, *_DERIVED]),
+        "validator": _imported_files([*DECIDING["source_modules"], *_VALIDATOR], [*_NOT_COUNTED, *_NOT_DECIDING]),
         "verifier": _imported_files(_VERIFIER, _NOT_COUNTED),
     }
 
