@@ -4,7 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.execute import BlockExecution, genesis_state
+from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.execute import BlockExecution, contract_key, genesis_state
 from comity._contracts.kernel.deadlines import set_deadline
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.working_set import WorkingSet
@@ -56,3 +57,18 @@ def test_a_result_names_the_events_own_machine_only_if_that_is_not_the_main_one(
         (None, "participant", "enrolled"),
         (None, "participant", "enrolled", "key", "suspended"),
     ]
+
+
+def test_a_genesis_record_that_names_no_contract_has_the_mandatory_ones():
+    state = genesis_state(replace(c.genesis(), contracts={}))
+    contracts = {key for key in state if key.startswith("contract/")}
+    assert contracts == set(map(contract_key, ("registry", "declaration", "escort")))
+
+
+def test_a_deadline_that_leads_to_another_state_than_its_table_says_stops_execution(monkeypatch):
+    rules = CONTRACTS["governance", 1].deadlines.rules
+    monkeypatch.setitem(rules, "open", replace(rules["open"], to="rejected"))
+    ledger = Governed.begin()
+    ledger.propose("kz-kgd/open", parameter("offer_lapse_s", 3_600))
+    with pytest.raises(ContractBug, match="ends in 'lapsed': the table has rejected"):
+        ledger.pass_time(ledger.in_force("proposal_lapse_s"))

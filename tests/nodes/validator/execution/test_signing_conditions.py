@@ -6,6 +6,7 @@ import pytest
 from structlog.testing import capture_logs
 
 from comity._ledger.keys.token import KeyUnavailable
+from comity._nodes.validator.execution import executor
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
 
 
@@ -48,3 +49,21 @@ def test_the_empty_entry_of_a_new_leader_is_not_reported_as_malformed():
     with capture_logs() as events:
         (executed,) = run(WORLD.node(), b"")
     assert (executed.block, events) == (None, [])
+
+
+def test_the_keys_for_a_checkpoint_are_those_of_its_blocks_height_and_time():
+    node = WORLD.node()
+    (executed,) = run(node, block(WORLD.enrol(), after_ms=7))
+    node.execution.keys = SimpleNamespace(log_keys_of_all_at=lambda height, time_ms: (height, time_ms))
+    assert node.execution.log_keys_at(1) == (0, WORLD.time_ms)
+    assert node.execution.log_keys_at(executed.checkpoint.size) == (1, WORLD.time_ms + 7)
+
+
+def test_a_long_run_of_blocks_that_change_nothing_is_not_executed_again_after_a_restart(monkeypatch):
+    monkeypatch.setattr(executor, "ADVANCE_EVERY", 2)
+    node = WORLD.node()
+    stored = []
+    for _ in range(4):
+        run(node, block(b"no statement"))
+        stored.append(node.chain.applied)
+    assert stored == [0, 2, 2, 4]
