@@ -77,6 +77,7 @@ def test_only_64_hexadecimal_digits_are_a_genesis_hash(text):
 
 @pytest.mark.parametrize("text", [LIVE.hex() + " ", LIVE.hex()[:-2] + "  ", LIVE.hex().encode()])
 def test_a_hash_is_exactly_64_hexadecimal_digits(text):
+    assert parse_genesis_sha256(LIVE.hex()) == LIVE
     assert parse_genesis_sha256(text) is None
 
 

@@ -111,3 +111,15 @@ def test_merged_entries_count_until_the_last_that_remains_of_them_is_executed(mo
     for index, growth in ((1, 10), (2, 20), (3, 30), (2, 5)):
         watermark.appended(index, growth)
     assert [ceiling_after(watermark, applied) for applied in (0, 1, 2)] == [36, 6, 1]
+
+
+def test_a_repaired_ledger_that_still_has_its_signature_keeps_its_floor():
+    watermark, _ = start(replace(REPAIRED, ceiling=30), size=10, signed=10)
+    assert watermark.floor == 20
+
+
+def test_a_missing_watermark_is_written_at_the_start_even_for_an_empty_ledger():
+    log = EmptyRaftLog(REPAIRED)
+    log.promise = None
+    SigningWatermark(log, SimpleNamespace(size=0, applied=0), None)
+    assert log.promise == WatermarkRecord(0).encode()
