@@ -32,6 +32,7 @@ from comity._nodes.validator.execution.executor import Accepted, BlockProcessor
 from comity._nodes.validator.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity._nodes.validator.execution.signature_process import SignatureCheckProcess
 from comity._nodes.validator.finality.cosigning import Cosigner
+from comity._nodes.validator.indexes.block_indexes import Indexes
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import StateLists
@@ -89,15 +90,13 @@ class BlockExecutor:
             self.store,
             self.checks,
             Cosigner(validator.name, identity.cosigner_key, identity.log_keys, None),
-            records,
-            log_index,
+            Indexes(records, log_index, state_lists, metrics),
             clock=SystemClock(),
             metrics=metrics,
             is_validator=lambda name, index: True,
             may_cosign=lambda: False,  # whoever catches up does not, but for the newest
             permits=lambda checkpoint: True,
             clock_doubt=lambda: None,
-            state_lists=state_lists,
         )
 
     def execute(self, blocks: list[bytes]) -> dict[str, float]:

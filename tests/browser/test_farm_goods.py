@@ -135,3 +135,4 @@ def test_the_freight_is_sealed_documented_and_imported_under_production_rules(ou
     assert b"Tacheng Flour Mill" not in certificates
     details = {step["name"]: step["detail"] for step in report["steps"]}
     assert "Its declarant can name the carrier" in details["requests"]
+    assert freight.WHEAT in details["mistyped"]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity._nodes.demo.farm_goods import founding, imports, paperwork, refusals, trips
+from comity._nodes.demo.farm_goods import founding, imports, mistyped_lot, paperwork, refusals, trips
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import (
     APPLES_HEALTH,
@@ -26,6 +26,7 @@ async def tell(corridor: Corridor) -> None:
         await paperwork.lodge(corridor)
         await paperwork.certify(corridor)
         await paperwork.serve_trusted_first(corridor)
+        await mistyped_lot.mistype_quantities(corridor)
         await trips.plan_the_lot(corridor)
         await trips.share_the_certificate(corridor)
         await trips.waive_a_scan(corridor)

@@ -1,0 +1,153 @@
+"""A network that one mistyped number has stopped under release 0.10.0 resumes after the upgrade, with nothing lost."""
+
+import asyncio
+import contextlib
+import secrets
+import subprocess
+import sys
+import time
+
+import pytest
+
+from comity._api.client.http import AsyncClient, TokenSigner
+from comity._ledger.errors import UsageWarning
+from comity._ledger.statement import sign_statement
+from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE
+from tests import contained_errors
+from tests.api import tales
+from tests.contracts import corridor as c
+from tests.contracts import mistyped_lot_support as lot
+from tests.contracts.crossings import registrar_of
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM
+from tests.nodes.network import (
+    ORIGIN,
+    Client,
+    Processes,
+    Signer,
+    accepted,
+    all_final,
+    gateway_of,
+    sources_in,
+    until,
+    wait_ready,
+)
+from tests.nodes.processes.test_upgrade import recent_release
+from tests.nodes.releases_support import network_made_by
+from tests.waiting import PATIENCE_S
+
+pytestmark = pytest.mark.processes
+
+NAMES = ("kz-kgd-1", "cn-gacc-1")
+# What a lane or an outbox of the earlier release makes of the gateway's answer.
+CLASSIFY = """
+import sys
+from comity._api.client.http import Client, RejectedStatement
+from comity._api.client.sender.verdicts import classify
+try:
+    Client(sys.argv[1]).trying_once().submit(bytes.fromhex(sys.argv[2]))
+except RejectedStatement as error:
+    print(classify(error), error.outcome)
+"""
+
+
+class OldNetwork:
+    def __init__(self, program, processes):
+        self.program = program
+        self.processes = processes
+        self.network = processes.network
+        self.acknowledged = []
+
+    def sign(self, kind, signer, subject, payload):
+        is_registrar = signer.endswith("/registrar")
+        key = Signer(self.network, signer.partition("/")[0]).key if is_registrar else tales.key_of(signer)
+        fields = {"kind": kind, "iss": signer, "sub": subject, "payload": payload}
+        return sign_statement(key, **fields, iat_s=int(time.time()), cti=secrets.token_bytes(16))
+
+    async def send(self, *steps):
+        async with Client(self.network, NAMES[0]) as client:
+            for step in steps:
+                self.acknowledged.append(await accepted(client, self.sign(*step)))
+
+    async def upgrade(self):
+        self.processes.stop()
+        self.processes.start()
+        await wait_ready(self.network, NAMES)
+
+    async def assert_nothing_is_lost(self):
+        for name in NAMES:
+            await all_final(self.network, name, self.acknowledged)
+
+    async def conditions(self, name):
+        async with Client(self.network, name) as client:
+            return {each.code for each in (await client.status()).conditions}
+
+
+@pytest.fixture
+async def old(tmp_path):
+    program = recent_release("0.10.0", tmp_path / "program").program
+    network = await asyncio.to_thread(network_made_by, program, tmp_path / "net", validators_per_authority=1)
+    old = OldNetwork(program, Processes(network))
+    with contained_errors.expected():
+        old.processes.start(program=program)
+        try:
+            await wait_ready(network, NAMES)
+            for name, (_, roles) in c.CAST.items():
+                payload = {"key": c.KEYS[name].cose_key, "roles": list(roles)}
+                await old.send(("registry.enrol", registrar_of(name), name, payload))
+            yield old
+        finally:
+            old.processes.kill(*old.processes.running)
+
+
+async def test_validators_that_halted_on_a_trucks_acceptance_reject_it_and_go_on(old):
+    await old.send(*lot.released(lot.SERIAL_NUMBER), *lot.TO_THE_FAR_GATE)
+    acceptance = old.sign(*lot.ACCEPT)
+    async with Client(old.network, NAMES[1]) as client:
+        await client.submit([acceptance.raw])
+    for name in NAMES:
+        await until(lambda name=name: any(each["event"] == "halted" for each in old.processes.events(name)), "a halt")
+
+    await old.upgrade()
+    for name in NAMES:
+        assert "execution_failed" in await old.conditions(name)
+    async with gateway_of(old.processes, "cn-gacc") as url:
+        command = [sys.executable, "-c", CLASSIFY, url, acceptance.raw.hex()]
+        options = {"text": True, "timeout": PATIENCE_S, **sources_in(old.program)}
+        assert await asyncio.to_thread(subprocess.check_output, command, **options) == "refused execution_failed\n"
+    await old.send(*lot.CORRECTION, lot.ACCEPT, *lot.TO_THE_END)
+    await old.assert_nothing_is_lost()
+
+
+async def test_validators_that_exited_on_an_import_set_it_aside_and_go_on(old):
+    await old.send(*lot.released("30000"))
+    mistyped = old.sign(*lot.declare_import(lot.SERIAL_NUMBER))
+    async with Client(old.network, NAMES[1]) as client:
+        with contextlib.suppress(Exception):  # it may exit before it answers
+            await client.submit([mistyped.raw])
+    for process in old.processes.running.values():
+        assert await asyncio.to_thread(process.wait, PATIENCE_S) == EXIT_DURABLE_STATE
+
+    await old.upgrade()
+    async with Client(old.network, NAMES[1]) as client:
+        (repeated,) = await client.submit([mistyped.raw])
+        (new,) = await client.submit([old.sign(*lot.declare_import(lot.SERIAL_NUMBER)).raw])
+    assert (repeated.accepted.duplicate, new.rejected.name) == (True, "payload_field_out_of_limits")
+    old.acknowledged.append(mistyped.id)
+
+    async def is_set_aside():
+        return "records_set_aside" in await old.conditions(NAMES[1])
+
+    await until(is_set_aside, "the alert")
+    signer = TokenSigner(tales.key_of(CN), participant=CN, origin=ORIGIN)
+    async with gateway_of(old.processes, "cn-gacc") as url, AsyncClient(url, signer=signer) as officer:
+        with pytest.warns(UsageWarning, match=f"declaration/{lot.UCR}"):
+            await officer._run(officer._driver.queried("/v1/statistics/mirror", {}))
+
+    amendment = {"number": lot.IMPORT, "figures": lot.figures("30000")}
+    await old.send(("declaration.amend_import", CN_SYSTEM, lot.UCR, amendment))
+
+    async def is_counted():
+        return not await is_set_aside()
+
+    await until(is_counted, "the end of the alert")
+    await old.assert_nothing_is_lost()
