@@ -91,6 +91,7 @@ export const setAside = new Observable(/** @type {string[]} */ ([]));
 /** @param {Response} response */
 async function noteSetAside(response) {
   const { set_aside: named = [], set_aside_unnamed: unnamed } = await response.json().catch(() => ({}));
+  /** @type {string[]} */
   const keys = unnamed || !named.length ? [...named, "…"] : named;
   const fresh = keys.filter((key) => !setAside.value.includes(key));
   if (fresh.length) setAside.set([...setAside.value, ...fresh]);
