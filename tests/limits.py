@@ -34,6 +34,8 @@ SUBJECTS: dict[str, str] = {
     " contracts.declaration.private_fields",
     "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
     " contracts.declaration.v3.crossings contracts.declaration.v5.imports",
+    "a declaration's quantities, at intake": "contracts.declaration.mistyped_masses",
+    "one record's share of a total": "nodes.validator.indexes.list_encoding",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
@@ -139,6 +141,7 @@ INTERNAL = """
     nodes.cli.declarations.import_run nodes.cli.declarations.inbound_recorder nodes.cli.files.attachments
     nodes.cli.files.documents nodes.cli.help.suggestions nodes.cli.proofs.evidence nodes.cli.subjects
     nodes.config.contexts nodes.demo.* nodes.docgen.* nodes.validator.execution.* nodes.validator.finality.*
+    nodes.validator.indexes.*
     nodes.validator.intake.* nodes.validator.membership.* nodes.validator.monitoring.* nodes.validator.ordering.*
     nodes.validator.peer_messages nodes.validator.statesync.* nodes.validator.storage.* nodes.validator.transport.*
 """.split()  # noqa: SIM905
