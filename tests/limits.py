@@ -66,7 +66,8 @@ SUBJECTS: dict[str, str] = {
     "verdicts in lists": "api.gateway.records.verdicts api.gateway.routes.records.verdicts",
     "list of participants or tares": "api.documents.formats.row_lists api.documents.formats.tare_list",
     "connector's report of routine steps": "api.protocol.routine",
-    "look-up": "api.gateway.records.lookup contracts.queries.mentions",
+    "look-up": "api.gateway.records.lookup contracts.queries.mentions"
+    " nodes.validator.indexes.log_index:MAX_NAMES_SCANNED",
     "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.documents.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.enrolments api.gateway.routes.network.enrolments",

@@ -52,7 +52,7 @@ from comity._contracts.queries.timelines import keeps_timelines
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
-from comity._ledger.errors import LedgerError, Malformed, UnknownDurableState
+from comity._ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import Store, StoreUnavailable, check_batch, flush
 from comity._ledger.tlog.entry import parse_entry
@@ -62,7 +62,7 @@ from comity._nodes.validator.indexes.dwell_times import DwellTimes
 from comity._nodes.validator.indexes.set_aside import DWELL_TIMES, SEARCH, SetAsideRecords, Writes
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 8
+VERSION = 9
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
@@ -77,6 +77,7 @@ PAUSE_S = 0.02
 RETRY_S = 1.0
 SUBJECT_CACHE_SIZE = 16_384
 PAGE_MAX_FOUND = 500
+MAX_NAMES_SCANNED = 20_000
 MEASURED_MAX = 1_000_000
 
 
@@ -311,9 +312,12 @@ class LogIndex:
     ) -> tuple[list[LookupMatch], bool]:
         """Return a page of the records that mention an identifier, ordered by creation, and whether more follow.
 
-        The kind `text` finds every identifier and name that contains a folded text. Raises IndexIncomplete.
+        The kind `text` finds every identifier and name that contains a folded text. Raises IndexIncomplete, and
+        Misuse if too many others begin like that text.
         """
-        if not self.complete:
+        # A search for text runs in a thread, and so may begin while a block is being added.
+        is_behind = self.is_rebuilding if kind == search.TEXT else not self.complete
+        if is_behind:
             raise IndexIncomplete(self.covered, self._chain.size)
         if kind == search.TEXT:
             matches = self._containing(text, after)
@@ -329,7 +333,9 @@ class LogIndex:
         if after:
             fragment, kind, text, resume = search.split_position(after)
             start = FRAGMENT + search.fragment_key(fragment, kind, text)
-        for key, _ in self._store.iterate(start, prefix + b"\xff"):
+        for scanned, (key, _) in enumerate(self._store.iterate(start, prefix + b"\xff")):
+            if scanned == MAX_NAMES_SCANNED:
+                raise Misuse(f"q: over {MAX_NAMES_SCANNED} names begin like this text: search for another part of it")
             head = key[len(FRAGMENT) :]
             fragment, kind, text, _ = search.split_position(head)
             if search.matching_fragment(query, kind, text) == fragment:

@@ -240,7 +240,8 @@ class StateLists:
 
     def _dependents(self, key: str, after: str) -> Iterator[str]:
         """Yield the records whose rows depend on a key, in order, starting after `after`."""
-        if _family(key) in self._tracked_families:
+        # Other records read only a declaration's declarant, which never changes. Each truck of a lot rewrites the rest.
+        if _family(key) in self._tracked_families and not key.startswith(DECLARED):
             prefix = DEPENDENCY + key.encode() + NUL
             for row, _ in self._store.iterate(prefix + after.encode() + NUL, prefix + b"\xff"):
                 yield row[len(prefix) :].decode()
