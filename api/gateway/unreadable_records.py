@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 import structlog
 
+from comity._api.gateway.upstream.set_aside import note_missing_records
 from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.containment import ContainedError, is_machine_error
@@ -40,6 +42,15 @@ class UnreadableRecords:
             structlog.get_logger().error(
                 "record_set_aside", record=key, part="page", error=contained.name, traceback=contained.traceback
             )
+
+    @contextmanager
+    def skipping(self, key: str) -> Iterator[None]:
+        """Contain an error in showing a record, and have the present answer say that it may lack the record."""
+        try:
+            yield
+        except Exception as error:
+            self.contain(key, error)
+            note_missing_records([key])
 
     def observations(self, gateway: str) -> Iterator[Observation]:
         if self._failed_s is not None and time.monotonic() - self._failed_s < CONTAINED_ERROR_SHOWN_S:

@@ -8,7 +8,6 @@ from typing import Any
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.upstream.set_aside import note_missing_records
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.machine import DECLARANT, TERMINAL
 from comity._contracts.queries.lists import ALL, WORK, all_terminals
@@ -91,13 +90,10 @@ async def listed_records(
             at = listed.position
             if listed.set_aside_in:
                 set_aside[listed.key] = list(listed.set_aside_in)
-            try:
+            with gateway.unreadable.skipping(listed.key):
                 record_type, record = read_record(listed.key.partition("/")[0], listed.value)
                 if keep(record):
                     found.append((listed.key, record, record_type.view(record)))
-            except Exception as error:
-                gateway.unreadable.contain(listed.key, error)
-                note_missing_records([listed.key])
             if len(found) == limit:
                 more = reply.more or position < len(reply.records)
                 return ListedRecords(found, at.decode("latin-1") if more else None, dependencies, set_aside)

@@ -66,16 +66,17 @@ class ResponseNotesMiddleware:
         if not missing.keys:
             return [], 0
         access = self._gateway.access
-        visible: list[str] = []
-        unchecked = sorted(missing.keys, reverse=True)
-        with suppress(Problem):  # those that could not be checked are counted, but not named
+        may_see: dict[str, bool] = {}
+        with suppress(Problem):
             caller = await access.authenticate(Headers(scope=scope).get("authorization"))
-            while unchecked:
-                contract, _, subject = unchecked[-1].partition("/")
-                if caller.sees_all or await access.may_see_record(caller, contract, subject):
-                    visible.append(unchecked[-1])
-                unchecked.pop()
-        return visible, missing.unnamed + len(unchecked)
+            for key in sorted(missing.keys):
+                contract, _, subject = key.partition("/")
+                # The error that has set the record aside may strike here too.
+                with self._gateway.unreadable.skipping(key):
+                    may_see[key] = caller.sees_all or await access.may_see_record(caller, contract, subject)
+        # Those that could not be checked are counted, but not named.
+        unchecked = missing.keys - may_see.keys()
+        return [key for key in may_see if may_see[key]], missing.unnamed + len(unchecked)
 
 
 def _is_own_json(headers: MutableHeaders) -> bool:

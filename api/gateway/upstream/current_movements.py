@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterable
 from typing import Any
 
+from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.recent import RecentMovementSource, lacks_index
 from comity._api.proto import validator_pb2 as wire
@@ -61,7 +62,7 @@ class CurrentMovementSource:
         is_closed = await self._read_until_past(list(matches))
         keys = [key for key in is_closed if not is_closed[key]]
         keys += map(_claimant_key, claims.values())
-        keys += await self._open_but_set_aside(reply.set_aside.keys, identifier)
+        keys += await self._open_but_set_aside(reply.set_aside, identifier)
         if not keys and kind in ("vehicle", "container") and (reply.more or len(is_closed) < len(matches)):
             keys = await self._oldest_without_claim(identifier)
         keys += [key for key in is_closed if is_closed[key]][:_CLOSED_SHOWN]
@@ -84,11 +85,23 @@ class CurrentMovementSource:
                 break
         return is_closed
 
-    async def _open_but_set_aside(self, keys: Iterable[str], identifier: str) -> list[str]:
+    async def _open_but_set_aside(self, set_aside: wire.SetAside, identifier: str) -> list[str]:
         """Return those of the records that the index lacks which are open movements with this identifier."""
-        raws = await self.records(key for key in keys if key.startswith(movement_key("")))
+        raws = await self.records(key for key in set_aside.keys if key.startswith(movement_key("")))
+        if set_aside.unnamed:  # any movement may be one of them
+            raws |= await self._all_open()
         records = {key: decode_movement(raw) for key, raw in raws.items()}
         return [key for key, each in records.items() if timeline_of(each).phase != CLOSED and _has(each, identifier)]
+
+    async def _all_open(self) -> dict[str, bytes]:
+        raws: dict[str, bytes] = {}
+        after = b""
+        while True:
+            reply = await self._pool.listed(MOVEMENTS, ((ALL,), UNDER_WAY), after=after, limit=_MATCHES_READ)
+            raws |= {row.key: row.value for row in reply.records}
+            if not reply.more:
+                return raws
+            after = reply.records[-1].position
 
     async def _oldest_without_claim(self, identifier: str) -> list[str]:
         """A movement claims its vehicle only from its start to its arrival, so later trips can overtake a mere plan."""

@@ -17,6 +17,7 @@ from comity._ledger.store.interface import Store
 LISTS, TOTALS, SEARCH, DWELL_TIMES = "lists", "totals", "search", "dwell times"
 
 Writes = dict[bytes, bytes | None]
+PartsByRecord = Mapping[str, tuple[str, ...]]
 
 
 class SetAsideRecords:
@@ -29,7 +30,7 @@ class SetAsideRecords:
         self._prefix = prefix
         self._stored = dict(store.iterate(prefix, prefix + b"\xff"))
         # By record key, in order: the parts that lack the record. It is replaced, and never changed, for the readers.
-        self.parts: Mapping[str, tuple[str, ...]] = self._parts_by_record()
+        self.parts: PartsByRecord = self._parts_by_record()
 
     def lacking_in(self, part: str) -> list[str]:
         """Return the keys of the records that a part lacks, in order."""

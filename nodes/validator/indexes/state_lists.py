@@ -31,7 +31,7 @@ Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `
 from __future__ import annotations
 
 from collections import Counter, OrderedDict
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from heapq import merge
@@ -69,7 +69,7 @@ from comity._ledger.store.interface import Store, check_batch
 from comity._nodes.validator.indexes.list_encoding import NUL, PREFIX, ROW, decode_stored, group_key, row_keys, share_of
 from comity._nodes.validator.indexes.log_index import IndexIncomplete
 from comity._nodes.validator.indexes.record_index import RecordIndex
-from comity._nodes.validator.indexes.set_aside import LISTS, TOTALS, SetAsideRecords, Writes
+from comity._nodes.validator.indexes.set_aside import LISTS, TOTALS, PartsByRecord, SetAsideRecords, Writes
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
 VERSION = 16
@@ -82,6 +82,9 @@ SET_ASIDE = PREFIX + b"a/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
+# Around the ranks of the work list. A gateway continues the list with positions that begin with 0xfe.
+_FIRST_RANK = bytes(NUMBER_BYTES)
+_LAST_RANK = b"\xfd" * NUMBER_BYTES
 _MOVEMENT = "escort/"
 LISTED_PREFIXES = tuple(sorted(f"{name}/" for name in LISTINGS))
 SLICE_RECORDS = 200
@@ -283,12 +286,12 @@ class StateLists:
         is_set_aside = key in self.set_aside.parts
         try:
             record = None if raw is None else cached_record(raw) or read_record(_family(key), raw)[1]
-            inputs = None if key.startswith(DECLARED) else row_inputs(record)
         except Exception as error:
             writes.update(self.set_aside.add(key, TOTALS, error) | self.set_aside.add(key, LISTS, error))
             self._add_up(writes, key, ())
             self._replace_rows(writes, key, _Listed(None, (), False, []), state)
             return
+        inputs = None if key.startswith(DECLARED) else _inputs_if_known(record)
         is_unchanged = known is not None and inputs is not None and known.inputs == inputs
         if known is not None and is_unchanged and (only_work or not known.only_work) and not is_set_aside:
             return
@@ -441,12 +444,12 @@ class StateLists:
         after: bytes = b"",
         limit: int,
         newest_first: bool = False,
-        for_officers: Collection[str] = (),
+        for_officers: PartsByRecord | None = None,
     ) -> tuple[list[ListedRecord], bool]:
         """Return a page of a list, without duplicates, and whether more follows. Raises IndexIncomplete, Misuse.
 
-        `facets` has the allowed values of each facet; an empty sequence allows any. The records whose keys are in
-        `for_officers` come first in every officer's work list, whatever their own rows say.
+        `facets` has the allowed values of each facet; an empty sequence allows any. The records that
+        `for_officers` names as set aside stand in every officer's work list.
         """
         positions = self._positions(name, facets, after, newest_first, for_officers)
         limit = min(limit, PAGE_MAX_LISTED)
@@ -462,7 +465,7 @@ class StateLists:
         return found, False
 
     def count(
-        self, name: str, facets: Sequence[Sequence[str]], count_to: int, for_officers: Collection[str] = ()
+        self, name: str, facets: Sequence[Sequence[str]], count_to: int, for_officers: PartsByRecord | None = None
     ) -> int:
         """Count the records of a list, stopping at `count_to`. Raises IndexIncomplete, Misuse."""
         # A record that matches in more than one group has the same position in each.
@@ -475,19 +478,25 @@ class StateLists:
         facets: Sequence[Sequence[str]],
         after: bytes,
         newest_first: bool,
-        for_officers: Collection[str],
+        for_officers: PartsByRecord | None,
     ) -> Iterator[bytes]:
         """Return the positions of a list's records in order, once for each group that matches."""
-        groups = self._checked_groups(name, facets)
+        groups = list(self._checked_groups(name, facets))
         positions = merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first)
         if not for_officers or name != WORK or OFFICER not in facets[1]:
             return positions
         contracts = {each.partition("@")[0] for each in facets[2]}
-        keys = {key for key in for_officers if not contracts or _family(key) in contracts}
-        first = sorted((bytes(NUMBER_BYTES) + key.encode() for key in keys), reverse=newest_first)
-        remaining = [each for each in first if not after or (each < after if newest_first else each > after)]
-        others = (each for each in positions if _key_of(name, each) not in keys)
-        return merge(remaining, others, reverse=newest_first)
+        added = sorted(
+            # If a record's tasks are unknown, they may be urgent. Any other error can wait for the trucks.
+            (_FIRST_RANK if LISTS in parts else _LAST_RANK) + key.encode()
+            for key, parts in for_officers.items()
+            if (not contracts or _family(key) in contracts) and not self._has_row_in(key, groups)
+        )
+        remaining = [each for each in added if not after or (each < after if newest_first else each > after)]
+        return merge(reversed(remaining) if newest_first else remaining, positions, reverse=newest_first)
+
+    def _has_row_in(self, key: str, groups: Sequence[bytes]) -> bool:
+        return any(row.startswith(tuple(groups)) for row in self._present_rows(key))
 
     def _dependencies(self, key: str) -> list[str]:
         """Return the state keys from which a listed record's tasks and priority were derived."""
@@ -568,6 +577,16 @@ def counted_keys(group: Sequence[str]) -> str:
     is_trade = bool(group) and group[0] == totals.TRADE
     # Trade counts declarations, but takes their posts from movements.
     return "" if is_trade else _MOVEMENT
+
+
+def _inputs_if_known(record: Any) -> Any:
+    """Return `row_inputs`, or None after an error. They only save work, so the rows are then derived anew."""
+    try:
+        return row_inputs(record)
+    except Exception as error:
+        if is_machine_error(error):
+            raise
+        return None
 
 
 def _family(key: str) -> str:

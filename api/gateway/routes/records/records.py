@@ -64,7 +64,7 @@ from comity._api.gateway.routes.subjects import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.record import Movement, decode_movement, movement_authors
+from comity._contracts.escort.record import Movement, decode_movement, movement_authors, movement_key
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
@@ -223,7 +223,10 @@ async def list_movements(
         listed, following = await trip_page(
             gateway, caller, trips, after, limit, lambda each: wanted(decode_movement(each.value))
         )
-        views = [_view("escort", each.value) for each in listed]
+        views = []
+        for each in listed:
+            with gateway.unreadable.skipping(each.key):
+                views.append(_view("escort", each.value))
         return list_response("movements", views, following, filters, gateway.cursors, selection)
     try:
         found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)
@@ -269,7 +272,8 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
                 return ListedPage(views, at.decode("latin-1"))
             at = position
             if movement is not None and concerns_post(movement, post):
-                views.append(kind.view(movement))
+                with gateway.unreadable.skipping(movement_key(movement.plan.mrn)):
+                    views.append(kind.view(movement))
         more = reply.more and len(due) == len(read)
         scanned += len(read)
         asked = DUE_SCAN_LIMIT - DUE_FIRST_BATCH
@@ -299,7 +303,8 @@ async def _scan_page(
                 continue
             if full is not None:
                 return ListedPage(views, full)
-            views.append(record_type.view(record))
+            with gateway.unreadable.skipping(listed.key):
+                views.append(record_type.view(record))
             if len(views) == limit:
                 full = listed.key  # scan on to see whether another visible record follows
     return ListedPage(views, after if more else None)

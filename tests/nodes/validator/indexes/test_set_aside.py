@@ -1,12 +1,17 @@
 """An error in an index costs one record. Officers see that record, and every answer that may lack it names it."""
 
+from dataclasses import replace
+
 import pytest
 from structlog.testing import capture_logs
 
-from comity._api.gateway.records import summaries
+from comity._api.gateway.access import access
+from comity._api.gateway.records import lookup, summaries
 from comity._api.gateway.routes.proofs import lanes
+from comity._contracts.escort import views
 from comity._contracts.queries.dwell import Measurement
 from comity._contracts.queries.mentions import BATCH
+from comity._contracts.queries.work import LISTINGS
 from comity._ledger.errors import Misuse, UnknownDurableState
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.indexes import dwell_index, log_index, set_aside, state_lists
@@ -163,6 +168,63 @@ async def test_no_lane_misses_a_truck_that_is_set_aside(border, part, monkeypatc
             ]
             assert (await ask("lanes/plates", who=GATE))["plates"] == [{"id": lot.PLATE}]
         assert [each["mrn"] for each in (await ask("lanes/trucks", who=FAR, step="accept"))["trucks"]] == [lot.MRN]
+
+
+async def test_no_lane_misses_a_truck_among_more_records_than_a_validator_names(border, monkeypatch):
+    monkeypatch.setattr(service, "MAX_SET_ASIDE_NAMED", 1)
+    plant(monkeypatch, log_index, "search_terms", lambda *_: True)
+    play(border, ("declaration.lodge", AGRO, c.make_ucr(3), lot.released("30000")[3][3]), lot.TO_THE_FAR_GATE[0])
+    async with gateway_of(border) as ask:
+        assert [each["subject"] for each in (await ask("lookup", who=GATE, vehicle=lot.PLATE))["found"]] == [lot.MRN]
+
+
+async def test_an_error_in_the_shortcut_for_unchanged_rows_costs_nothing(border, monkeypatch):
+    plant(monkeypatch, state_lists, "row_inputs", is_the_movement)
+    play(border, *lot.TO_THE_FAR_GATE)
+    async with gateway_of(border) as ask:
+        assert (await ask("lanes/plates", who=GATE))["plates"] == [{"id": lot.PLATE}]
+    assert not border.lists.set_aside.parts
+
+
+async def test_a_look_up_keeps_a_truck_that_it_cannot_summarise(border, monkeypatch):
+    play(border, *lot.TO_THE_FAR_GATE)
+
+    def fail(_):
+        raise PlantedError
+
+    monkeypatch.setattr(lookup, "LISTINGS", {**LISTINGS, "escort": replace(LISTINGS["escort"], summary=fail)})
+    async with gateway_of(border) as ask:
+        page = await ask("lookup", who=GATE, vehicle=lot.PLATE)
+    assert [(each["subject"], each["state"]) for each in page["found"]] == [(lot.MRN, border.movement(lot.MRN).state)]
+    assert page["set_aside"] == [MOVEMENT]
+
+
+@pytest.mark.parametrize("query", [{}, {"vehicle": lot.PLATE}, {"due_within_s": 86_400}])
+async def test_a_list_names_a_truck_that_it_cannot_show(border, monkeypatch, query):
+    play(border, *lot.TO_THE_FAR_GATE)
+    plant(monkeypatch, views, "_particulars_view", lambda *_: True)
+    async with gateway_of(border) as ask:
+        page = await ask("movements", **query)
+    assert (page["movements"], page["set_aside"]) == ([], [MOVEMENT])
+
+
+async def test_a_record_whose_readers_are_unknown_fails_nobody_s_page(border, monkeypatch):
+    plant(monkeypatch, *PLACES["lists"])
+    play(border, *lot.TO_THE_FAR_GATE)
+    plant(monkeypatch, access, "named_by_movement", is_the_movement)
+    async with gateway_of(border) as ask:
+        page = await ask("declarations", who=MILL)
+    assert (page["set_aside"], page["set_aside_unnamed"]) == ([], 1)
+
+
+@pytest.mark.parametrize(("part", "position"), [("lists", 0), ("search", -1), ("totals", -1)])
+async def test_only_a_record_with_unknown_tasks_comes_before_other_work(border, monkeypatch, part, position):
+    plant(monkeypatch, *PLACES[part])
+    play(border, *lot.TO_THE_FAR_GATE, ("declaration.lodge", AGRO, c.make_ucr(3), lot.released("30000")[3][3]))
+    async with gateway_of(border) as ask:
+        keys = [row["key"] for row in (await ask("work"))["work"]]
+    assert len(keys) > 1
+    assert keys[position] == MOVEMENT
 
 
 async def test_a_truck_that_the_gateway_cannot_judge_is_stopped(border, monkeypatch):
