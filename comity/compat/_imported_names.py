@@ -214,6 +214,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "decode": "_ledger.cbor:decode",
         "encode": "_ledger.cbor:encode",
     },
+    "_api.gateway.records.lookup": {
+        "declaration_view": "_contracts.views:declaration_view",
+        "movement_view": "_contracts.views:movement_view",
+    },
     "_api.gateway.routes.proofs.certificates": {
         "CourseSelector": "_contracts.proofs.certificate_selection:CourseSelector",
         "document_row_keys": "_contracts.proofs.recorded_history:document_row_keys",
@@ -399,6 +403,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.proofs.pass_facts": {
         "TrackedState": "_contracts.queries.work:TrackedState",
+        "declaration_key": "_contracts.declaration.record:declaration_key",
+        "decode_declaration": "_contracts.declaration.record:decode_declaration",
     },
     "_contracts.proofs.proof_verifiers": {
         "Pin": "_ledger.tlog.policy:Pin",
