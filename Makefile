@@ -135,7 +135,8 @@ simulate: setup
 
 # Open-ended searches: make soak SOAK_MINUTES=600. Simulates new seeds from a printed start (or FIRST=...), and writes the
 # totals to TALLY (and to the docs with WRITE=docs/contribute/test-results.md). Then gives the Raft core SEEDS new seeds, and
-# the property tests new examples. Failures are saved and the run continues. MORE=1 adds to the earlier totals.
+# the property tests new examples. The search for odd records also runs for SOAK_MINUTES. Failures are saved and the run
+# continues. MORE=1 adds to the earlier totals.
 SOAK_MINUTES ?= 10
 TALLY ?= build/soak.json
 SEEDS ?= 2000
@@ -145,6 +146,7 @@ soak: setup
 	try $(BIN)/python -m tests.simulation --minutes 1 --season odd_records $(if $(FIRST),--first $(FIRST)); \
 	try $(BIN)/python -m tests.consensus.simulation --seeds $(SEEDS); \
 	try $(BIN)/python -m tests.border_day.faults $(if $(FIRST),--first $(FIRST)); \
+	try $(BIN)/python -m tests.odd_records --minutes $(SOAK_MINUTES) $(if $(FIRST),--first $(FIRST)); \
 	try env COMITY_HYPOTHESIS_PROFILE=soak $(BIN)/pytest -q -n 2 -o faulthandler_timeout=0 -m hypothesis tests/ledger tests/consensus tests/contracts; \
 	exit $$failed
 
