@@ -36,10 +36,11 @@ _CELL_PADDING = [
 
 
 class _UnsplitRowTable(Table):  # type: ignore[misc]
-    """A table that splits a row across pages only if the row is taller than a page."""
+    """A table that splits a row across pages only if the row does not fit a page below the repeated headings."""
 
     def split(self, width: float, height: float) -> list[Flowable]:
-        self.splitInRow = max(self._rowHeights) > HEIGHT
+        headings = sum(self._rowHeights[: self.repeatRows])
+        self.splitInRow = headings + max(self._rowHeights) > HEIGHT
         parts: list[Flowable] = super().split(width, height)
         return parts
 

@@ -156,7 +156,8 @@ class MovementTracker:
 
     def _report(self, payload: dict[str, Any]) -> None:
         rule = INCIDENTS.get(payload["code"])
-        if rule is not None and (rule.breaks_seal or rule.opens_seal):
+        # If the report names no seal, an officer's answer says which one is no longer in force.
+        if rule is not None and (rule.breaks_seal or rule.opens_seal) and "seal" in payload:
             self._take_off((payload["seal"],))
         self._reported = payload.get("vehicle", "")
         self._vehicle_changed |= rule is not None and rule.changes_vehicle

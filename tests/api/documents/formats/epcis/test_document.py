@@ -14,6 +14,7 @@ from comity._api.documents.formats.epcis import mapping
 from comity._api.documents.formats.epcis.crossing import MovementTracker
 from comity._api.documents.formats.epcis.document import NAMESPACES, movement_document, movement_events
 from comity._api.documents.formats.epcis.hashing import event_hash_id
+from comity._api.documents.history import read_archive
 from comity._contracts.catalogue import contract_of
 from comity._contracts.kernel.outcome import Outcome
 from tests.api import tales
@@ -35,6 +36,9 @@ from tests.api.documents.formats.epcis.document_support import (
     steps,
 )
 from tests.contracts import corridor as c
+from tests.contracts.crossings import POLICY
+from tests.odd_records import histories as h
+from tests.odd_records.borders import ProvingBorder
 
 
 def events_of(name: str) -> list[dict[str, Any]]:
@@ -115,6 +119,19 @@ def events_after(*more: tuple[str, str, dict[str, Any]], last: str) -> list[dict
             payload = {"statement": wrong, **REASON}
         way += steps((event, iss, payload))
     return movement_events(c.MRN, tales.history(way, c.MRN))
+
+
+def test_a_broken_seal_that_the_report_does_not_name_is_exported_and_no_seal_is_taken_off(tmp_path: Path) -> None:
+    border = ProvingBorder()
+    for step in (*h.recognised(h.content()), *h.departure(h.UCR), h.escort("incident", h.T1, code="01")):
+        assert border.play(step) is Outcome.ACCEPTED
+    border.export(tmp_path / "archive")
+    history = read_archive(tmp_path / "archive", POLICY, h.MRN)
+    assert border.last_statement.id.hex() in json.dumps(movement_events(h.MRN, history)[-1])
+    tracker = MovementTracker(history)
+    for entry in history.entries:
+        tracker.take(entry.statement.kind.partition(".")[2], entry, dict(entry.statement.payload))
+    assert c.SEAL in tracker.seals
 
 
 def test_an_undone_dispute_decision_does_not_count() -> None:
