@@ -25,6 +25,7 @@ _blocks = []  # (test, state, time_ms, height, inputs)
 _geneses = {}  # encoded genesis -> test
 _test, _count = "import", 0
 _init, _execute, _genesis_state = execute.BlockExecution.__init__, execute.BlockExecution.execute, execute.genesis_state
+_begin = execute.BlockExecution.begin
 
 
 def _snapshot(state):
@@ -47,6 +48,15 @@ def _capture_block(self, state, time_ms, height, **options):
     if not has_enough and (snapshot := _snapshot(state)) is not None:
         self.captured = (_test, snapshot, time_ms, height, [])
         _blocks.append(self.captured)
+
+
+def _capture_begin(self):
+    """Forget a block that cannot begin. Its test has damaged the state on purpose, or else fails."""
+    try:
+        _begin(self)
+    except Exception:
+        _blocks[:] = [each for each in _blocks if each is not self.captured]
+        raise
 
 
 def _capture_statement(self, statement, check_signature):
@@ -91,6 +101,7 @@ def _fake_statement(*fields):
 
 def pytest_configure():
     execute.BlockExecution.__init__, execute.BlockExecution.execute = _capture_block, _capture_statement
+    execute.BlockExecution.begin = _capture_begin
     execute.genesis_state = _capture_genesis
     from tests.contracts import corridor
 

@@ -4,12 +4,21 @@ from __future__ import annotations
 
 import sys
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from block_runner import Input, Result, State, changed, difference, execute, run_block, run_genesis
+from block_runner import Input, Result, State, cbor, changed, difference, execute, run_block, run_genesis, statement_of
 
 CONTRACTS_FOLDER = str(Path(execute.__file__).parent)
+# The outcome of a statement on which its contract has raised an error.
+EXECUTION_FAILED = 902
+# The only such error that is known: a derived amount does not fit a record.
+KNOWN_ERROR = "integer is out of range"
+
+
+class RecordingError(Exception):
+    """The release raises an error that nobody has explained. It is a bug, which a corpus must not hide."""
 
 
 @dataclass(eq=False, slots=True)
@@ -26,6 +35,11 @@ class Step:
     inputs: tuple[Input, ...] = ()
     result: Result | None = None
     is_novel: bool = False
+    # Whether this step or an earlier one has written records that were made under other contract versions.
+    has_foreign_records: bool = False
+
+    def __post_init__(self) -> None:
+        self.has_foreign_records |= self.parent is not None and self.parent.has_foreign_records
 
     def path(self) -> list[Step]:
         steps, step = [], self
@@ -82,7 +96,8 @@ class Tracer:
 class BlockTree:
     def __init__(self) -> None:
         self.steps: list[Step] = []
-        self.failures: Counter[str] = Counter()
+        self.left_out: Counter[str] = Counter()  # by reason
+        self.known_errors: list[Step] = []
         self.rows: set[tuple] = set()  # (contract, version, machine, state, event, outcome)
         self.places: dict[tuple, list[tuple[Step, str]]] = {}  # (contract, version, machine, state) -> block, subject
         self._code: dict[tuple, set[tuple]] = {}
@@ -98,19 +113,22 @@ class BlockTree:
     def genesis(self, day: str, encoded: bytes) -> Step | None:
         try:
             return self._add(Step(day, None, run_genesis(encoded), genesis=encoded))
-        except Exception as error:  # valid only under a test's patches
-            self.failures[type(error).__name__] += 1
+        except Exception as error:
+            if not _needs_other_release(error):
+                raise RecordingError(f"{day}: its genesis raises {error!r}") from error
+            self.left_out["a contract version that only a test has"] += 1
             return None
 
-    def reach(self, day: str, state: State, near: list[Step]) -> Step:
+    def reach(self, day: str, state: State, near: list[Step], *, has_foreign_records: bool = False) -> Step:
         """Return a step that ends in this state. If there is none, patch the most similar of `near`."""
         if known := self._states.get(hash(frozenset(state.items()))):
             return known
         parent = min(near, key=lambda step: len(step.state.items() ^ state.items()))
-        return self._add(Step(day, parent, state, patch=difference(parent.state, state)))
+        patch = difference(parent.state, state)
+        return self._add(Step(day, parent, state, patch=patch, has_foreign_records=has_foreign_records))
 
     def block(self, day: str, parent: Step, time_ms: int, height: int, inputs: tuple[Input, ...]) -> Step | None:
-        """Execute a block. Return None if the release raises an exception, which leaves nothing to compare."""
+        """Execute a block. Return None if no ledger could have its state. Raises RecordingError for any other error."""
         key = (id(parent), time_ms, height, inputs)
         if key not in self._blocks:
             self._blocks[key] = self._execute(day, parent, time_ms, height, inputs)
@@ -123,7 +141,12 @@ class BlockTree:
         try:
             result, changes = run_block(parent.state, time_ms, height, list(inputs))
         except Exception as error:
-            self.failures[f"{type(error).__name__}: {str(error)[:60]}"] += 1
+            if _needs_other_release(error):
+                self.left_out["a contract version that only a test has"] += 1
+            elif parent.has_foreign_records and _has_contradictory_deadlines(parent.state, error):
+                self.left_out["an earlier corpus writes a record that contradicts the new versions' deadlines"] += 1
+            else:
+                raise RecordingError(f"{day}: block {height} raises {error!r}") from error
             return None
         finally:
             sys.settrace(None)
@@ -133,6 +156,8 @@ class BlockTree:
         seen = self._code.setdefault((contract, parent.state.get(f"contract/{contract}")), set())
         rows = {row[:-1] for row in tracer.rows}
         step.is_novel = not (tracer.code <= seen and rows <= self.rows)
+        if EXECUTION_FAILED in result.outcomes:
+            self._note_known_error(step)
         seen |= tracer.code
         self.rows |= rows
         for row in tracer.rows:
@@ -141,3 +166,42 @@ class BlockTree:
             return self._add(step)
         self.steps.append(step)
         return step
+
+    def _note_known_error(self, step: Step) -> None:
+        """Keep a block in which a contract raises the known error, because its version must do so for ever."""
+        for given, error in _statement_errors(step):
+            if not str(error).startswith(KNOWN_ERROR):
+                raise RecordingError(f"{step.day}: {given.kind} is rejected, because it raises {error!r}") from error
+        self.known_errors.append(step)
+        step.is_novel = True
+
+
+def _statement_errors(step: Step) -> Iterator[tuple[Input, Exception | None]]:
+    """Yield each failed statement of a block with its error, which a plain execution raises instead of rejecting it."""
+    accepted = []
+    for given, outcome in zip(step.inputs, step.result.outcomes, strict=True):
+        if outcome == 0:
+            accepted.append(given)
+        elif outcome == EXECUTION_FAILED:
+            execution = execute.BlockExecution(step.parent.state, step.time_ms, step.height)
+            try:
+                for each in (*accepted, given):
+                    execution.execute(statement_of(each, step.time_ms), lambda *_: None)
+                execution.fits(execution.changes)
+            except Exception as error:
+                yield given, error
+            else:
+                yield given, None
+
+
+def _needs_other_release(error: Exception) -> bool:
+    return type(error).__name__ == "ReleaseNeeded"
+
+
+def _has_contradictory_deadlines(state: State, error: Exception) -> bool:
+    """Return whether the index of deadlines names a record that is not due then, or a row that it does not have."""
+    if type(error).__name__ == "ContractBug" and "does not match the record" in str(error):
+        return True
+    # The rows `due`, `due/HOUR` and `due/HOUR/MINUTE` each list the rows below them.
+    lists = (key for key in state if key.partition("/")[0] == "due" and key.count("/") < 3)
+    return any(f"{key}/{each}" not in state for key in lists for each in cbor.decode(state[key]))

@@ -4,6 +4,8 @@ The candidates are the blocks of the release's tests, the days of earlier corpor
 and a long silence in every state. It keeps every block that first showed some behaviour, with the blocks that lead to
 it, and some random days whole. Up to `MAX_STEPS` it then adds whole tests, the shortest first, because these hold the
 boundary values.
+
+It fails if the release raises an error on any block, except in the few cases that `block_tree` explains.
 """
 
 from __future__ import annotations
@@ -54,7 +56,10 @@ def add_earlier_days(tree: BlockTree, corpus: Path) -> None:
             steps.append(None)
         elif isinstance(content, dict):
             patch = {key: value for key, value in content.items() if value is not None or key in parent.state}
-            steps.append(tree.reach(name, changed(parent.state, patch | IN_FORCE), [parent]))
+            # The patch was made for the state that the old versions had left, and the new ones may have left another.
+            is_foreign = not all(key.startswith(("contract/", "parameter/")) for key in patch)
+            state = changed(parent.state, patch | IN_FORCE)
+            steps.append(tree.reach(name, state, [parent], has_foreign_records=is_foreign))
         else:
             steps.append(tree.block(name, parent, *content[:2], tuple(Input(*each) for each in content[2])))
 
@@ -138,8 +143,11 @@ def main(capture: str, output: str, *earlier: str) -> None:
     steps = select(tree, MAX_STEPS)
     size = Path(output).write_bytes(encode(steps))
     sys.stdout.write(f"{output}: {len(steps)} steps, {size} bytes; {len(missing_rows(tree))} table rows not taken\n")
-    for failure, count in tree.failures.most_common(20):
-        sys.stdout.write(f"left out, {count} times: {failure}\n")
+    for reason, count in tree.left_out.most_common():
+        sys.stdout.write(f"left out, {count} times: {reason}\n")
+    for step in tree.known_errors:
+        kinds = " ".join(each.kind for each in step.inputs)
+        sys.stdout.write(f"recorded as execution_failed, for a number beyond 64 bits: {kinds} in {step.day}\n")
 
 
 if __name__ == "__main__":
