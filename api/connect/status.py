@@ -11,12 +11,13 @@ A message that cannot be processed or delivered is saved in `data/dead-letters`.
 log never does. To retry an incoming dead letter, send it again. For an outgoing one, use `replay`.
 
 Metrics begin with `comity_connect_`. [The alerts](docs/examples/connect-alerts.yaml) use `failing`,
-`caught_up_timestamp_seconds`, `oldest_waiting_seconds`, `dead_letters` and `data_loss`. There are also `position`,
-`lag_entries`, `tables_lag_entries`, `waiting_messages` and `messages_total`.
+`caught_up_timestamp_seconds`, `oldest_waiting_seconds`, `dead_letters`, `data_loss` and `tables_set_aside_records`.
+There are also `position`, `lag_entries`, `tables_lag_entries`, `waiting_messages` and `messages_total`.
 """
 
 from __future__ import annotations
 
+import json
 import sqlite3
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -58,6 +59,7 @@ def read_status(config: ConnectorConfig, store: Store) -> dict[str, Any]:
             "position": position,
             "lag_entries": max(0, store.meta("ledger_size", 0) - position),
             "tables_lag_entries": config.tables and max(0, position - store.meta("tables_size", 0)),
+            "tables_set_aside": json.loads(store.meta("tables_set_aside", "[]")) if config.tables else [],
             "caught_up_s": store.meta("caught_up_s"),
             "failing": recorded_troubles(store),
             "data_loss": recorded_loss(store) or None,
@@ -111,6 +113,8 @@ class StatusCollector(Collector):
         if self._config.tables is not None:
             meaning = "Entries that were read and are not in the tables yet."
             yield GaugeMetricFamily(f"{_PREFIX}tables_lag_entries", meaning, status["tables_lag_entries"])
+            meaning = "Records of which the tables lack rows, because those could not be derived or stored."
+            yield GaugeMetricFamily(f"{_PREFIX}tables_set_aside_records", meaning, len(status["tables_set_aside"]))
         meaning = "When the connector was last at the end of the log."
         yield GaugeMetricFamily(f"{_PREFIX}caught_up_timestamp_seconds", meaning, status["caught_up_s"] or 0)
         meaning = "1 after the data folder was lost or restored, until `reconcile --repair`."

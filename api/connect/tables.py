@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from comity._api.connect.config import Tables
 from comity._api.connect.session import Session
 from comity._api.connect.store import Store
@@ -31,6 +33,9 @@ class TablesKeeper:
         has_read = self._updater.step(self._checkpoint)
         if self._store.meta("tables_size") != self._updater.size:
             self._store.set_meta("tables_size", self._updater.size)
+        set_aside = json.dumps(sorted({each.record for each in self._updater.set_aside}))
+        if self._store.meta("tables_set_aside", "[]") != set_aside:
+            self._store.set_meta("tables_set_aside", set_aside)
         return has_read and self._updater.size < self._checkpoint.size
 
     def close(self) -> None:

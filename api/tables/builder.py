@@ -9,20 +9,24 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import closing
+from functools import partial
 from typing import Any
 
 from comity._api.tables import contents, movement_rows, verdicts
 from comity._api.tables import rows as _rows
 from comity._api.tables.database import TablesDatabase
-from comity._api.tables.schema import ADDED_TABLES, LAYOUT, PREVIOUS_LAYOUTS, TABLES, Row
+from comity._api.tables.replay import take_from_replay
+from comity._api.tables.schema import LAYOUT, TABLES, Row
+from comity._api.tables.set_aside import CURRENT, ENTRY_PREFIX, IMPORT_PREFIX, TRADE, RowGuard, TableRows
 from comity._contracts.audit.traced_execution import ChangedRecord, TracedExecution
-from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.escort.record import Movement
 from comity._contracts.execute import genesis_state
 from comity._contracts.kernel.machine import AGENCY, OFFICER, REGISTRAR, SYSTEM
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
+from comity._contracts.release_history import current_release
 from comity._ledger.archive.export import TileSource
 from comity._ledger.archive.verified_blocks import Block, verified_blocks
 from comity._ledger.errors import Misuse, Untrue
@@ -37,6 +41,13 @@ _CONVERTERS: dict[type, Callable[[Any, _rows.Source], _rows.Rows]] = {
     Movement: movement_rows.of_movement,
     OfficialDocument: _rows.of_document,
     Participant: _rows.of_participant,
+}
+# The tables that each converter fills. The first column of their keys is the record's subject.
+_CURRENT_TABLES: dict[type, tuple[str, ...]] = {
+    Declaration: ("declarations",),
+    Movement: ("movements", "balances", "weighings", "causes", "loads"),
+    OfficialDocument: ("documents",),
+    Participant: ("participants",),
 }
 
 
@@ -53,10 +64,10 @@ def update_tables(
     Raises Untrue if the log is not the one that the tables were built from, or not that of the checkpoint.
     """
     start = position = database.position
-    if database.setting("layout") in PREVIOUS_LAYOUTS:
+    if database.needs_replay:
         most = checkpoint.size if until is None else until - start.size
         read = _continue_upgrade(database, source, checkpoint, progress, most)
-        if database.setting("layout") in PREVIOUS_LAYOUTS:
+        if database.needs_replay:
             return read
     for blocks, reached in verified_blocks(source, checkpoint, start, until=until, bundles=_BUNDLES_A_BATCH):
         with database.transaction():
@@ -66,7 +77,7 @@ def update_tables(
             for block in blocks:
                 batch.execute(block)
             batch.store()
-            database.set(size=reached.size, frontier=reached.frontier)
+            database.set(size=reached.size, frontier=reached.frontier, release=current_release())
         position = reached
         if progress is not None:
             progress(position.size, checkpoint.size)
@@ -80,10 +91,10 @@ def _continue_upgrade(
     progress: Callable[[int, int], None] | None,
     most_entries: int,
 ) -> int:
-    """Go on with the upgrade of a file from the previous layout, and return how many entries were read.
+    """Go on with the upgrade of a file that another release wrote, and return how many entries were read.
 
-    The log is executed again in a second file, from which the added tables and columns are then copied. So the old
-    rows stay complete meanwhile and keep what came from files, and an interrupted upgrade resumes.
+    The log is executed again in a second file, from which whatever is missing is then copied. So the old rows stay
+    complete meanwhile and keep what came from files, and an interrupted upgrade resumes.
     """
     position, path = database.position, database.upgrade_path
     if checkpoint.size < position.size:
@@ -94,20 +105,15 @@ def _continue_upgrade(
                 again.clear()
             until = min(position.size, again.position.size + most_entries)
             read = update_tables(again, source, checkpoint, progress, until=until)
-            if until < position.size:
+            if until < position.size or again.needs_replay:
                 return read
             if again.position != position:
                 raise Untrue("log_differs", f"the first {position.size} entries are not those of the tables")
             with database.transaction():
                 if database.position != position:
                     raise Misuse(f"{database.path}: another process is updating these tables")
-                for table in map(TABLES.__getitem__, ADDED_TABLES):
-                    database.write(table, (dict(zip(table.names, row, strict=True)) for row in again.rows(table)))
-                if database.unfilled_columns.keys() & {"versions", "goods"}:
-                    contents.read_files_again(database)
-                contents.copy_imports(database, again)
-                database.fill_columns(again)
-                database.set(layout=LAYOUT)
+                take_from_replay(database, again)
+                database.set(layout=LAYOUT, release=current_release())
     except Untrue:
         path.unlink()  # it may hold another history, which would make every later attempt fail
         raise
@@ -124,6 +130,7 @@ class _Batch:
 
     def __init__(self, database: TablesDatabase) -> None:
         self._database = database
+        self._guard = RowGuard(database)
         self._values: dict[str, bytes | None] = {}
         self._changes: dict[str, bytes | None] = {}
         self._records: dict[tuple[str, str], tuple[object, _rows.Source]] = {}
@@ -153,85 +160,87 @@ class _Batch:
         execution = TracedExecution(self, record.time_ms, record.height)
         execution.begin()
         # A deadline has no statement: the block record proves it.
-        self._note(execution.take_changed(), None, _rows.Source(record.first + len(statements), None, record.time_ms))
+        deadlines = _rows.Source(record.first + len(statements), None, record.time_ms)
+        self._note(execution.take_changed(), None, None, deadlines)
         for index, statement in enumerate(statements, record.first):
             outcome = execution.execute(statement, _skip_signature)
             if outcome is not Outcome.ACCEPTED:
                 raise Untrue("not_executed", f"entry {index}: this release gives {outcome.fact}; upgrade Comity")
             source = _rows.Source(index, statement.id, record.time_ms)
-            changed = execution.take_changed()
-            self._note(changed, statement, source)
-            self._note_statement(statement, execution.participant(statement.iss), changed, source)
+            self._note(execution.take_changed(), statement, execution.participant(statement.iss), source)
         self._apply(execution.changes)
 
     def _apply(self, changes: Mapping[str, bytes | None]) -> None:
         self._values.update(changes)
         self._changes.update(changes)
 
-    def _add(self, rows: _rows.Rows) -> None:
-        for table, row in rows:
+    def _add(self, rows: TableRows | None) -> None:
+        for table, row in rows or ():
             self._rows[table].append(row)
 
-    def _note(self, changed: list[ChangedRecord], statement: Statement | None, source: _rows.Source) -> None:
+    def _note(
+        self,
+        changed: list[ChangedRecord],
+        statement: Statement | None,
+        signer: Participant | None,
+        source: _rows.Source,
+    ) -> None:
         for each in changed:
             record = each.record
             self._records[each.contract.name, each.subject] = record, source
-            if isinstance(record, Movement):
-                self._add(movement_rows.of_change(record, statement, source))
-            elif isinstance(record, Declaration) and statement is not None and statement.sub == record.ucr:
+            rows = partial(_rows_of_entry, each, statement, signer, source)
+            self._add(self._guard.derive(each.key, f"{ENTRY_PREFIX}{source.entry}", source.columns(), rows))
+            if isinstance(record, Declaration) and statement is not None and statement.sub == record.ucr:
                 self._write_imports(record, source)
-                if self._is_new_version(record):
-                    contents.add_version(self._database, record, source)
+                self._write_version(record, source)
 
     def _write_imports(self, record: Declaration, source: _rows.Source) -> None:
         """Write the import declarations that the source has changed. A corrected number replaces the wrong one."""
         if not record.imports:
             return
-        database, table = self._database, TABLES["imports"]
+        key = declaration_key(record.ucr)
         query = "SELECT number FROM imports WHERE ucr = ?"
-        written = {number for (number,) in database.sql.execute(query, (record.ucr,))}
-        for number in sorted(written - {each.number for each in record.imports}):
-            database.delete(table, ucr=record.ucr, number=number)
-            contents.forget_import(database, record.ucr, number)
+        written = {number for (number,) in self._database.sql.execute(query, (record.ucr,))}
+        known = written.union(self._guard.parts(key, IMPORT_PREFIX))
+        for number in sorted(known - {each.number for each in record.imports}):
+            contents.delete_import(self._database, record.ucr, number)
+            self._guard.forget(key, IMPORT_PREFIX + number)
         for declared in record.imports:
             is_changed = source.statement in (declared.since_statement, declared.figures_statement)
             if is_changed or declared.number not in written:
-                contents.write_import(database, _rows.of_import(record, declared, source), declared.figures)
+                contents.add_import(self._database, self._guard, record, declared, source)
+
+    def _write_version(self, record: Declaration, source: _rows.Source) -> None:
+        written = self._versions.get(record.ucr)
+        if written is None:
+            query = "SELECT coalesce(max(version), 0) FROM versions WHERE ucr = ?"
+            (written,) = self._database.sql.execute(query, (record.ucr,)).fetchone()
+        if record.version > written and contents.add_version(self._database, self._guard, record, source):
+            written = record.version
+        self._versions[record.ucr] = written
 
     def _write_trade(self, record: Declaration, source: _rows.Source) -> None:
-        rows = list(_rows.of_trade(record, source))
+        def lines() -> _rows.Rows:
+            return (("trade", row) for row in _rows.of_trade(record, source))
+
+        rows = self._guard.derive(declaration_key(record.ucr), TRADE, source.columns(), lines) or []
         written = self._database.sql.execute("SELECT heading FROM trade WHERE ucr = ?", (record.ucr,))
-        for heading in sorted({heading for (heading,) in written} - {row["heading"] for row in rows}):
+        for heading in sorted({heading for (heading,) in written} - {row["heading"] for _, row in rows}):
             self._database.delete(TABLES["trade"], ucr=record.ucr, heading=heading)
-        self._rows["trade"] += rows
+        self._add(rows)
 
-    def _note_statement(
-        self, statement: Statement, signer: Participant | None, changed: list[ChangedRecord], source: _rows.Source
-    ) -> None:
-        if signer is None:
-            return
-        for each in changed:
-            if each.subject != statement.sub or not statement.kind.startswith(f"{each.contract.name}."):
-                continue
-            self._add(_rows.of_control(statement, signer.authority, each.record, source))
-            if not _DECIDING_ROLES.isdisjoint(signer.roles):
-                version = getattr(each.record, "version", None)
-                self._rows["decisions"].append(
-                    _rows.of_decision(statement, signer.authority, each.state, version, source)
-                )
-
-    def _is_new_version(self, record: Declaration) -> bool:
-        known = self._versions.get(record.ucr)
-        if known is None:
-            query = "SELECT coalesce(max(version), 0) FROM versions WHERE ucr = ?"
-            (known,) = self._database.sql.execute(query, (record.ucr,)).fetchone()
-        self._versions[record.ucr] = record.version
-        return record.version > known
+    def _write_current(self, key: str, record: object, source: _rows.Source) -> None:
+        """Write the rows that show a record as it stands now. If that fails, its outdated rows must not stay."""
+        rows = self._guard.derive(key, CURRENT, source.columns(), partial(_CONVERTERS[type(record)], record, source))
+        if rows is None:
+            for table in map(TABLES.__getitem__, _CURRENT_TABLES[type(record)]):
+                self._database.delete(table, **{table.key[0]: key.partition("/")[2]})
+        self._add(rows)
 
     def store(self) -> None:
-        for record, source in self._records.values():
-            if convert := _CONVERTERS.get(type(record)):
-                self._add(convert(record, source))
+        for (contract, subject), (record, source) in self._records.items():
+            if type(record) in _CONVERTERS:
+                self._write_current(f"{contract}/{subject}", record, source)
             if isinstance(record, Declaration):
                 self._write_trade(record, source)
         for table, rows in self._rows.items():
@@ -240,3 +249,18 @@ class _Batch:
         self._database.write_state(self._changes)
         for mrn in affected:
             verdicts.update_verdict(self._database, mrn)
+
+
+def _rows_of_entry(
+    changed: ChangedRecord, statement: Statement | None, signer: Participant | None, source: _rows.Source
+) -> _rows.Rows:
+    """Yield what a statement or a deadline adds to the history of one record that it has changed."""
+    if isinstance(changed.record, Movement):
+        yield from movement_rows.of_change(changed.record, statement, source)
+    if statement is None or signer is None:
+        return
+    if changed.subject == statement.sub and statement.kind.startswith(f"{changed.contract.name}."):
+        yield from _rows.of_control(statement, signer.authority, changed.record, source)
+        if not _DECIDING_ROLES.isdisjoint(signer.roles):
+            version = getattr(changed.record, "version", None)
+            yield "decisions", _rows.of_decision(statement, signer.authority, changed.state, version, source)

@@ -6,14 +6,19 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from comity._api.tables.contents import IMPORT_PREFIX
 from comity._api.tables.database import TablesDatabase, quoted
-from comity._api.tables.schema import TABLES, Table
+from comity._api.tables.schema import SET_ASIDE, TABLES, Table
+from comity._api.tables.set_aside import FILES_PREFIX, IMPORT_PREFIX
 
 # The rows of a version that names a file depend on whether the file is at hand, which the log does not say.
 _WITHOUT_FILES = "(ucr, version) NOT IN (SELECT ucr, version FROM _contents)"
 _UNSEALED_IMPORTS = f"(ucr, '{IMPORT_PREFIX}' || number) NOT IN (SELECT ucr, version FROM _contents)"
-_CONDITIONS = {"versions": _WITHOUT_FILES, "goods": _WITHOUT_FILES, "imports": _UNSEALED_IMPORTS}
+_CONDITIONS = {
+    "versions": _WITHOUT_FILES,
+    "goods": _WITHOUT_FILES,
+    "imports": _UNSEALED_IMPORTS,
+    SET_ASIDE: f"part NOT GLOB '{FILES_PREFIX}*'",
+}
 
 
 def compare_rows(

@@ -29,18 +29,22 @@ import json
 import time
 from array import array
 from collections.abc import Iterator, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
+from itertools import groupby
+from operator import itemgetter
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.opening import open_sealed
 from comity._api.tables import rows
-from comity._api.tables.database import TablesDatabase
-from comity._api.tables.schema import TABLES, Row
+from comity._api.tables.database import TablesDatabase, quoted
+from comity._api.tables.schema import SOURCE_COLUMNS, TABLES, Row
+from comity._api.tables.set_aside import FILES_PREFIX, IMPORT_PREFIX, VERSION_PREFIX, RowGuard, TableRows
+from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
 from comity._contracts.declaration.private_fields import ENVELOPE
-from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._ledger import cbor
 from comity._ledger.errors import LedgerError
 
@@ -49,8 +53,7 @@ if TYPE_CHECKING:
 
 # A value of `pending`: the rows must be written again even if they come from the same files.
 _OUTDATED = 2
-# In `_contents`, the sealed figures of an import have this prefix and the import's number in place of a version.
-IMPORT_PREFIX = "import "
+_CONTENT_COLUMNS = "ucr, version, content, facts, envelope, goods_list"
 
 
 class FileErased(Exception):
@@ -120,26 +123,54 @@ class GatewayFiles:
             number = page[-1]["number"]
 
 
-def add_version(database: TablesDatabase, record: Declaration, source: rows.Source) -> None:
-    """Write the rows of a declaration's present version as they stand on the ledger. Call it in a transaction."""
+def add_version(database: TablesDatabase, guard: RowGuard, record: Declaration, source: rows.Source) -> bool:
+    """Write the rows of a declaration's present version as they stand on the ledger, unless they are set aside.
+
+    Return whether they were written. Call it in a transaction.
+    """
     signed = record.content.payload()
     statement = record.content_statement
     facts: Row = {"ucr": record.ucr, "version": record.version, **source.columns()}
     facts["content_statement"] = None if statement is None else statement.hex()
-    _write_rows(database, facts, signed, "sealed" if ENVELOPE in signed else "none")
+    derive = partial(_version_rows, facts, signed, "sealed" if ENVELOPE in signed else "none")
+    derived = guard.derive(declaration_key(record.ucr), f"{VERSION_PREFIX}{record.version}", source.columns(), derive)
+    if derived is None:
+        return False
+    _write_rows(database, derived)
     if ENVELOPE in signed or LISTED in signed:
         files = signed.get(ENVELOPE), signed[LISTED]["sha256"] if LISTED in signed else None
         # Without keys an envelope adds nothing. New keys make every version pending.
         pending = LISTED in signed or bool(database.setting("keys"))
         database.sql.execute(
-            "INSERT INTO _contents (ucr, version, content, facts, envelope, goods_list, pending) "
-            "VALUES (?, ?, ?, ?, ?, ?, ?)",
+            f"INSERT INTO _contents ({_CONTENT_COLUMNS}, pending) VALUES (?, ?, ?, ?, ?, ?, ?)",
             (record.ucr, record.version, cbor.encode(signed), json.dumps(facts), *files, pending),
         )
+    return True
+
+
+def add_import(
+    database: TablesDatabase, guard: RowGuard, record: Declaration, declared: ImportDeclaration, source: rows.Source
+) -> None:
+    """Write an import's row, or remove it if it is set aside. Call it in a transaction."""
+
+    def derive() -> rows.Rows:
+        yield "imports", rows.of_import(record, declared, source)
+
+    derived = guard.derive(declaration_key(record.ucr), IMPORT_PREFIX + declared.number, source.columns(), derive)
+    if derived is None:
+        delete_import(database, record.ucr, declared.number)
+    else:
+        write_import(database, derived[0][1], declared.figures)
+
+
+def delete_import(database: TablesDatabase, ucr: str, number: str) -> None:
+    database.delete(TABLES["imports"], ucr=ucr, number=number)
+    forget_import(database, ucr, number)
 
 
 def write_import(database: TablesDatabase, row: Row, figures: bytes | None) -> None:
     """Write an import's row. An opened value stays as long as its figures do. Call it in a transaction."""
+    # In `_contents`, an import has this in place of a version.
     key = row["ucr"], f"{IMPORT_PREFIX}{row['number']}"
     facts = json.dumps(row)
     update = "UPDATE _contents SET facts = ? WHERE ucr = ? AND version = ? AND content = ?"
@@ -163,7 +194,8 @@ def forget_import(database: TablesDatabase, ucr: str, number: str) -> None:
     key = ucr, IMPORT_PREFIX + number
     if database.sql.execute("SELECT 1 FROM _contents WHERE ucr = ? AND version = ? AND has_envelope", key).fetchone():
         _note_removal(database)
-    database.sql.execute("DELETE FROM _contents WHERE ucr = ? AND version = ?", key)
+    if database.sql.execute("DELETE FROM _contents WHERE ucr = ? AND version = ?", key).rowcount:
+        RowGuard(database).forget(declaration_key(ucr), FILES_PREFIX + IMPORT_PREFIX + number)
 
 
 def copy_imports(database: TablesDatabase, rebuilt: TablesDatabase) -> None:
@@ -176,18 +208,46 @@ def copy_imports(database: TablesDatabase, rebuilt: TablesDatabase) -> None:
         write_import(database, row, sealed[0] if sealed else None)
 
 
+def copy_missing_versions(database: TablesDatabase, rebuilt: TablesDatabase, ucr: str) -> None:
+    """Take the versions of a declaration that these tables lack from tables of the same entries."""
+    query = "SELECT version FROM versions WHERE ucr = ?"
+    missing = set(rebuilt.sql.execute(query, (ucr,))) - set(database.sql.execute(query, (ucr,)))
+    condition = "WHERE ucr = ? AND version = ?"
+    for (version,) in sorted(missing):
+        for table in (TABLES["versions"], TABLES["goods"]):
+            found = rebuilt.sql.execute(f"SELECT {quoted(table.names)} FROM {table.name} {condition}", (ucr, version))
+            database.write(table, (dict(zip(table.names, row, strict=True)) for row in found))
+        found = rebuilt.sql.execute(f"SELECT {_CONTENT_COLUMNS} FROM _contents {condition}", (ucr, version))
+        database.sql.executemany(f"INSERT INTO _contents ({_CONTENT_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?)", found)
+
+
 def _note_removal(database: TablesDatabase) -> None:
     database.set(needs_scrub=1, removals=database.setting("removals", 0) + 1)
 
 
-def read_files_again(database: TablesDatabase) -> None:
-    """Have `complete_contents` rewrite the rows that came from files: the log cannot fill their new columns."""
-    database.sql.execute("UPDATE _contents SET pending = ?, tried_s = 0 WHERE has_envelope OR has_list", (_OUTDATED,))
+def read_files_again(database: TablesDatabase, ucr: str | None = None) -> None:
+    """Have `complete_contents` rewrite the rows that came from files, or all that name a file in one declaration."""
+    condition = "has_envelope OR has_list" if ucr is None else "ucr = :ucr"
+    update = f"UPDATE _contents SET pending = :pending, tried_s = 0 WHERE {condition}"
+    database.sql.execute(update, {"pending": _OUTDATED, "ucr": ucr})
 
 
-def _write_rows(database: TablesDatabase, facts: Row, content: Mapping[str, Any], sealed_fields: str) -> None:
-    database.write(TABLES["versions"], [rows.of_version(facts, content, sealed_fields)])
-    database.write(TABLES["goods"], rows.of_goods(facts, content))
+def _version_rows(facts: Row, content: Mapping[str, Any], sealed_fields: str) -> rows.Rows:
+    yield "versions", rows.of_version(facts, content, sealed_fields)
+    yield from (("goods", row) for row in rows.of_goods(facts, content))
+
+
+def _rows_of_content(facts: Row, content: Mapping[str, Any], sealed_fields: str) -> rows.Rows:
+    """Yield the row of an import, or the rows of a version."""
+    if "number" in facts:
+        yield "imports", facts | rows.import_value(content)
+    else:
+        yield from _version_rows(facts, content, sealed_fields)
+
+
+def _write_rows(database: TablesDatabase, derived: TableRows) -> None:
+    for table, pairs in groupby(derived, itemgetter(0)):
+        database.write(TABLES[table], (row for _, row in pairs))
 
 
 def complete_contents(
@@ -250,26 +310,33 @@ class _ContentWriter:
             sealed_fields = "erased" if ENVELOPE in signed else "none"
         except LedgerError:
             unreadable = True
-        has = [int(sealed_fields == "opened"), int(LISTED in signed and content is not signed)]
         database = self._database
         with database.transaction():
+            owner = f"{IMPORT_PREFIX}{facts['number']}" if is_import else f"{VERSION_PREFIX}{facts['version']}"
+            source = {name: facts[name] for name in SOURCE_COLUMNS}
+            derive = partial(_rows_of_content, facts, content, sealed_fields)
+            derived = RowGuard(database).derive(declaration_key(ucr), FILES_PREFIX + owner, source, derive)
+            if derived is None:
+                # The signed content alone has given rows before. They replace any values from files.
+                content = signed
+                sealed_fields = "sealed" if sealed_fields == "opened" else sealed_fields
+                derived = list(_rows_of_content(facts, signed, sealed_fields))
+            has = [int(sealed_fields == "opened"), int(LISTED in signed and content is not signed)]
             database.sql.execute(
                 "UPDATE _contents SET (has_envelope, has_list, pending, unreadable, tried_s) = (?, ?, ?, ?, ?) "
                 "WHERE rowid = ?",
                 (*has, pending, unreadable, int(time.time()), rowid),
             )
             is_unchanged = has == had and not is_outdated
-            if is_import:
-                if is_unchanged:
-                    return
-                database.write(TABLES["imports"], [facts | rows.import_value(content)])
-            else:
+            if not is_import:
                 key = (ucr, facts["version"])
                 query = "SELECT sealed_fields FROM versions WHERE ucr = ? AND version = ?"
-                if is_unchanged and database.sql.execute(query, key).fetchone() == (sealed_fields,):
-                    return
-                database.sql.execute("DELETE FROM goods WHERE ucr = ? AND version = ?", key)
-                _write_rows(database, facts, content, sealed_fields)
+                is_unchanged = is_unchanged and database.sql.execute(query, key).fetchone() == (sealed_fields,)
+                if not is_unchanged:
+                    database.sql.execute("DELETE FROM goods WHERE ucr = ? AND version = ?", key)
+            if is_unchanged:
+                return
+            _write_rows(database, derived)
             if any(had):
                 _note_removal(database)
 

@@ -17,6 +17,8 @@ from typing import Any
 
 from comity._api.tables.migration import migrate_rows
 from comity._api.tables.schema import LAYOUT, PREVIOUS_LAYOUTS, TABLES, Kind, Row, Table
+from comity._api.tables.set_aside import missing_parts
+from comity._contracts.release_history import current_release
 from comity._ledger.archive.verified_blocks import LogPosition
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.errors import Misuse
@@ -111,6 +113,18 @@ class TablesDatabase:
             migrate_rows(self)
             # A copy is filled again, with the new columns.
             self.set(layout=PREVIOUS_LAYOUTS[0], instance=secrets.token_hex(16))
+
+    @property
+    def has_previous_layout(self) -> bool:
+        return self.setting("layout") in PREVIOUS_LAYOUTS
+
+    @property
+    def needs_replay(self) -> bool:
+        """Whether the log must be executed again: for a new layout, or for what another release has set aside."""
+        if self.has_previous_layout:
+            return True
+        with self._as_os_errors():
+            return self.setting("release") != current_release() and bool(missing_parts(self))
 
     @property
     def unfilled_columns(self) -> dict[str, list[str]]:
@@ -216,7 +230,7 @@ class TablesDatabase:
         statement = f'INSERT OR REPLACE INTO "{table.name}" ({quoted(names)}) VALUES ({", ".join("?" * len(names))})'
         self.sql.executemany(statement, (tuple(map(row.get, names)) for row in rows))
 
-    def amend(self, table: Table, column: str, value: str | None, **key: int | str) -> None:
+    def amend(self, table: Table, column: str, value: int | str | None, **key: int | str) -> None:
         """Set one column of the rows with this key. A row that changes is written anew, so that it reaches a copy."""
         condition = " AND ".join(f'"{name}" = ?' for name in key)
         query = f'SELECT {quoted(table.names)} FROM "{table.name}" WHERE {condition} AND "{column}" IS NOT ?'

@@ -16,10 +16,12 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 8
+LAYOUT = 9
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7)
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8)
 ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings")
+# The table that names what the others lack.
+SET_ASIDE = "set_aside"
 # The columns of `loads` that have the account of the goods.
 ACCOUNT_COLUMNS = ("under_way_g", "crossed_g", "breach_g", "returned_g", "destroyed_g", "missing_g")
 
@@ -28,7 +30,6 @@ SOURCE_COLUMNS = ("entry", "statement", "recorded_at")
 Row = dict[str, int | str | None]
 
 _EPOCH = datetime.datetime(1970, 1, 1)
-_LATEST_MS = 253_402_300_799_999  # the end of the year 9999
 
 
 class Kind(Enum):
@@ -60,7 +61,7 @@ class Table:
 @lru_cache(4096)
 def time_text(time_ms: int) -> str:
     """Return a time in UTC as SQLite, PostgreSQL and spreadsheets read it."""
-    time = _EPOCH + datetime.timedelta(milliseconds=min(max(time_ms, 0), _LATEST_MS))
+    time = _EPOCH + datetime.timedelta(milliseconds=time_ms)
     return time.isoformat(" ", "milliseconds")
 
 
@@ -214,5 +215,6 @@ TABLES = {
             "",
             "authority roles description post valid_keys keys_expire_at enrolled_by enrolled_at",
         ),
+        _table(SET_ASIDE, "a part of a record that the other tables lack", "record part", "", "reason"),
     )
 }

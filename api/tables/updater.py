@@ -11,7 +11,7 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.tables.builder import update_tables
 from comity._api.tables.contents import GatewayFiles, complete_contents
 from comity._api.tables.database import TablesDatabase
-from comity._api.tables.schema import LAYOUT
+from comity._api.tables.set_aside import MissingPart, missing_parts
 from comity._ledger.tlog.checkpoint import Checkpoint
 
 if TYPE_CHECKING:
@@ -47,6 +47,7 @@ class TablesUpdater:
             self._postgres = PostgresCopy(target.postgres, target.schema, writer_name(target.sqlite))
         # The number of entries that the final destination has. While an upgrade is under way, it lacks whole tables.
         self.size = 0
+        self.set_aside: list[MissingPart] = []
 
     def step(self, checkpoint: Checkpoint) -> bool:
         """Move towards a verified checkpoint, and return whether any entries were read."""
@@ -57,7 +58,9 @@ class TablesUpdater:
         complete_contents(database, GatewayFiles(self._client), self._target.keys, retry_s=_FILE_RETRY_S)
         if self._postgres is not None:
             self._postgres.update(database)
-        self.size = database.position.size if database.setting("layout") == LAYOUT else 0
+        self.size = 0 if database.needs_replay else database.position.size
+        with database.transaction(write=False):
+            self.set_aside = missing_parts(database)
         return read > 0
 
     def close(self) -> None:

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping
 
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.rows import joined
-from comity._api.tables.schema import TABLES
+from comity._api.tables.schema import SOURCE_COLUMNS, TABLES, Row
+from comity._api.tables.set_aside import VERDICT, RowGuard, contain
 from comity._contracts.audit.dependent_movements import dependent_movements
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.changeover import timeline_of
@@ -52,21 +53,40 @@ def affected_movements(database: TablesDatabase, changes: Mapping[str, bytes | N
 def _changes_standing(before: bytes | None, after: bytes | None) -> bool:
     """Every truck changes its permit's record, but that seldom matters to the other trucks."""
 
-    def standing(raw: bytes) -> tuple[object, ...]:
-        document = OfficialDocument.decode(raw)
+    def standing(document: OfficialDocument) -> tuple[object, ...]:
         return document.history, document.recognition, document.notes, bool(of_overdraft(document))
 
-    return before is not None and after is not None and standing(before) != standing(after)
+    if before is None or after is None:
+        return False
+    documents = OfficialDocument.decode(before), OfficialDocument.decode(after)
+    try:
+        return standing(documents[0]) != standing(documents[1])
+    except Exception as error:
+        contain(error)
+        return True  # each verdict that meets the same error is then set aside
 
 
 def update_verdict(database: TablesDatabase, mrn: str) -> None:
+    """Write a movement's verdict and second sources. If they cannot be derived, they are emptied and set aside."""
     state = _StoredState(database)
     record = load_movement(WorkingSet(state), mrn)
     if record is None:
         return
-    database.amend(TABLES["movements"], "in_order", verdict_of(summarise_in_state(record, state).remarks), mrn=mrn)
-    for (number,) in database.sql.execute("SELECT finding FROM findings WHERE mrn = ?", [mrn]).fetchall():
-        database.amend(TABLES["findings"], "second_source", _second_source(record, number), mrn=mrn, finding=number)
+    numbers = [number for (number,) in database.sql.execute("SELECT finding FROM findings WHERE mrn = ?", [mrn])]
+    query = f"SELECT {', '.join(SOURCE_COLUMNS)} FROM movements WHERE mrn = ?"
+    source = dict(zip(SOURCE_COLUMNS, database.sql.execute(query, [mrn]).fetchone() or (), strict=False))
+
+    def cells() -> Iterator[tuple[str, Row]]:
+        yield "movements", {"in_order": verdict_of(summarise_in_state(record, state).remarks)}
+        for number in numbers:
+            yield "findings", {"second_source": _second_source(record, number)}
+
+    derived = RowGuard(database).derive(movement_key(mrn), VERDICT, source, cells)
+    empty: list[Row] = [{}] * (1 + len(numbers))
+    movement, *findings = empty if derived is None else [row for _, row in derived]
+    database.amend(TABLES["movements"], "in_order", movement.get("in_order"), mrn=mrn)
+    for number, finding in zip(numbers, findings, strict=True):
+        database.amend(TABLES["findings"], "second_source", finding.get("second_source"), mrn=mrn, finding=number)
 
 
 def _second_source(record: Movement, number: int) -> str | None:

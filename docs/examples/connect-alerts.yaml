@@ -36,3 +36,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The data folder of {{ $labels.instance }} was lost or restored: run comity connect reconcile"
+      - alert: ComityConnectorTablesLackRecords
+        expr: comity_connect_tables_set_aside_records > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The tables of {{ $labels.instance }} lack records: their table set_aside says which, and why"

@@ -48,6 +48,8 @@ class CheckedStore:
         self._path = path
         self._secret = secret
         self._pending: dict[bytes, bytes | None] = {}
+        # Within `undone_on_error`: the keys that were put, and the pending values that they had before, if any.
+        self._undo: dict[bytes, tuple[bytes | None, ...]] | None = None
         self._node = lru_cache(_CACHED_NODES)(self._read_node)
         with self._translated_errors():
             self._database = sqlite3.connect(path or "", timeout=_LOCK_WAIT_S, isolation_level=None)
@@ -73,7 +75,25 @@ class CheckedStore:
 
     def put(self, key: bytes, value: bytes | None) -> None:
         """Set a key, or remove it with None."""
+        if self._undo is not None and key not in self._undo:
+            self._undo[key] = (self._pending[key],) if key in self._pending else ()
         self._pending[key] = value
+
+    @contextmanager
+    def undone_on_error(self) -> Iterator[None]:
+        """Undo the writes of the `with` block if it raises an error. The block must not flush, commit or nest."""
+        undo = self._undo = {}
+        try:
+            yield
+        except BaseException:
+            for key, before in undo.items():
+                if before:
+                    self._pending[key] = before[0]
+                else:
+                    del self._pending[key]
+            raise
+        finally:
+            self._undo = None
 
     def iterate(self, start: bytes, stop: bytes, *, reverse: bool = False) -> Iterator[_Pair]:
         """Yield the pairs with `start` <= key < `stop`, as of the last `flush` or `commit`."""

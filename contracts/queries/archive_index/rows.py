@@ -17,6 +17,8 @@ SCALES = b"w"
 SHARE, PASSAGE, TALLY = b"o", b"a", b"y"
 # What `terms` keeps.
 FIRST_ENTRY, TERMS, MENTIONS, FRAGMENTS, BLOCKS = (bytes((each,)) for each in b"fnmrb")
+# The parts of records that the index lacks, and the statements whose dwell times are still to be measured.
+SET_ASIDE, UNMEASURED = b"x", b"u"
 
 NUMBER_BYTES = 8
 # Greater than any rest of a key: neither UTF-8 nor a number here begins with this byte.
@@ -29,6 +31,13 @@ def number(value: int) -> bytes:
 
 def texts(*parts: str) -> bytes:
     return "".join(f"{part}\x00" for part in parts).encode()
+
+
+def checked_texts(*parts: str) -> bytes:
+    """Return `texts` for a key that is stored. Raises ValueError unless `split_texts` would give the parts back."""
+    if not all(type(part) is str and "\x00" not in part for part in parts):
+        raise ValueError("key of the index: expected texts without NUL")
+    return texts(*parts)
 
 
 def split_texts(raw: bytes) -> list[str]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from comity._contracts.queries import search
 from comity._contracts.queries.archive_index import rows as table
-from comity._contracts.queries.archive_index.rows import LAST, NUMBER_BYTES, number, texts
+from comity._contracts.queries.archive_index.rows import LAST, NUMBER_BYTES, checked_texts, number, texts
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.archive.checked_store import CheckedStore
 from comity._ledger.statement import Statement
@@ -22,7 +22,7 @@ def add_terms(store: CheckedStore, statement: Statement, entry: int) -> None:
         store.put(subject_key, first := number(entry))
     position = first + f"{statement.kind.partition('.')[0]}/{statement.sub}".encode()
     for term in search_terms(statement.kind, statement.sub, statement.payload, statement.iss):
-        name = texts(*term)
+        name = checked_texts(*term)
         store.put(table.MENTIONS + name + position, number(entry))
         if store.get(table.TERMS + name) is None:
             store.put(table.TERMS + name, b"")

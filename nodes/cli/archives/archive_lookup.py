@@ -18,6 +18,7 @@ from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_qu
 from comity._api.protocol.problems import Problem
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.catalogue import read_record
+from comity._contracts.queries.archive_index.set_aside import SEARCH_TERMS
 from comity._contracts.views import declaration_view
 from comity._ledger.audit.state import SpillingCache
 from comity._nodes.cli.archives.index import IndexedArchive
@@ -72,6 +73,10 @@ class ArchiveLookup:
             page = asyncio.run(look_up(_ArchiveSource(self), _UnrestrictedAccess(), _READER, questions, at, page_items))
             yield from page.found
             at = page.next
+
+    def name_missing(self) -> dict[str, list[str]]:
+        """Warn of each record that a search may miss. Return the member that names them in JSON, if any."""
+        return self._archive.name_missing(SEARCH_TERMS)
 
     def certificate(self, mrn: str) -> bytes:
         """Build and verify the crossing certificate of a movement."""

@@ -37,7 +37,7 @@ def write_audited_tables(
     """Write the tables of exactly the audited entries, and return the number of rows in each file."""
     from comity._ledger.errors import LedgerError
     from comity._ledger.tlog.checkpoint import Checkpoint
-    from comity._nodes.cli.archives.tables import TableRequest, write_tables
+    from comity._nodes.cli.archives.tables import TableRequest, warn_of_set_aside, write_tables
 
     if folder is None or coverage is None or report.origin is None or report.root is None:
         return {}
@@ -49,6 +49,7 @@ def write_audited_tables(
     except (LedgerError, OSError) as error:
         unwritten.append(f"{folder}: no tables were written: {error}")
         return {}
+    warn_of_set_aside(result.set_aside)
     return {folder / name: rows for name, rows in result.files.items()}
 
 

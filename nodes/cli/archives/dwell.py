@@ -65,6 +65,7 @@ def dwell_command(
     before a past period does.
     """
     from comity._contracts.queries import dwell
+    from comity._contracts.queries.archive_index.set_aside import DWELL_TIMES
     from comity._nodes.cli.archives.index import IndexedArchive
 
     utc_offset_min = chosen_days(first, last, utc_offset_min).utc_offset_min
@@ -81,8 +82,10 @@ def dwell_command(
 
     with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
         first_day, last_day, within = archive.ask(question)
+        missing = archive.name_missing(DWELL_TIMES)
     found = dwell.figures(within, utc_offset_min)
     shown = dwell.document(archive.checkpoint.origin, archive.size, first_day, last_day, post, found, utc_offset_min)
+    shown |= missing
     coverage = Coverage.of_days(first, last, archive.reach_ms, utc_offset_min)
     with coverage.stated(as_json, allow_partial or size is not None):
         if as_json:

@@ -123,6 +123,13 @@ class IndexedArchive:
                 self._discard(str(error))
                 return question(self._update())
 
+    def name_missing(self, part: str) -> dict[str, list[str]]:
+        """Warn of each record of which the index lacks this part. Return the member that names them in JSON, if any."""
+        records = self.ask(lambda index: index.set_aside.records(part))
+        for record in records:
+            click.echo(f"warning: this answer may lack {record}, because its {part} could not be derived", err=True)
+        return {"set_aside": records} if records else {}
+
     def close(self) -> None:
         if self._index is not None:
             self._index.__exit__()
@@ -155,6 +162,8 @@ class IndexedArchive:
             index = ArchiveIndex(store)
             if self._path is not None:
                 self._check_history(index, self._path)
+            if index.set_aside.has_other_release:
+                raise StoreDamaged(f"{self._path} lacks records that another release has set aside")
         except BaseException:
             store.close()
             raise

@@ -107,10 +107,11 @@ def find(
         del found[limit:]
         written = {} if out is None else _write_certificates(found, source, out)
         coverage = Coverage(days.from_ms, days.until_ms, cast("ArchiveLookup", source)._reach_ms) if archive else None
+        missing = cast("ArchiveLookup", source).name_missing() if archive else {}
     with coverage.stated(as_json, allow_partial) if coverage else nullcontext():
         if as_json:
             files = {} if out is None else {"written": [str(path) for path in written.values()]}
-            click.echo(json.dumps({"found": found, "more": more, **files}, indent=2, ensure_ascii=False))
+            click.echo(json.dumps({"found": found, "more": more, **files, **missing}, indent=2, ensure_ascii=False))
         else:
             for each in found:
                 _print(each, written.get(each["key"]))

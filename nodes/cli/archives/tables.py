@@ -20,6 +20,7 @@ from comity._api.tables.builder import update_tables
 from comity._api.tables.contents import FileSource, GivenFiles, complete_contents
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.files import write_files
+from comity._api.tables.set_aside import MissingPart, missing_parts
 from comity._ledger.archive.export import MEMBERSHIP, TileSource
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog
@@ -58,6 +59,7 @@ class TableResult:
     files: dict[str, int]
     # Versions whose goods list or envelope was needed, and is not there or cannot be opened.
     incomplete_versions: int
+    set_aside: Sequence[MissingPart] = ()
 
 
 def write_tables(
@@ -84,7 +86,9 @@ def write_tables(
         incomplete = complete_contents(database, request.files, request.keys)
         with progress_bar("tables") as progress:
             files = write_files(database, request.folder, request.file_format, request.days, progress)
-    return TableResult(checkpoint.size, read, files, incomplete)
+        with database.transaction(write=False):
+            set_aside = missing_parts(database)
+    return TableResult(checkpoint.size, read, files, incomplete, set_aside)
 
 
 def given_files(paths: Sequence[Path]) -> GivenFiles:
@@ -132,9 +136,16 @@ def export_tables(
         _print(request, result, as_json)
 
 
+def warn_of_set_aside(missing: Sequence[MissingPart]) -> None:
+    for each in missing:
+        click.echo(f"warning: the tables lack {each.record} ({each.part}): {each.reason}", err=True)
+
+
 def _print(request: TableRequest, result: TableResult, as_json: bool) -> None:
+    warn_of_set_aside(result.set_aside)
     if as_json:
-        click.echo(json.dumps({"folder": str(request.folder), **asdict(result)}, indent=2))
+        shown = {"folder": str(request.folder), **asdict(result)}
+        click.echo(json.dumps(shown | {"set_aside": [each._asdict() for each in result.set_aside]}, indent=2))
         return
     for name, rows in result.files.items():
         click.echo(f"{request.folder / name}: {rows} rows")

@@ -72,6 +72,7 @@ def trade_command(
     before a past period does.
     """
     from comity._contracts.queries import trade
+    from comity._contracts.queries.archive_index.set_aside import SUMS
     from comity._contracts.queries.dwell import encode_report
     from comity._contracts.queries.figures.trade import BILATERAL, TRANSIT
     from comity._nodes.cli.archives.index import IndexedArchive
@@ -87,7 +88,7 @@ def trade_command(
         return trade.document(archive.checkpoint.origin, index.size, begins, ends, figures, post, flow)
 
     with closing(IndexedArchive(directory, policy_path, size, index_folder, not no_index)) as archive:
-        shown = archive.ask(question)
+        shown = archive.ask(question) | archive.name_missing(SUMS)
     last_day = last and last.replace(day=calendar.monthrange(last.year, last.month)[1])
     coverage = Coverage.of_days(first, last_day, archive.reach_ms)
     with coverage.stated(as_json, allow_partial or size is not None):

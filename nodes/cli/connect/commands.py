@@ -264,6 +264,8 @@ def _show_status(found: dict[str, Any], as_json: bool) -> None:
     click.echo(f"ledger: {found['position']} entries read, {found['lag_entries']} to go; last at its end: {caught_up}")
     if found["tables_lag_entries"] is not None:
         click.echo(f"tables: {found['tables_lag_entries']} entries behind")
+    for record in found["tables_set_aside"]:
+        click.echo(_printable(f"tables: {record} is set aside; the table set_aside says why"))
     for part, trouble in found["failing"].items():
         click.echo(_printable(f"failing: {part}: {trouble}"))
     if found["data_loss"]:

@@ -13,6 +13,7 @@ from comity._api.tables.builder import update_tables
 from comity._api.tables.database import quoted
 from comity._api.tables.postgres import PostgresCopy
 from comity._api.tables.schema import TABLES
+from comity._api.tables.set_aside import UnstorableValue
 from comity._api.tables.updater import TablesTarget, TablesUpdater
 from comity._ledger.errors import Misuse
 from tests.api.tables.gateway_support import StoreClient
@@ -29,6 +30,8 @@ from tests.api.tables.log_support import (
     rows,
 )
 from tests.api.tables.postgres_support import running_pgbouncer, running_postgres
+from tests.api.tables.set_aside_support import DECLARATION, with_huge_import
+from tests.contained_errors import expected
 from tests.contracts.timelines_support import eventful_day
 
 pytestmark = pytest.mark.processes
@@ -333,3 +336,16 @@ def test_both_ends_of_the_connection_limit_its_silence(server, options, limit_ms
         copy._lock(connection)
         assert connection.info.get_parameters()["tcp_user_timeout"] == limit_ms
         assert connection.execute("SHOW tcp_user_timeout").fetchone() == ("20000",)
+
+
+def test_a_record_that_is_set_aside_leaves_the_copy_and_is_named_there_until_it_is_corrected(server, tmp_path):
+    border = with_huge_import()
+    entries, mistyped = border.entries(), border.marks["declaration.declare_import"]
+    with built(tmp_path, entries[: mistyped - 2]) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
+        for size, trade_rows, named in ((mistyped - 2, 2, []), (mistyped, 1, [(DECLARATION,)]), (len(entries), 2, [])):
+            with expected(UnstorableValue):
+                update_tables(database, *archive(tmp_path / "archive", entries[:size]))
+            copy.update(database)
+            assert query(server, "SELECT count(*) FROM trade") == [(trade_rows,)]
+            assert query(server, "SELECT DISTINCT record FROM set_aside") == named
+            assert_same_rows(server, database)

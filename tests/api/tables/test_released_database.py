@@ -28,7 +28,7 @@ database.close()
 """
 
 
-@pytest.mark.parametrize(("commit", "layout"), [("d7419673", 3), ("90a06966", 4), ("9cb1ed36", 5)])
+@pytest.mark.parametrize(("commit", "layout"), [("d7419673", 3), ("90a06966", 4), ("9cb1ed36", 5), ("6d0e126a", 8)])
 def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, monkeypatch, commit, layout):
     use_released_contracts(monkeypatch)
     chain, path = eventful_day.__wrapped__()[0].book.chain, tmp_path / "old.sqlite"

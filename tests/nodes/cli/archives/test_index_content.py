@@ -17,7 +17,9 @@ from comity._contracts.queries.archive_index.index import CONTENT_VERSION, Archi
 from comity._ledger.archive.checked_store import CheckedStore
 from tests.api.tables.log_support import archive
 
-DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d", 3: "c538deed463199d4"}
+DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d", 3: "c538deed463199d4", 4: "c538deed463199d4"}
+# Version 4 differs from 3 only where a record is set aside, which an earlier release would not report.
+EMPTY = {rows.LAST, rows.TRUSTED_KEYS, rows.SET_ASIDE, rows.UNMEASURED}
 # The other tables are marshalled, which can give different bytes for equal values.
 RAW = (rows.STATE, rows.PASSAGE, rows.TALLY, rows.FIRST_ENTRY, rows.TERMS, rows.MENTIONS, rows.FRAGMENTS)
 
@@ -32,7 +34,7 @@ def test_the_content_of_an_index_changes_only_with_its_version(tmp_path):
             index.extend(*archive(tmp_path / "log", entries), len(entries), lambda *_: None)
             found = store.iterate(b"", rows.LAST)
             content += [(key, raw if key.startswith(RAW) else marshal.loads(raw)) for key, raw in found]
-    tables = {value for value in vars(rows).values() if isinstance(value, bytes)} - {rows.LAST, rows.TRUSTED_KEYS}
+    tables = {value for value in vars(rows).values() if isinstance(value, bytes)} - EMPTY
     assert {key[:1] for key, _ in content} == tables, "the logs must fill every table"
     digest = sha256(cbor2.dumps(content, canonical=True)).hexdigest()[:16]
     assert DIGESTS.get(CONTENT_VERSION) == digest, f"raise CONTENT_VERSION, and add {digest} to DIGESTS"
