@@ -35,7 +35,7 @@ SUBJECTS: dict[str, str] = {
     "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
     " contracts.declaration.v3.crossings contracts.declaration.v5.imports",
     "a declaration's quantities, at intake": "contracts.declaration.mistyped_masses",
-    "one record's share of a total": "nodes.validator.indexes.list_encoding",
+    "one record's share of a total": "contracts.queries.figures.shares",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",

@@ -11,13 +11,11 @@ from typing import Any
 
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.set_aside import SharedResult, shared_result
-from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
-from comity._contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
+from comity._contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, UNDER_WAY
 
 COUNT_LIMIT = 1_000
 CACHE_TTL_S = 2.0
-UNDER_WAY = tuple(state for state in CONTRACTS["escort", 3].machines[0].states if phase_of(state) == OPEN)
 _WAITING = (LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL)
 
 

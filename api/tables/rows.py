@@ -22,6 +22,7 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.queries.figures.shares import check_share
 from comity._contracts.queries.figures.trade import import_items, trade_lines
 from comity._contracts.registry.record import ACTIVE, Participant
 from comity._ledger.statement import Statement
@@ -84,6 +85,7 @@ def of_declaration(record: Declaration, source: Source) -> Rows:
 
 def of_trade(record: Declaration, source: Source) -> Iterator[Row]:
     for line in trade_lines(record):
+        check_share(line.sums)
         group = line._asdict()
         sums = group.pop("sums")._asdict()
         yield {"ucr": record.ucr, **group, **sums, "lodged_at": time_text(record.lodged_ms), **source.columns()}

@@ -31,6 +31,7 @@ from typing import NamedTuple, Protocol
 from comity._api.tables.schema import SET_ASIDE, TABLES, Kind, Row, Table
 from comity._contracts.kernel.containment import ContainedError, causes, is_machine_error
 from comity._contracts.kernel.working_set import UnreadableRecord
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 
 CURRENT, TRADE, VERDICT = "current", "trade", "verdict"
 ENTRY_PREFIX, VERSION_PREFIX, IMPORT_PREFIX, FILES_PREFIX = "entry ", "version ", "import ", "files of "
@@ -100,7 +101,8 @@ class RowGuard:
                 _check_row(TABLES[table], row)
         except Exception as error:
             contained = contain(error)
-            reason = str(error) if isinstance(error, UnstorableValue) else f"the program raised {contained.name}"
+            is_safe_to_quote = isinstance(error, UnstorableValue | ShareOutOfRange)
+            reason = str(error) if is_safe_to_quote else f"the program raised {contained.name}"
             self._set_aside(MissingPart(record, part, reason), source, contained)
             return None
         self.forget(record, part)

@@ -30,6 +30,7 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.citations import MAX_CITATIONS
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.recorded_citations import recorded_citations
@@ -106,6 +107,9 @@ def all_terminals(authority: str) -> str:
 def phase_of(state: str) -> str:
     """Return `open` or `over`, which replaces a movement's state in a party's list."""
     return OVER if has_ended(state) else OPEN
+
+
+UNDER_WAY = tuple(state for state in CONTRACTS["escort", 3].machines[0].states if phase_of(state) == OPEN)
 
 
 def rows_of(

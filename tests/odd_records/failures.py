@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from comity._api.tables.set_aside import UnstorableValue
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._ledger.errors import Misuse
 from tests import contained_errors
 
@@ -43,8 +44,8 @@ def failure_of(reader, request, error):
 def _is_overflow(error):
     if isinstance(error, UnstorableValue):
         return str(error).endswith("integer of 64 bits")
-    # The first is that of a record. The validator's lists refuse an amount earlier, so that no total can overflow.
-    return isinstance(error, Misuse) and str(error).startswith(("integer is out of range", "expected amounts from 0"))
+    is_overflow_of_record = isinstance(error, Misuse) and str(error).startswith("integer is out of range")
+    return is_overflow_of_record or isinstance(error, ShareOutOfRange)
 
 
 @contextmanager

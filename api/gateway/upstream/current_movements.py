@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Iterable
 from typing import Any
 
-from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.recent import RecentMovementSource, lacks_index
 from comity._api.proto import validator_pb2 as wire
@@ -15,7 +14,7 @@ from comity._contracts.escort import record as movements
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.escort.timeline import CLOSED
-from comity._contracts.queries.lists import ALL, MOVEMENTS
+from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY
 from comity._ledger.cbor import decode
 
 _CLAIM_KEYS = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from comity._contracts.kernel.identifiers import MAX_MASS_G
+from comity._contracts.queries.figures.shares import check_share
 from comity._contracts.queries.figures.totals import Total
 from comity._contracts.queries.lists import Row
 from comity._ledger import cbor
@@ -15,9 +15,6 @@ from comity._ledger.store.interface import check_batch
 PREFIX = b"listed/"
 ROW = PREFIX + b"r/"
 NUL = b"\x00"
-# What one record may add to a total: ten million tonnes. A sum overflows only after a million such records, so one
-# mistyped record cannot use up the room and leave the honest ones out.
-MAX_SHARE = 10 * MAX_MASS_G
 
 
 def group_key(group: Sequence[str]) -> bytes:
@@ -34,8 +31,7 @@ def _joined(texts: Sequence[str]) -> bytes:
 
 def share_of(total: Total) -> list[Any]:
     """Return a total as it is stored for its record. Raises Misuse if it could make a sum overflow."""
-    if not all(0 <= amount <= MAX_SHARE for amount in total.amounts):
-        raise Misuse(f"expected amounts from 0 to {MAX_SHARE} in a total of {total.group[0]}")
+    check_share(total.amounts)
     return [_joined(total.group), *total.amounts]
 
 

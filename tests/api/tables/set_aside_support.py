@@ -40,8 +40,8 @@ def two_trips():
 
 
 @cache
-def with_huge_import(is_corrected=True):
-    figures = substituted(h.IMPORT_FIGURES, {"30000": UNSIGNED_ONLY})
+def with_huge_import(is_corrected=True, kilograms=UNSIGNED_ONLY):
+    figures = substituted(h.IMPORT_FIGURES, {"30000": kilograms})
     mistyped = h.Step("declaration.declare_import", CN_SYSTEM, UCR, {"number": h.IMPORT, "figures": figures})
     corrected = h.Step("declaration.amend_import", CN_SYSTEM, UCR, {"number": h.IMPORT, "figures": h.IMPORT_FIGURES})
     return _played(_second_declaration(), [*h.recognised(h.content()), mistyped, *[corrected] * is_corrected])

@@ -20,6 +20,7 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._contracts.registry.record import Participant
 from tests.api.people import UCR as SEALED_UCR
 from tests.api.tables.log_support import KEYS, SECRET_NAME, archive, built, everything, lodged, rows
@@ -31,6 +32,7 @@ from tests.contracts.crossings import POLICY
 from tests.odd_records import histories as h
 
 TOO_LARGE = "expected a signed integer of 64 bits"
+BEYOND_SHARE = "expected amounts from 0 to 10,000,000,000,000 in a total: look for a mistyped number"
 PLANTED = "the program raised PlantedError"
 # What to break, the record that this concerns, the beginning of the missing part's name, and the tables that lack rows.
 PLACES = {
@@ -209,11 +211,14 @@ def test_an_error_in_the_values_from_files_leaves_the_rows_of_the_ledger(tmp_pat
 def test_an_import_beyond_64_bits_is_set_aside_until_it_is_corrected_however_the_log_is_read(tmp_path):
     border = with_huge_import()
     entries, marks = border.entries(), border.marks
-    with expected(UnstorableValue), built(tmp_path, entries[: marks["declaration.declare_import"] - 2]) as database:
+    with (
+        expected(UnstorableValue, ShareOutOfRange),
+        built(tmp_path, entries[: marks["declaration.declare_import"] - 2]) as database,
+    ):
         update_tables(database, *archive(tmp_path / "archive", entries[: marks["declaration.declare_import"]]))
         assert missing_parts(database) == [
             MissingPart(DECLARATION, f"import {h.IMPORT}", f"imports.net_mass_g: {TOO_LARGE}"),
-            MissingPart(DECLARATION, "trade", f"trade.imported_g: {TOO_LARGE}"),
+            MissingPart(DECLARATION, "trade", BEYOND_SHARE),
         ]
         assert [row["ucr"] for row in rows(database, "declarations")] == [UCR, c.make_ucr(2)]
         assert [row["ucr"] for row in rows(database, "trade")] == [c.make_ucr(2)]
@@ -224,6 +229,12 @@ def test_an_import_beyond_64_bits_is_set_aside_until_it_is_corrected_however_the
             assert list(compare_files(at_once, database)) == []
 
 
+def test_an_import_that_fits_its_cell_but_could_overflow_a_sum_is_set_aside_as_at_the_validators(tmp_path):
+    entries = with_huge_import(is_corrected=False, kilograms="5000000000000000").entries()
+    with expected(ShareOutOfRange), built(tmp_path, entries) as database:
+        assert missing_parts(database) == [MissingPart(DECLARATION, "trade", BEYOND_SHARE)]
+
+
 def test_the_tables_of_release_0_10_0_go_on_past_the_import_that_stopped_them(tmp_path):
     border = with_huge_import()
     entries = border.entries()[: border.marks["declaration.declare_import"]]
@@ -231,7 +242,11 @@ def test_the_tables_of_release_0_10_0_go_on_past_the_import_that_stopped_them(tm
         stopped.sql.execute(f"DROP TABLE {SET_ASIDE}")
         stopped.sql.execute("DELETE FROM _settings WHERE name = 'release'")
         stopped.set(layout=8)
-    with expected(UnstorableValue), built(tmp_path, entries) as database, built(tmp_path, entries, "new") as new:
+    with (
+        expected(UnstorableValue, ShareOutOfRange),
+        built(tmp_path, entries) as database,
+        built(tmp_path, entries, "new") as new,
+    ):
         assert (everything(database), database.setting("layout")) == (everything(new), LAYOUT)
         assert len(missing_parts(database)) == 2
 
@@ -244,10 +259,10 @@ def test_the_files_of_any_period_name_what_they_lack(tmp_path, command):
         "export": ("--format", "csv", "--to", "2026-01-01", "--json", "--out"),
         "audit": ("--jobs", "1", "--tables"),
     }[command]
-    with expected(UnstorableValue):
+    with expected(UnstorableValue, ShareOutOfRange):
         arguments = (tmp_path / "archive", "--policy", tmp_path / "a.policy", *options, tmp_path / "tables")
         result = run_command(command, *arguments, status=0)
-    assert f"warning: the tables lack {DECLARATION} (trade): trade.imported_g: {TOO_LARGE}" in result.stderr
+    assert f"warning: the tables lack {DECLARATION} (trade): {BEYOND_SHARE}" in result.stderr
     with (tmp_path / "tables" / "set_aside.csv").open(encoding="utf-8-sig") as file:
         assert [row["record"] for row in csv.DictReader(file)] == [DECLARATION] * 2
     if command == "export":

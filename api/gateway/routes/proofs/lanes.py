@@ -10,7 +10,6 @@ from fastapi.responses import Response
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.lists import BATCH_MAX_RECORDS
@@ -30,7 +29,7 @@ from comity._contracts.proofs.expected_trucks import (
     is_on_open_route,
     plate_rows,
 )
-from comity._contracts.queries.lists import ALL, MOVEMENTS
+from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY
 from comity._contracts.registry.record import Participant
 
 router = APIRouter(tags=["gates"])

@@ -12,7 +12,6 @@ from pydantic import BaseModel
 from comity._api.documents.attachments.kinds import PHOTO, check_photo
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
@@ -42,6 +41,7 @@ from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
 from comity._contracts.queries.endings import has_ended
+from comity._contracts.queries.lists import UNDER_WAY
 from comity._contracts.registry.record import load_participant
 from comity._ledger.errors import Malformed
 

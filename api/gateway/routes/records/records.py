@@ -18,7 +18,6 @@ from pydantic import StringConstraints
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.access.viewers import former_devices
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.counts import UNDER_WAY
 from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import (
     DeclarationResponse,
@@ -67,7 +66,7 @@ from comity._contracts.catalogue import read_record
 from comity._contracts.escort.record import Movement, decode_movement, movement_authors, movement_key
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
-from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
+from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, UNDER_WAY, phase_of
 from comity._contracts.queries.names import states_of
 from comity._contracts.registry.record import Participant
 
@@ -224,9 +223,9 @@ async def list_movements(
             gateway, caller, trips, after, limit, lambda each: wanted(decode_movement(each.value))
         )
         views = []
-        for each in listed:
-            with gateway.unreadable.skipping(each.key):
-                views.append(_view("escort", each.value))
+        for trip in listed:
+            with gateway.unreadable.skipping(trip.key):
+                views.append(_view("escort", trip.value))
         return list_response("movements", views, following, filters, gateway.cursors, selection)
     try:
         found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)

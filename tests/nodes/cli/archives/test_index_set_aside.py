@@ -6,6 +6,7 @@ from contextlib import contextmanager
 import pytest
 
 from comity._contracts.queries.archive_index import figures, set_aside, terms
+from comity._contracts.queries.figures import shares
 from comity._ledger.archive.checked_store import CheckedStore
 from comity._ledger.store.interface import StoreUnavailable
 from tests.api.tables.set_aside_support import DECLARATION, MOVEMENT, two_trips
@@ -118,6 +119,13 @@ def test_a_share_that_cannot_be_stored_exactly_is_set_aside(ask, monkeypatch, sh
     monkeypatch.setattr(figures, "_movement_share", lambda _: share)
     with expected(TypeError):
         assert ask("traffic")[0]["set_aside"] == [MOVEMENT, f"escort/{c.make_mrn(2)}"]
+
+
+def test_the_bound_on_a_share_is_that_of_the_validators(ask, monkeypatch):
+    monkeypatch.setattr(shares, "MAX_SHARE", 1)
+    with expected(shares.ShareOutOfRange):
+        answer, _ = ask("trade")
+    assert (answer["figures"], DECLARATION in answer["set_aside"]) == ([], True)
 
 
 def test_a_term_that_could_not_be_read_back_is_set_aside(ask, monkeypatch):

@@ -1,0 +1,21 @@
+"""Bounds what one record may add to a total, in a validator's lists, an archive's index and the tables alike."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from comity._contracts.kernel.identifiers import MAX_MASS_G
+from comity._ledger.errors import Misuse
+
+# Ten million tonnes. A sum overflows only after nearly a million such records, so one mistyped record cannot use up the
+# room and leave the honest ones out.
+MAX_SHARE = 10 * MAX_MASS_G
+
+
+class ShareOutOfRange(Misuse):
+    """A record's amount is too large for a total. The message never quotes the amount."""
+
+
+def check_share(amounts: Iterable[int]) -> None:
+    if not all(0 <= amount <= MAX_SHARE for amount in amounts):
+        raise ShareOutOfRange(f"expected amounts from 0 to {MAX_SHARE:,} in a total: look for a mistyped number")
