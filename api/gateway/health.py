@@ -11,7 +11,7 @@ from contextlib import suppress
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
 from comity._api.gateway.files.signed_rows import HOLDS
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
@@ -57,6 +57,7 @@ class GatewayHealth:
     ) -> None:
         self._lanes = lanes
         self._about_holds: list[Observation] = []
+        self._can_store_holds = True
         self._signers = signers
         self._record = record
         self._config = config
@@ -97,12 +98,22 @@ class GatewayHealth:
         return f"no validator of {self._config.authority} answers this gateway{' (' + why + ')' if why else ''}"
 
     async def _probe(self) -> None:
-        await asyncio.to_thread(self._probe_store)
         if self._lanes is not None:
-            with suppress(Problem, OSError):  # the storage has a condition of its own
-                self._about_holds = await in_storage_thread(self._lanes.hold_observations, self._config.name)
+            await self._probe_lanes(self._lanes)
+        await asyncio.to_thread(self._probe_store)
         if self._signers is not None:
             await self._signers.poll(self.post.signers())
+
+    async def _probe_lanes(self, lanes: LaneBoard) -> None:
+        """Check that holds can be stored, and that the lanes have them."""
+        try:
+            await write_for_lanes(lanes.sweep_orders)  # it needs the same threads and the same lock as a hold
+        except (Problem, OSError):
+            self._can_store_holds = False
+        else:
+            self._can_store_holds = True
+        with suppress(Problem, OSError):
+            self._about_holds = await read_for_lanes(lanes.hold_observations, self._config.name)
 
     def _probe_store(self) -> None:
         """Notice a folder that has gone since the start. The cause is shown to anybody, so it has no path."""
@@ -151,6 +162,8 @@ class GatewayHealth:
         yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
         yield from self._about_holds
+        if not self._can_store_holds:
+            yield Observation("storage_unavailable", name, "it cannot store holds and the reports of lanes")
         yield from self.unreadable.observations(name)
         if self._signers is not None:
             yield from self._signers.observations

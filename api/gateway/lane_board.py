@@ -198,6 +198,10 @@ class LaneBoard:
             raise Problem("not_found")
         return base64.b64decode(notice.content["jpeg"])
 
+    def sweep_orders(self) -> None:
+        """Delete the expired orders."""
+        self._notices.sweep(_ORDERS, self._clock_s())
+
     def sweep(self) -> None:
         """Delete what has expired, the photos of silent lanes, and those that have been erased."""
         for rules in (_STATES, _PHOTOS, _ORDERS):

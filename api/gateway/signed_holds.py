@@ -7,13 +7,15 @@ import asyncio
 import structlog
 
 from comity._api.gateway.access.access import AccessControl
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.notices import disk_problem
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.files.storage.threads import write_for_lanes
 from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.truck_holds import holds_naming, names_of
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
-from comity._api.gateway.upstream.submit_results import Accepted, Answer
+from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import HELD, Movement, decode_movement, movement_key
@@ -22,6 +24,7 @@ from comity._ledger.statement import Statement, parse_statement, parse_statement
 _INCIDENT = "escort.incident"
 _RESUME = "escort.resume"
 _UNDO = "escort.undo"
+_NOT_STORED = "the ledger has the statement, but this gateway could not store its hold: send it again"
 
 log = structlog.get_logger("comity.api.gateway.signed_holds")
 
@@ -56,16 +59,21 @@ class SignedHolds:
 
     async def _follow(self, statement: Statement, answer: Accepted, callback: Callback) -> None:
         key = movement_key(statement.sub)
+        result: Answer = answer
         try:
             async with self._in_order:
                 signer = await self._access.principal(statement.iss, statement.kid)
                 raw = (await self._pool.records([key])).get(key)
                 if raw and signer and signer.authority == self._authority:
-                    await in_storage_thread(self._apply, statement, answer, decode_movement(raw))
-        except Problem as problem:  # the statement stands, and in either case the truck is still stopped
-            log.error("hold_not_updated", movement=statement.sub, error=str(problem))
+                    await write_for_lanes(self._apply, statement, answer, decode_movement(raw))
+        except (Problem, StorageUnavailable) as error:
+            log.error("hold_not_updated", movement=statement.sub, error=str(error))
+            # A hold that was not lifted still shows. One that was not stored would end with the other side's `resume`.
+            if statement.kind == _INCIDENT:
+                problem = error if isinstance(error, Problem) else disk_problem(error)
+                result = Unavailable(problem.code, _NOT_STORED, problem.retry_after_ms or DEFAULT_RETRY_AFTER_MS)
         finally:
-            callback(answer)
+            callback(result)
 
     def _apply(self, statement: Statement, answer: Accepted, record: Movement) -> None:
         """Anybody who has an old statement can send it again, which must neither hold nor free the truck."""

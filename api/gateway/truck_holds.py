@@ -8,6 +8,8 @@ placed on another.
 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
+
+A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again.
 """
 
 from __future__ import annotations
@@ -20,7 +22,8 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 
 from comity._api.gateway.files.notices import LASTING_KINDS, LIFTING_KEPT_S, Notice, NoticeRules, NoticeStore
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.protocol.lanes import MAX_HOLDS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement
@@ -81,9 +84,9 @@ class TruckHolds:
         return holds
 
     async def known(self) -> list[TruckHold]:
-        """Return the holds, or those last read while the storage is down, so that other trucks keep crossing."""
-        with suppress(Problem):
-            return await in_storage_thread(self.all)
+        """Return the holds, or those last read if the storage fails or is late, so that other trucks keep crossing."""
+        with suppress(Problem, StorageUnavailable):
+            return await read_for_lanes(self.all)
         return self._last_read
 
     def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0) -> None:
@@ -96,11 +99,11 @@ class TruckHolds:
             self.all()  # for `known`
 
     def lift(self, hold_ids: Iterable[str], by: str) -> None:
+        """Lift holds. `known` learns of it from a later read, because this transaction may never commit."""
         with self._notices._transaction("notices"):
             for hold_id in hold_ids:
                 self._notices.put(_LIFTED, Notice(hold_id, by, self._clock_s(), {}))
                 self._notices.remove_notice(_HELD, hold_id)
-            self.all()  # for `known`
 
     def lifted_among(self, hold_ids: Iterable[str]) -> list[str]:
         return [hold_id for hold_id in hold_ids if self._notices.one(_LIFTED, hold_id, self._clock_s())]

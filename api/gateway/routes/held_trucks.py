@@ -8,7 +8,8 @@ from typing import Any
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.gateway.hold_delivery import HoldOverview
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
@@ -44,8 +45,8 @@ def _is_own_officer(gateway: Gateway, caller: Principal) -> bool:
 async def holds_seen_by(gateway: Gateway, caller: Principal) -> HoldOverview:
     """Only this side's officers learn what its lanes say, since that shows which lane would open for a held truck."""
     if _is_own_officer(gateway, caller):
-        with suppress(Problem):
-            return await in_storage_thread(gateway.lane_board.hold_overview)
+        with suppress(Problem, StorageUnavailable):
+            return await read_for_lanes(gateway.lane_board.hold_overview)
     return HoldOverview(await gateway.lane_board.holds.known())
 
 

@@ -1,6 +1,6 @@
 """An officer's hold binds this side until this side lifts it, however it was placed."""
 
-from contextlib import closing
+from contextlib import closing, suppress
 from types import SimpleNamespace
 from unittest import mock
 
@@ -11,9 +11,11 @@ from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._api.gateway.files.notices import NoticeStore
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.lane_board import LaneBoard
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
+from tests.api.gateway.document_support import problem
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
 from tests.api.people import MRNS
@@ -160,6 +162,47 @@ def test_known_holds_stand_while_the_storage_is_down(post, monkeypatch):
     post.set_hold(mrn, True)
     monkeypatch.setattr(post.gateway.notices, "all", mock.Mock(side_effect=Problem("storage_unavailable")))
     assert (post.is_held(mrn), post.is_held(other)) == (True, False)
+
+
+@from_departure
+def test_a_lifting_that_was_not_committed_frees_no_truck(post, monkeypatch):
+    mrn = trip(post)
+    post.set_hold(mrn, True)
+    holds = post.gateway.lane_board.holds
+    with suppress(InterruptedError), post.gateway.notices._database.transaction():
+        holds.lift([hold.id for hold in holds.all()], KZ)
+        raise InterruptedError
+    monkeypatch.setattr(post.gateway.notices, "all", mock.Mock(side_effect=Problem("storage_unavailable")))
+    assert post.is_held(mrn)
+
+
+@from_departure
+@pytest.mark.parametrize("error", [Problem("storage_unavailable"), StorageUnavailable("database", "no answer")])
+def test_a_signed_hold_is_acknowledged_only_once_it_is_stored(post, error):
+    mrn = trip(post)
+    hold = post.sign("incident", mrn, **HOLD)
+    with mock.patch.object(post.gateway.lane_board.holds, "place", side_effect=error):
+        answer = post.request("POST", "statements?wait=committed", media_type="application/cose", content=hold.raw)
+    assert problem(answer) == (503, "storage_unavailable")
+    post.submit(hold)
+    post.submit(hold)
+    assert len(post.gateway.lane_board.holds.all()) == 1
+
+
+@from_departure
+def test_a_gateway_that_cannot_store_holds_says_so(post):
+    health = post.gateway._health
+
+    def codes():
+        post._portal.call(health._probe)
+        return [each.code for each in health._own()]
+
+    with post.gateway.notices._transaction() as db:
+        db.execute("PRAGMA query_only = ON")
+    assert "storage_unavailable" in codes()
+    with post.gateway.notices._transaction() as db:
+        db.execute("PRAGMA query_only = OFF")
+    assert "storage_unavailable" not in codes()
 
 
 @pytest.mark.parametrize("names", [None, [["visit 5", "~118ABC18"], ["visit 5", "~778ABC18"]]])

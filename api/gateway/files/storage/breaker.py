@@ -6,6 +6,11 @@ Without the database or the bucket, requests that need it get 503 `storage_unava
 Proofs, passes and statements that name no files continue, so `/readyz` stays at 200. Gateways log the reason, and find
 the primary again by themselves.
 
+- A server that does not answer counts as down, as does a database that waits for its synchronous standby. Lanes'
+  reports, orders and holds on trucks get 503 after four seconds, and other requests after a minute. Such a write may
+  still take effect later, and is safe to repeat.
+- If the holds cannot be read within four seconds, passes follow those that the gateway last read. A lane is never sent
+  such a list. It keeps the holds that it has, as when its gateway is down.
 - A read-only database counts as down, and so does one whose bucket belongs to another database.
 - No sealed field is opened while the opening cannot be logged.
 - Without the bucket, a new legal hold takes effect, but gets 503. Repeat it.

@@ -1,40 +1,90 @@
-"""Runs storage calls in threads of their own, so that a stalled server delays no request that does not need it."""
+"""Runs storage calls in threads of their own, so that a stalled server delays no request that does not need it.
+
+Every call has a time limit, after which it raises StorageUnavailable. A call that has begun may still finish later.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import ParamSpec, TypeVar
 
-from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+import structlog
 
-# Of each of the two kinds. A busy thread may use one connection to PostgreSQL.
+from comity._api.gateway.files.storage.interfaces import DATABASE, StorageUnavailable
+
+# For the database, and again for files. A busy thread of any kind may use one connection to PostgreSQL.
 MAX_THREADS = 6
 CALL_TIMEOUT_S = 60.0
+# A lane waits ten seconds for an answer, and a request makes at most two calls with this limit.
+LANE_TIMEOUT_S = 4.0
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
-_database_threads = ThreadPoolExecutor(MAX_THREADS, "database")
-_file_threads = ThreadPoolExecutor(MAX_THREADS, "files")
+
+log = structlog.get_logger("comity.api.gateway.files.storage")
+
+
+class _ThreadPool:
+    """Refuses calls at once while every thread is occupied by a call that has timed out."""
+
+    def __init__(self, name: str, size: int, part: str) -> None:
+        self._name = name
+        self._size = size
+        self._part = part
+        self._executor = ThreadPoolExecutor(size, name)
+        # Each running call has an event, which is set if the call times out.
+        self._running: set[threading.Event] = set()
+
+    async def run(self, call: Callable[[], _T], timeout_s: float) -> _T:
+        overdue_calls = sum(each.is_set() for each in self._running.copy())
+        if overdue_calls >= self._size:
+            raise StorageUnavailable(self._part, "it has not answered earlier calls")
+        timed_out = threading.Event()
+        limit = asyncio.timeout(timeout_s)
+        try:
+            async with limit:
+                return await asyncio.get_running_loop().run_in_executor(self._executor, self._track, call, timed_out)
+        except TimeoutError as error:
+            if not limit.expired():
+                raise
+            timed_out.set()
+            reason = f"no answer within {timeout_s:g} s"
+            log.error("storage_unavailable", part=self._part, threads=self._name, error=reason)
+            raise StorageUnavailable(self._part, reason) from error
+
+    def _track(self, call: Callable[[], _T], timed_out: threading.Event) -> _T:
+        self._running.add(timed_out)
+        try:
+            return call()
+        finally:
+            self._running.remove(timed_out)
+
+
+_database_threads = _ThreadPool("database", MAX_THREADS, "storage")
+_file_threads = _ThreadPool("files", MAX_THREADS, "storage")
+# A database that waits for its standby still answers reads, so these must not queue behind writes.
+_lane_readers = _ThreadPool("lane-reads", 3, DATABASE)
+_lane_writers = _ThreadPool("lane-writes", 3, DATABASE)
 
 
 async def in_storage_thread(call: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
-    """Run a call that uses only the database. After a timeout, it raises StorageUnavailable, and may still finish."""
-    return await _run(_database_threads, partial(call, *args, **kwargs))
+    """Run a call that uses only the database."""
+    return await _database_threads.run(partial(call, *args, **kwargs), CALL_TIMEOUT_S)
 
 
 async def in_file_thread(call: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
-    """Likewise for a call that touches stored files. A stalled bucket must not hold up legal holds or gate alerts."""
-    return await _run(_file_threads, partial(call, *args, **kwargs))
+    """Run a call that touches stored files. A stalled bucket must not hold up legal holds or gate alerts."""
+    return await _file_threads.run(partial(call, *args, **kwargs), CALL_TIMEOUT_S)
 
 
-async def _run(threads: ThreadPoolExecutor, call: Callable[[], _T]) -> _T:
-    limit = asyncio.timeout(CALL_TIMEOUT_S)
-    try:
-        async with limit:
-            return await asyncio.get_running_loop().run_in_executor(threads, call)
-    except TimeoutError as error:
-        if not limit.expired():
-            raise
-        raise StorageUnavailable("storage", f"no answer within {CALL_TIMEOUT_S:.0f} s") from error
+async def read_for_lanes(call: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    """Run a call that only reads the holds on trucks or the state of lanes."""
+    return await _lane_readers.run(partial(call, *args, **kwargs), LANE_TIMEOUT_S)
+
+
+async def write_for_lanes(call: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    """Run a call that changes the holds on trucks or the state of lanes. It must be safe to repeat."""
+    return await _lane_writers.run(partial(call, *args, **kwargs), LANE_TIMEOUT_S)

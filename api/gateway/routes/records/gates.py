@@ -14,7 +14,7 @@ from starlette.convertors import StringConvertor, register_url_convertor
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.routes.common import (
@@ -147,7 +147,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     need = await read_model(request, Need, MAX_BODY_BYTES)
     if is_truck and (not need.device or need.why == "barrier"):
         raise Problem("not_found")
-    await in_storage_thread(gateway.attended.tell, caller.id, lane, need.model_dump(), is_truck=is_truck)
+    await write_for_lanes(gateway.attended.tell, caller.id, lane, need.model_dump(), is_truck=is_truck)
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -163,7 +163,7 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
     },
 )
 async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await in_storage_thread(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
+    await write_for_lanes(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -186,8 +186,8 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
 )
 async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     require_own_role(gateway, caller, OFFICER, SYSTEM)
-    gates = await in_storage_thread(gateway.attended.rows)
-    gates += await in_storage_thread(gateway.lane_board.silence_alerts)
+    gates = await read_for_lanes(gateway.attended.rows)
+    gates += await read_for_lanes(gateway.lane_board.silence_alerts)
     gates.sort(key=lambda gate: gate["since_ms"])
     return json_response({"gates": await at_post(gateway, gates, post) if post else gates}, 200, NO_STORE)
 

@@ -12,7 +12,7 @@ from pydantic import BaseModel
 from comity._api.documents.attachments.kinds import PHOTO, check_photo
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.routes.common import (
@@ -94,7 +94,7 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
     require_own_role(gateway, caller, TERMINAL)
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
     return json_response(
-        await in_storage_thread(gateway.lane_board.report, caller.id, status.model_dump()), 200, NO_STORE
+        await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump()), 200, NO_STORE
     )
 
 
@@ -115,7 +115,7 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
 )
 async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     require_own_role(gateway, caller, OFFICER)
-    lanes = await in_storage_thread(gateway.lane_board.lanes)
+    lanes = await read_for_lanes(gateway.lane_board.lanes)
     return json_response({"lanes": await at_post(gateway, lanes, post) if post else lanes}, 200, NO_STORE)
 
 
@@ -135,7 +135,7 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
     if given.order == "close_alarm" and given.movement:
         order["other_movements"] = await _other_open_trips(gateway, caller, given.movement)
     return json_response(
-        {"id": await in_storage_thread(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
+        {"id": await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
     )
 
 
@@ -180,10 +180,10 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     wanted = await read_model(request, models.HoldState, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
     if wanted.held:
-        await in_storage_thread(holds.place, secrets.token_hex(8), names, caller.id)
+        await write_for_lanes(holds.place, secrets.token_hex(8), names, caller.id)
     else:
-        placed = holds_naming((await in_storage_thread(gateway.lane_board.hold_overview)).holds, names)
-        await in_storage_thread(holds.lift, [hold.lifting_id for hold in placed], caller.id)
+        placed = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, names)
+        await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 
 
@@ -203,7 +203,7 @@ async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: Gateway
         check_photo(photo)
     except Malformed as error:
         raise Problem("bad_attachment", str(error)) from error
-    await in_storage_thread(gateway.lane_board.keep_photo, caller.id, sha256, photo)
+    await write_for_lanes(gateway.lane_board.keep_photo, caller.id, sha256, photo)
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -217,7 +217,7 @@ async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: Gateway
 )
 async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, OFFICER)
-    photo = await in_storage_thread(gateway.lane_board.photo, sha256)
+    photo = await read_for_lanes(gateway.lane_board.photo, sha256)
     return Response(photo, 200, {**NO_STORE, "X-Content-Type-Options": "nosniff"}, media_type=PHOTO.media_type)
 
 
@@ -238,7 +238,7 @@ async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: Calle
 )
 async def list_instructions(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    lanes = await in_storage_thread(gateway.lane_board.lanes)
+    lanes = await read_for_lanes(gateway.lane_board.lanes)
 
     def instructions(working: WorkingSet, _: object) -> list[dict[str, Any]]:
         record = load_movement(working, mrn)

@@ -4,7 +4,7 @@ import asyncio
 import threading
 import time
 from collections import Counter
-from contextlib import AsyncExitStack, closing
+from contextlib import AsyncExitStack, closing, contextmanager
 from dataclasses import replace
 from functools import partial
 
@@ -15,6 +15,7 @@ from comity._api.client.async_http import AsyncClient
 from comity._api.documents.attachments.erasure import sign_request
 from comity._api.documents.attachments.holds import sign_hold, sign_lift
 from comity._api.documents.attachments.kinds import PHOTO
+from comity._api.gateway import metrics
 from comity._api.gateway.config import CopySettings, CopySource
 from comity._api.gateway.files import copying, erasures, journals, legal_holds, service
 from comity._api.gateway.files.storage import leases, threads
@@ -42,6 +43,7 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
+from tests.api.lane_status_support import status_of
 from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
 from tests.waiting import PATIENCE_S, until, wait_until
 
@@ -328,6 +330,97 @@ async def check_ledger_is_served(side):
     paths = [f"/v1/statements/{statement.id_hex}/proof", f"/v1/movements/{MRNS[0]}/pass", "/v1/movements", "/v1/work"]
     paths += [f"/v1/participants/{KZ_OFFICER}", f"/v1/declarations/{UCR}", "/readyz"]
     assert {path: (await side.get(KZ_OFFICER, path)).status_code for path in paths} == dict.fromkeys(paths, 200)
+
+
+async def report(side):
+    return await side.http.put("/v1/lanes/status", json=status_of(MRNS[0]), headers=side.auth(GATE))
+
+
+async def set_hold(side, mrn, held):
+    return await side.http.put(f"/v1/movements/{mrn}/hold", json={"held": held}, headers=side.auth(KZ_OFFICER))
+
+
+async def is_pass_refused(side, mrn):
+    response = await side.get(KZ_OFFICER, f"/v1/movements/{mrn}/pass")
+    assert response.status_code == 200 or problem(response)[1] == "may_not_pass"
+    return response.status_code != 200
+
+
+def lacks_storage(side):
+    return any(each.code == "storage_unavailable" for each in side.gateway._health._own())
+
+
+@contextmanager
+def absent_standby(shared):
+    """Make every commit wait, as when the synchronous standby is away."""
+    with psycopg.connect(shared.database, autocommit=True) as connection:
+
+        def require(name):
+            connection.execute(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
+            connection.execute("SELECT pg_reload_conf()")
+
+        def is_commit_waiting():
+            return connection.execute("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'").fetchone()
+
+        require("absent")
+        try:
+            yield is_commit_waiting
+        finally:
+            require("")
+
+
+@contextmanager
+def ticking(clock):
+    """Let the clock creep, so that only short limits expire. It never rests while a thread waits for a server."""
+
+    async def tick():
+        while True:
+            await asyncio.sleep(0.01)
+            clock.advance(0.001)
+
+    task = asyncio.create_task(tick())
+    try:
+        yield
+    finally:
+        task.cancel()
+
+
+@contextmanager
+def stalled(relay):
+    relay.stall()
+    try:
+        yield lambda: relay.stalled
+    finally:
+        relay.restore()
+
+
+@pytest.mark.parametrize("fault", ["standby", "database", "bucket"])
+async def test_a_store_that_never_answers_keeps_no_lane_waiting_and_frees_no_truck(
+    corridor, shared, relayed, monkeypatch, fault
+):
+    monkeypatch.setattr(metrics, "_STORAGE_WAIT_S", 0.01)
+    monkeypatch.setattr(threads, "LANE_TIMEOUT_S", 0.01)
+    settings, relays = relayed
+    held, free = MRNS[:2]
+    put_movement(corridor.ledger, movement(held))
+    put_movement(corridor.ledger, replace(movement(free), vehicle="KZ 777ABC18"))
+    async with sharing(corridor, settings, 1) as side:
+        assert (await set_hold(side, held, True)).is_success
+        with absent_standby(shared) if fault == "standby" else stalled(relays[fault]) as is_waiting:
+            with ticking(corridor.clock):
+                await eventually(lambda: storage_up(side), lambda _: is_waiting() and lacks_storage(side))
+            if fault == "bucket":
+                assert [(await each(side)).status_code for each in (report, alert)] == [200, 200]
+            with ticking(corridor.clock):
+                if fault != "bucket":
+                    refused = [await set_hold(side, held, False), await set_hold(side, held, True), await alert(side)]
+                    refused += [await report(side) for _ in range(2 * threads.MAX_THREADS)]
+                    assert [problem(each) for each in refused] == [UNAVAILABLE] * len(refused)
+                assert [await is_pass_refused(side, mrn) for mrn in (held, free)] == [True, False]
+        await eventually(lambda: set_hold(side, held, True))
+        assert (await eventually(lambda: report(side))).json()["holds"]
+        assert (await set_hold(side, held, False)).is_success, "one lifting also ends the holds of repeated requests"
+        assert (await report(side)).json()["holds"] == []
 
 
 @pytest.mark.parametrize("part", ["database", "bucket"])
