@@ -199,7 +199,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Receipt": "_api.documents.formats.decmessage.receipts:Receipt",
     },
     "_api.gateway.counts": {
+        "CONTRACTS": "_contracts.catalogue:CONTRACTS",
         "ESCORT_3": "_contracts.escort.v3.contract:ESCORT_3",
+        "OPEN": "_contracts.queries.lists:OPEN",
+        "phase_of": "_contracts.queries.lists:phase_of",
     },
     "_api.gateway.files.erasures": {
         "Statement": "_ledger.statement:Statement",
