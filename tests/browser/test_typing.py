@@ -7,6 +7,7 @@ import random
 from comity._contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity._contracts.kernel.identifiers import parse_container, parse_participant_id, parse_seal, parse_vehicle
 from comity._contracts.official_documents.ids import document_id
+from tests.api.tables.formula_cases import INERT_CELLS
 from tests.browser.console_support import LANGUAGES
 from tests.contracts.kernel.plates_support import DOUBTS, SPELLINGS
 
@@ -91,10 +92,10 @@ def test_the_page_derives_the_same_document_id_as_the_contract(call):
 
 
 def test_exported_text_is_no_formula_and_numbers_stay_numbers(call):
-    cells = ["=1+1", " +7", "-x", "@SUM(A1)", "\t=1", "＝1", 'say "hi",\nthen go', -5, None, "小麦"]
+    cells = [*INERT_CELLS, -5, None]
     [text] = call([["en", "core/files", "toCsv", [cells]]])
     [row] = csv.reader(io.StringIO(text.removeprefix("\ufeff"), newline=""))
-    assert row == [*(f"'{each}" for each in cells[:6]), cells[6], "-5", "", "小麦"]
+    assert row == [*INERT_CELLS.values(), "-5", ""]
 
 
 def test_an_empty_item_of_a_list_is_shown_as_a_dash(call):

@@ -86,14 +86,17 @@ export async function asUpload(file) {
   return { type: file.type || "application/octet-stream", bytes, hash: await sha256(bytes) };
 }
 
+// Where a spreadsheet may begin a cell that it runs. If it separates by semicolons or tabs, as in Russian and Kazakh
+// settings, it ignores our quotes, and so also begins one inside a text. `api/tables/files.py` has the same pattern.
+const FORMULA_START = /^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=(?:[^\S\t\r\n]|")*[-=+@＝＋－＠])/g;
+
 /**
  * Quote a CSV cell. Text that a spreadsheet would run as a formula gets an apostrophe first.
  * @param {unknown} value
  */
 function csvCell(value) {
   if (typeof value === "number") return String(value);
-  const text = String(value ?? "");
-  const inert = /^\s*[=+\-@＝＋－＠]|^[\t\r]/.test(text) ? `'${text}` : text;
+  const inert = String(value ?? "").replace(FORMULA_START, "'");
   return `"${inert.replaceAll('"', '""')}"`;
 }
 

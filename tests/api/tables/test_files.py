@@ -16,6 +16,7 @@ from comity._api.tables import files
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.files import write_files
 from comity._api.tables.schema import TABLES
+from tests.api.tables.formula_cases import INERT_CELLS
 
 TEXTS = ["=1+1", "+7 701", "-", "@SUM(A1)", " =1", "#REF!", 'a,"b"\nc', "Пшеница 小麦", "1e5"]
 TIMES = ["2027-01-31 23:59:59.999", "2027-02-01 00:00:00.000"]
@@ -86,6 +87,13 @@ def test_no_cell_of_a_csv_is_a_formula_whatever_separates_cells(database, tmp_pa
         assert [cell for cell in cells if cell.lstrip(" ").startswith("=")] == []
         file.seek(0)
         assert [row["description"].replace("'", "") for row in csv.DictReader(file)] == texts
+
+
+def test_csv_guards_the_same_cells_as_the_console(database, tmp_path):
+    describe_goods(database, INERT_CELLS)
+    write_files(database, tmp_path / "out", "csv")
+    with (tmp_path / "out/goods.csv").open(encoding="utf-8-sig", newline="") as file:
+        assert [row["description"] for row in csv.DictReader(file)] == list(INERT_CELLS.values())
 
 
 def test_xlsx_is_well_formed_with_any_character_and_escapes_what_looks_like_an_escape(database, tmp_path):
