@@ -25,7 +25,7 @@ from comity._ledger.keys import loader
 from comity._ledger.keys.loader import KeyLocation, parse_key_location
 from comity._ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity._ledger.keys.token_uri import SCHEME, TokenUri
-from comity._ledger.parsing.text import decode_pem
+from comity._ledger.parsing.text import decode_pem, decode_text
 from comity._ledger.tlog.checkpoint import log_verifier
 from comity._ledger.tlog.note import format_vkey, parse_vkey
 from comity._nodes.cli.help.group import OrderedGroup
@@ -96,16 +96,19 @@ def private_key(place: KeyLocation) -> PrivateKey:
 
 
 def read_public_key(path: Path) -> PublicKey:
-    """Read a public key from a .pub file. Exit with an error if the file is invalid."""
+    """Read a .pub file, or a public key as text, as in a list to enrol. Exit with an error if the file is invalid."""
     if str(path).startswith(SCHEME):
         stop(
             "expected a .pub file, not the URI of a key in a token: `comity keys show URI --out key.pub` writes one",
             EXIT_USAGE,
         )
+    from comity._api.documents.formats.enrolment_list import parse_public_key
+
+    data = read_small_file(path)
     try:
-        return PublicKey.from_canonical_cose_key(read_small_file(path))
-    except LedgerError as error:
-        stop(f"{path}: {error}; expected the .pub file that `comity keys new` wrote", EXIT_USAGE)
+        return PublicKey.from_canonical_cose_key(data) if is_cbor(data) else parse_public_key(decode_text(data))
+    except (LedgerError, ValueError) as error:
+        stop(f"{path}: {error}; expected the .pub file that `comity keys new` wrote, or a PEM public key", EXIT_USAGE)
 
 
 def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:

@@ -7,12 +7,14 @@ import sys
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_private_key
 
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.installation import install_command
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.policy import parse_policy
+from comity._nodes.cli.keys import read_public_key
 from comity._nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.commands import run_command
 from tests.ledger.loose_keys import spelled_loosely
@@ -113,3 +115,15 @@ def test_a_key_in_a_file_is_checked_too(tmp_path: Path) -> None:
     checked = run_command("keys", "check", tmp_path / "k")
     assert checked.exit_code == EXIT_OK
     assert "good_for: log, cosigner" in checked.output
+
+
+@pytest.mark.parametrize("encoding", ["ascii", "utf-8-sig", "utf-16"])
+def test_a_public_key_is_read_as_pem_but_a_private_key_is_not(tmp_path: Path, encoding: str) -> None:
+    key = PrivateKey.generate()
+    public = load_pem_private_key(key.to_pem(), None).public_key()
+    pem = public.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
+    (tmp_path / "truck.pem").write_text(pem, encoding=encoding, newline="\r\n")
+    assert read_public_key(tmp_path / "truck.pem").kid == key.public.kid
+    (tmp_path / "truck.key").write_bytes(key.to_pem())
+    with pytest.raises(SystemExit):
+        read_public_key(tmp_path / "truck.key")
