@@ -74,3 +74,17 @@ def test_no_value_that_looks_like_a_label_is_ready(field, label):
 @pytest.mark.parametrize("description", ["1. Wheat", "Trailer", "Wheat: class 3", "Leather goods"])
 def test_ordinary_values_need_no_confirmation(description):
     assert imported(plain("3M Kazakhstan", "21 Century Buyer LLP", description), parties=COUNTRIES).ready
+
+
+@pytest.mark.parametrize(
+    ("text", "is_name"),
+    [
+        *((each, False) for each in ("по ОКПО", "Код по ОКПО", "по ОКПО 12345678", "ИНН/КПП", "(наименование)")),
+        *((each, True) for each in ("ТОО Иннова", "Бинар", "Кодекс Агро", "ПО Зерно")),
+    ],
+)
+def test_the_label_of_the_box_beside_a_waybills_party_is_not_its_name(text, is_name):
+    rows = [["Грузоотправитель", "ТОО Абай Агро"], ["Грузополучатель", None, None, text], HEADINGS]
+    result = imported(as_xlsx([*rows, ["Wheat", None, *FIGURES]]), parties=COUNTRIES)
+    assert result.ready == is_name
+    assert is_name or "sheet.looks_like_label" in [each.message.code for each in doubts_of(result)]
