@@ -61,11 +61,16 @@ BECAUSE = {"reason": "because"}
 # These keys are unpublished, so a gateway does not require any others.
 ENVELOPE_KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 SEALED_TO = {name: key.public for name, key in ENVELOPE_KEYS.items()}
+# Every sealed value has a marker, for which the table's test searches each reader's answers.
+SEALED_BUYER = "Canary buyer"
+SEALED_INVOICE = Document("canary-invoice.pdf", "application/pdf", b"%PDF-1.7 Canary price")
+SEALED_ORIGINAL = Document("canary-original.xml", "application/xml", b"<a>Canary holder</a>")
+MARKERS = (SEALED_BUYER, SEALED_INVOICE.name, "Canary price", SEALED_ORIGINAL.name, "Canary holder")
 
 
 def envelope(ucr: str = UCR) -> bytes:
     """Return the envelope that opens the consignee field."""
-    return seal_envelope(ucr, (Opening("consignee", bytes(16), "Tacheng Flour Mill"),), SEALED_TO).encode()
+    return seal_envelope(ucr, (Opening("consignee", bytes(16), SEALED_BUYER),), SEALED_TO).encode()
 
 
 class Book(Protocol):
@@ -90,12 +95,12 @@ class Story(Generic[B]):
         self.book, self._soon_ms = book, soon_ms
         self._last: dict[tuple[str, str], Statement] = {}
         self.envelope = envelope()
-        self.document = seal_document(UCR, Document("invoice.pdf", "application/pdf", b"%PDF-1.7"), SEALED_TO).raw
-        self.original = seal_document(CERTIFICATE, Document("1.xml", "application/xml", b"<a/>"), SEALED_TO).raw
+        self.document = seal_document(UCR, SEALED_INVOICE, SEALED_TO).raw
+        self.original = seal_document(CERTIFICATE, SEALED_ORIGINAL, SEALED_TO).raw
         content, goods = fold(UCR, c.content(), lambda size: bytes(size))
         self.goods = goods.encode()
         content = {name: value for name, value in content.items() if name != "consignee"}
-        opening = Opening("consignee", bytes(16), "Tacheng Flour Mill")
+        opening = Opening("consignee", bytes(16), SEALED_BUYER)
         content["commitments"] = [{"name": "consignee", "sha256": opening.commitment}]
         content["envelope_sha256"] = sha256(self.envelope).digest()
         self._people()

@@ -112,6 +112,7 @@ class Line:
     what: str
     whole: frozenset[str]
     part: frozenset[str]
+    marked: frozenset[tuple[str, str]] = frozenset()  # each marker of a sealed value, with a label that received it
 
 
 @dataclass(frozen=True)
@@ -119,12 +120,20 @@ class Table:
     lines: tuple[Line, ...]
     keys: Mapping[str, str]
     missing: tuple[str, ...]
+    marked: frozenset[tuple[str, str]]
 
 
-async def found_in(gateway: GatewayProbe, question: Question | Call, token: str) -> frozenset[str] | None:
-    """Return the items in the response, which are usually empty, or None if the request was refused."""
+async def found_in(
+    gateway: GatewayProbe, question: Question | Call, token: str, markers: set[str] | None = None
+) -> frozenset[str] | None:
+    """Return the items in the response, which are usually empty, or None if the request was refused.
+
+    Add the markers of sealed values that it has to `markers`.
+    """
+    markers = set() if markers is None else markers
     if isinstance(question, Call):
         code, written = await gateway.call(question.name, question.request, token)
+        markers.update(each for each in s.MARKERS if each in str(written))
         if code is not grpc.StatusCode.OK or _is_unknown(written):
             return None
         return frozenset(question.found(written) if question.found else ())
@@ -135,6 +144,7 @@ async def found_in(gateway: GatewayProbe, question: Question | Call, token: str)
         )
         await gateway.ask("PUT", question.path, lane_token, JPEG, "image/jpeg")
     answer: Answer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
+    markers.update(each for each in s.MARKERS if each.encode() in answer.body)
     if answer.status in REFUSED:
         return None
     # Write operations are sent an invalid body, so a validation error means that access was granted. So does the
@@ -159,17 +169,22 @@ def _seen_from(side: str, who: str) -> str:
 
 
 async def _line(gateway: GatewayProbe, side: str, question: Question | Call, what: str) -> Line:
-    if question.found is None and await found_in(gateway, question, "") is not None:
-        # A token never reduces access: what is public is also served with one.
-        return Line(what, frozenset(READERS), frozenset())
+    markers: dict[str, set[str]] = defaultdict(set)
 
-    async def answered(person: str) -> frozenset[str] | None:
+    def marked() -> frozenset[tuple[str, str]]:
+        return frozenset((marker, name) for name, found in markers.items() for marker in found)
+
+    if question.found is None and await found_in(gateway, question, "", markers["nobody"]) is not None:
+        # A token never reduces access: what is public is also served with one.
+        return Line(what, frozenset(READERS), frozenset(), marked())
+
+    async def answered(name: str, person: str) -> frozenset[str] | None:
         who = _seen_from(side, person)
-        return await found_in(gateway, question, gateway.token(who) if who else "")
+        return await found_in(gateway, question, gateway.token(who) if who else "", markers[name])
 
     got: dict[str, frozenset[str] | None] = {}
     for name, people in READERS.items():
-        answers = [await answered(person) for person in people]
+        answers = [await answered(name, person) for person in people]
         some = [answer is not None and (question.found is None or bool(answer)) for answer in answers]
         if len(set(some)) > 1:
             raise AssertionError(f"{what}: {', '.join(people)} get different answers: give each a name of its own")
@@ -179,7 +194,7 @@ async def _line(gateway: GatewayProbe, side: str, question: Question | Call, wha
     part = {name for name, answer in got.items() if answer and answer != everything}
     if not whole:
         raise AssertionError(f"{what}: nobody was answered, so the question says nothing")
-    return Line(what, frozenset(whole), frozenset(part))
+    return Line(what, frozenset(whole), frozenset(part), marked())
 
 
 def _name_of(question: Question | Call, gateway: GatewayProbe) -> str:
@@ -242,17 +257,20 @@ async def table_of(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) ->
     """Return the results of every request by every participant at both gateways."""
     home, asked = gateways[OWN_SIDE], questions(story)
     lines = []
+    marked: set[tuple[str, str]] = set()
     for question in (*asked, *calls(story)):
         what = _name_of(question, home)
         line = await _line(home, OWN_SIDE, question, what)
         lines.append(line)
+        marked |= line.marked
         if question.sided:
             elsewhere = "a copy" if "attachments/{sha256}" in what else "at the gateway of destination"
             other = await _line(gateways[OTHER_SIDE], OTHER_SIDE, question, f"{what}, {elsewhere}")
+            marked |= other.marked
             if (other.whole, other.part) != (line.whole, line.part):
                 lines.append(other)
     missing = uncovered_handlers(served(home.app), (*asked, *calls(story)))
-    return Table(tuple(lines), await _keys(home, asked), tuple(missing))
+    return Table(tuple(lines), await _keys(home, asked), tuple(missing), frozenset(marked))
 
 
 def _in_words(names: frozenset[str]) -> str:

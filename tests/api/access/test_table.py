@@ -15,6 +15,17 @@ from tests.api.access.questions import calls, questions, uncovered_handlers
 from tests.api.access.table import NAME, PAGE, make_table, rendered
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
+_CUSTOMS = {"officer", "system"}
+_OF_DECLARATION = {"declarant", "its successor", *_CUSTOMS}
+_OF_CERTIFICATE = {"issuing agency", "declarant", *_CUSTOMS}
+# Who gets each sealed value from a gateway that has its authority's envelope key.
+ENTITLED = {
+    story.SEALED_BUYER: _OF_DECLARATION,
+    story.SEALED_INVOICE.name: _OF_DECLARATION,
+    "Canary price": _OF_DECLARATION,
+    story.SEALED_ORIGINAL.name: set(),  # no list of files has it
+    "Canary holder": _OF_CERTIFICATE,
+}
 
 
 async def test_every_participant_gets_the_documented_access() -> None:
@@ -23,6 +34,8 @@ async def test_every_participant_gets_the_documented_access() -> None:
     page = DOCUMENT.read_text(encoding="utf-8")
     written = fill(page, NAME, iter(rendered(table)))
     assert page == written, "access has changed: python -m tests.generated --write, and read what it changes"
+    readers = {marker: {name for found, name in table.marked if found == marker} for marker in story.MARKERS}
+    assert readers == ENTITLED
 
 
 def test_an_operation_without_an_access_request_is_reported() -> None:
