@@ -84,7 +84,7 @@ SUBJECTS: dict[str, str] = {
     "file to import": "api.documents.formats.interface api.documents.formats.model api.documents.formats.codes"
     " api.gateway.routes.records.formats"
     " nodes.cli.declarations.imports",
-    "import report": "api.documents.formats.importing api.documents.formats.form_check",
+    "import report": "api.documents.formats.importing api.documents.formats.draft_problems",
     "importer's profile": "api.documents.formats.profile_file",
     "national XML": "api.documents.formats.xml",
     "Chinese declaration and receipt": "api.documents.formats.decmessage.*",

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from comity._api.client.declaration_content import content_statement, gateway_fetch
+from comity._api.client.declaration_content import gateway_fetch
 from comity._api.documents.attachments.opening import open_sealed
 from comity._api.documents.formats.importing import ImportResult
-from comity._contracts.declaration.private_fields import COMMITMENTS, every_private_field
 from comity._contracts.declaration.record import CLEARED, RELEASED, UNDER_CONTROL
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement
@@ -27,25 +25,6 @@ def signed_content(client: Client, statement: Statement) -> dict[str, Any]:
     """Return a statement's content with its listed goods in place. Its sealed fields stay closed."""
     content: Any = statement.payload["content"]
     return open_sealed(statement.sub, content, gateway_fetch(client, statement))
-
-
-def keeping_sealed(client: Client, result: ImportResult, record: Mapping[str, Any]) -> ImportResult:
-    """Also seal what the present version seals beyond the default, such as the descriptions of the goods."""
-    present = signed_content(client, content_statement(client, result.subject, record))
-    content = result.payload["content"]
-    # Items and documents may have moved, so their positions say nothing.
-    sealed = {_without_position(each["name"]) for each in present.get(COMMITMENTS, ())}
-    public = {(each["kind"], each["number"]) for each in present.get("documents", ())}
-    documents = enumerate(content.get("documents", ()))
-    left_open = {f"documents/{at}" for at, each in documents if (each["kind"], each["number"]) in public}
-    sealable = (name for name in every_private_field(content) if name not in left_open)
-    kept = tuple(name for name in sealable if _without_position(name) in sealed)
-    names = dict.fromkeys((*result.sealed_by_default, *kept))
-    return replace(result, sealed_by_default=tuple(names), kept_sealed=kept)
-
-
-def _without_position(name: str) -> str:
-    return re.sub(r"/\d+", "", name)
 
 
 def as_correction(amendment: ImportResult, record: Mapping[str, Any], version: int) -> ImportResult:

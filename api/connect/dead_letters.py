@@ -42,7 +42,8 @@ class DeadLetters:
             shutil.move(body, path)
         else:
             replace_file(path, body, PRIVATE_FILE_MODE)
-        # The reason may quote sealed fields, and logs are read more widely and kept longer than dead letters.
+        # The reason for a failure in the connector itself may quote anything, and
+        # logs are read more widely and kept longer than dead letters.
         _log.warning("%s: dead letter: the reason is in %s%s", channel, path, REASON_SUFFIX)
 
     def count(self, channel: str) -> int:

@@ -126,6 +126,6 @@ class Session:
         links, tables = Links(store), CodeTables(self.config.code_tables)
         secret = _secret_of(self.secrets.key)
         exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables, self.ledger.client, secret)
-        signer = Signer(self.ledger, self.me.id, self.secrets.key)
+        signer = Signer(self.ledger, records, self.secrets.key)
         identifier = Identifier(Inbox(store), [each.name for each in self.config.inputs])
         return Judge(records, Planner(records, links, exports), signer, tables, identifier)

@@ -7,8 +7,9 @@ so it cannot test a webhook's secret. `replay`, `reconcile`, `copies` and a new 
 start, so they take longer as the ledger grows. `examples/requirements/connect.txt` pins the connector's dependencies.
 
 A message that cannot be processed or delivered is saved in `data/dead-letters`. Such a *dead letter* has a file
-`.reason.json` beside it. A reason may quote sealed fields, so only that file, `status` and `--dry-run` show it, and the
-log never does. To retry an incoming dead letter, send it again. For an outgoing one, use `replay`.
+`.reason.json` beside it. Only that file, `status` and `--dry-run` show the reason. In it and in the log, `…` stands for
+a declaration's values, which `comity import` shows. The dead letter itself is not sealed, so delete it when done.
+To retry an incoming dead letter, send it again. For an outgoing one, use `replay`.
 
 Metrics begin with `comity_connect_`. [The alerts](docs/examples/connect-alerts.yaml) use `failing`,
 `caught_up_timestamp_seconds`, `oldest_waiting_seconds`, `dead_letters`, `data_loss` and `tables_set_aside_records`.

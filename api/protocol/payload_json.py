@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from comity._ledger.parsing.json_text import MINOR_UNITS_EXPECTED, is_money_field
+
 HEX_FIELD = "hex"
 
 
@@ -18,6 +20,8 @@ def payload_from_json(value: Any, field: str = "") -> Any:
         return {name: payload_from_json(member, f"{field}.{name}".lstrip(".")) for name, member in value.items()}
     if isinstance(value, list):
         return [payload_from_json(member, f"{field}[{number}]") for number, member in enumerate(value)]
+    if isinstance(value, float) and is_money_field(field):
+        raise ValueError(f"{field}: {MINOR_UNITS_EXPECTED}")
     if isinstance(value, float):
         raise ValueError(f"expected integers only, got {value}")
     return value

@@ -167,11 +167,25 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "Draft": "_api.documents.formats.interface:Draft",
     },
     "_api.documents.formats.importing": {
+        "LedgerError": "_ledger.errors:LedgerError",
+        "PayloadError": "_contracts.kernel.schema:PayloadError",
         "answers_of": "_api.documents.formats.tabular.saved:answers_of",
+        "check_full_content": "_contracts.declaration.goods_list:check_full_content",
+        "default_sealed_fields": "_contracts.declaration.private_fields:default_sealed_fields",
+        "is_participant_id": "_ledger.statement:is_participant_id",
         "layout_id": "_api.documents.formats.tabular.saved:layout_id",
+        "unknown_countries": "_api.documents.formats.countries:unknown_countries",
+        "validate_payload": "_contracts.payloads:validate_payload",
+    },
+    "_api.documents.formats.wco.content": {
+        "MINOR_UNIT_DIGITS": "_api.documents.money:MINOR_UNIT_DIGITS",
+        "USUAL_MINOR_UNIT_DIGITS": "_api.documents.money:USUAL_MINOR_UNIT_DIGITS",
     },
     "_api.documents.formats.wco.importer": {
         "GOODS_ITEM_3": "_contracts.declaration.v3.payloads:GOODS_ITEM_3",
+        "SCHEMAS": "_contracts.payloads:SCHEMAS",
+        "is_participant_id": "_ledger.statement:is_participant_id",
+        "private_fields_refusal": "_contracts.declaration.private_fields:private_fields_refusal",
     },
     "_api.documents.formats.wco.notifications": {
         "IMPORT_SCHEMAS": "_contracts.declaration.newest:IMPORT_SCHEMAS",

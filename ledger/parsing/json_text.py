@@ -1,7 +1,8 @@
 """Parses hand-written JSON, and reports the line of every error.
 
 Duplicate fields are refused. Numbers must be integers, because signed data has no fractions: `12.5` is refused and
-`12.0` is 12. Exponents are refused too, because they mostly come from a spreadsheet that has dropped digits.
+`12.0` is 12. Exponents are refused too, because they mostly come from a spreadsheet that has dropped digits. An
+`amount` of money counts cents or the like, so there any decimal point is refused: `7200.00` means something else.
 
 `contracts.kernel.schema` validates the fields.
 """
@@ -19,8 +20,20 @@ from comity._ledger.parsing.text import UnparsableInput, decode_text, look_alike
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s"{}\[\],:]+')
 _is_clearly_valid = re.compile(r'["{\[].*|-?\d{1,19}|true|false|null', re.ASCII | re.DOTALL).fullmatch
 _WHOLE = re.compile(r"(-?\d+)\.0+", re.ASCII)
+# The `amount` of a quantity is a decimal text.
+_MONEY_FIELD = re.compile(r"(?!.*quantities\[\d+\]\.amount$)(.*\.)?amount", re.DOTALL)
+_WITH_DECIMAL_POINT = re.compile(r"-?\d+\.")
+MINOR_UNITS_EXPECTED = (
+    "expected a whole number of the currency's smallest unit, such as cents, without a decimal point: "
+    "write 12.50 USD as 1250"
+)
 MAX_NUMBER_CHARS = 40
 MAX_JSON_VALUES = 500_000
+
+
+def is_money_field(path: str) -> bool:
+    """Return whether a path such as `content.value.amount` is that of an amount of money."""
+    return _MONEY_FIELD.fullmatch(path) is not None
 
 
 def _value_count(text: str | bytes) -> int:
@@ -43,14 +56,22 @@ class JsonText:
     def __init__(self, data: bytes | str) -> None:
         self._text = decode_text(data) if isinstance(data, bytes) else data
         _check_value_count(self._text)
+        self._has_decimal_point = False
+        numbers = _NUMBERS | {"parse_float": self._decimal_number}
         try:
-            self.value: Any = json.loads(self._text, object_pairs_hook=_unique_members, **_NUMBERS)
+            self.value: Any = json.loads(self._text, object_pairs_hook=_unique_members, **numbers)
         except json.JSONDecodeError as error:
             raise self._malformed(error) from error
         except RecursionError as error:
             raise UnparsableInput("is nested too deeply") from error
         except _InvalidValue as error:
-            raise self._locate(error) from error
+            raise self._first_fault() or UnparsableInput(str(error)) from error
+        if self._has_decimal_point and (fault := self._first_fault()):
+            raise fault
+
+    def _decimal_number(self, text: str) -> int:
+        self._has_decimal_point = True
+        return _integral_float(text)
 
     def line_of(self, field: str) -> int:
         """Return the line of a field, such as `content.goods[0].hs`, or of its nearest parent."""
@@ -71,8 +92,8 @@ class JsonText:
             message = f"there is a comma before {found}, and nothing follows it"
         return UnparsableInput(f"is not JSON: {message}", error.lineno, error.colno)
 
-    def _locate(self, fault: _InvalidValue) -> UnparsableInput:
-        """Return the error with its line and field, which the parser does not report."""
+    def _first_fault(self) -> UnparsableInput | None:
+        """Return the first invalid value with its line and field, which the parser does not know."""
         seen: dict[tuple[str | int, ...], int] = {}
         for line, path, token in _fields(self._text):
             if path in seen:
@@ -80,12 +101,14 @@ class JsonText:
                     f"is given twice, the first time in line {seen[path]}", line, 0, _format_path(path)
                 )
             seen[path] = line
+            if _WITH_DECIMAL_POINT.match(token) and is_money_field(_format_path(path)):
+                return UnparsableInput(MINOR_UNITS_EXPECTED, line, 0, _format_path(path))
             try:
                 if not _is_clearly_valid(token):
                     json.loads(token, **_NUMBERS)
             except _InvalidValue as error:
                 return UnparsableInput(str(error), line, 0, _format_path(path))
-        return UnparsableInput(str(fault))
+        return None
 
 
 def parse_json_text(data: bytes | str) -> Any:

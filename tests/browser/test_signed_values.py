@@ -156,7 +156,8 @@ def test_everybody_sees_every_value_that_they_sign(computers, corridor):
     declarant.fill("[name=reason]", "Price agreed anew")
     change = re.compile(r"№\s2 · Value\s*6,900\.55\sUSD\s*9,000\.00\sUSD")
     flags = ("add up to 15,000.00 USD, but the invoice total is 12,900.55 USD", "0.58 USD to 0.76 USD (+30%)")
-    request = sign_what_is_shown(declarant, corridor, change, *flags)
+    checked = "the invoice total is 12900.55 USD, but the items add up to 15000 USD"
+    request = sign_what_is_shown(declarant, corridor, change, checked, flags[1])
     declarant.close()  # An open page keeps polling.
 
     envelope = request.payload["content"]["envelope_sha256"].hex()

@@ -6,20 +6,19 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from comity._api.client.sdk.fields import missing_fields, refuse_missing
+from comity._api.client.sdk.fields import refuse_missing
 from comity._api.client.typed_identifiers import with_canonical_identifiers
 from comity._api.documents.formats import registry
 from comity._api.documents.formats.control_totals import control_totals
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import InputFile
+from comity._api.documents.formats.preparing import Draft, PreparedDraft, Source, prepare
 from comity._api.documents.formats.wco.importer import AMEND, LODGE
 from comity._api.messages import Message, message_of
 from comity._api.protocol.payload_json import payload_from_json
-from comity._contracts.declaration.goods_list import check_full_content
-from comity._contracts.declaration.private_fields import COMMITMENTS, PARTIES, default_sealed_fields
+from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.payloads import SCHEMAS, validate_subject
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.parsing.json_text import parse_json_text
 
@@ -48,13 +47,22 @@ def _import_json(file: InputFile, options: ImportOptions) -> ImportResult:
         content = payload_from_json(parse_json_text(file.data))
         if not isinstance(content, dict):
             raise Misuse(f"expected a map with a declaration's content, got {type(content).__name__}")
-        return import_dictionary(content, options)
+        return _result_of(_prepared(content, options))
     except (ValueError, PayloadError, LedgerError) as error:
         raise FormatError("malformed", message_of(error), found="JSON") from error
 
 
 def import_dictionary(given: Mapping[str, Any], options: ImportOptions) -> ImportResult:
     """Check a readable content, and return it ready for sealing. Raises PayloadError or Misuse."""
+    prepared = _prepared(given, options)
+    refuse_missing([each.field for each in prepared.problems if each.is_missing])
+    if prepared.problems:
+        first = prepared.problems[0]
+        raise PayloadError(first.outcome, first.field, str(first.message))
+    return _result_of(prepared)
+
+
+def _prepared(given: Mapping[str, Any], options: ImportOptions) -> PreparedDraft:
     if options.overrides or options.read.columns or options.goods:
         raise Misuse("overrides, answers and goods apply to a file in another format: change the dictionary instead")
     if options.fields or options.documents or options.cites:
@@ -67,24 +75,27 @@ def import_dictionary(given: Mapping[str, Any], options: ImportOptions) -> Impor
     kind = AMEND if options.amendment_reason else LODGE
     terms = {"reason": options.amendment_reason} if kind == AMEND else _sides(given, options)
     payload = with_canonical_identifiers(kind, {**terms, "content": {"containers": [], **given}})
-    content = payload["content"]
-    # The schema leaves these optional, because a commitment can stand for each.
-    missing = [f"content.{name}" for name in PARTIES if name not in content]
-    refuse_missing([*([] if options.ucr else ["ucr"]), *missing, *missing_fields(SCHEMAS[kind], payload)])
-    validate_subject(kind, options.ucr)
-    check_full_content(content)  # once a value is sealed, no contract can check it
+    prepared = prepare(Draft(kind, options.ucr, payload, Source(DICTIONARY)), None)
+    if not options.ucr:
+        refuse_missing(["ucr", *(each.field for each in prepared.problems if each.is_missing)])
+    return prepared
+
+
+def _result_of(prepared: PreparedDraft) -> ImportResult:
+    draft = prepared.draft
     return ImportResult(
         format=DICTIONARY,
-        kind=kind,
-        subject=options.ucr,
-        payload=payload,
-        sealed_by_default=tuple(default_sealed_fields(content)),
-        warnings=(),
-        problems=(),
+        kind=draft.kind,
+        subject=draft.subject,
+        payload=dict(draft.payload),
+        sealed_by_default=prepared.sealed_fields,
+        warnings=prepared.warnings,
+        problems=prepared.problems,
         notes=(),
         counts={},
         values=(),
-        totals=control_totals(content, {}),
+        totals=control_totals(draft.payload["content"], {}),
+        source=draft.source,
     )
 
 

@@ -13,8 +13,9 @@
 | an officer corrects after release | the same | the same | `correct` |
 
 `attach` takes a list of files, such as invoices, which are sealed for customs. A new version replaces the whole
-content, so repeat its `overrides` and files. If the present version has further sealed fields besides parties and
-prices, the new one seals them too.
+content, so repeat its `overrides` and files.
+It [keeps sealed](docs/reference/sealed-data.md#what-a-new-version-seals) what the present version seals.
+Each warning of [the checks](docs/reference/sealed-data.md#what-is-checked-before-signing) is a `UsageWarning`.
 
 Repeating a call is safe, also from several workers at once: each gets the first result. It raises `Misuse` if the
 lodged declaration or the pending amendment differs. It also raises `Misuse` if the same amendment has since been
@@ -37,7 +38,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from comity._api.client.amending import as_correction, keeping_sealed
+from comity._api.client.amending import as_correction
 from comity._api.client.errors import RejectedStatement
 from comity._api.client.http import Client
 from comity._api.client.lodged import Network, find_lodged, network_of, original_file
@@ -56,7 +57,8 @@ from comity._api.documents.formats.already_lodged import Search, is_unverified, 
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import WCO, ImportOptions, ImportResult
 from comity._api.documents.formats.interface import InputFile, ReadOptions
-from comity._api.documents.formats.lodging import readable_hashes, seal, takes_files
+from comity._api.documents.formats.lodging import readable_hashes, seal_prepared, takes_files
+from comity._api.documents.formats.preparing import prepare
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.ucr import _secret_of
 from comity._api.documents.formats.wco.importer import LODGE
@@ -225,12 +227,14 @@ class _Lodging:
     def _sealed(self, result: ImportResult, record: Record | None) -> Statement:
         """Seal and sign the content, save its openings, and upload its files."""
         consignment = self._consignment
-        if record is not None:
-            result = keeping_sealed(self._client, result, record)
-            if consignment.version is not None:
-                result = as_correction(result, record, consignment.version)
+        if record is not None and consignment.version is not None:
+            result = as_correction(result, record, consignment.version)
+        prepared = prepare(result.draft, record)
+        for warning in prepared.warnings:
+            if warning not in result.warnings:  # what stays readable is known only now
+                warn(warning)
         keys = proven_envelope_keys(self._client, policy=self._identity.trust.data)
-        lodgement = seal(result, keys, original=self._original, documents=self._documents)
+        lodgement = seal_prepared(prepared, keys, original=self._original, documents=self._documents)
         statement = self._identity.sign(result.kind, result.subject, lodgement.payload)
         save_openings(self._out, statement, lodgement)
         # A gateway takes few uploads of one participant at once, and each refusal would cost a pause.

@@ -23,6 +23,7 @@ from comity._api.connect.inputs.retry_order import RetryOrder
 from comity._api.connect.inputs.signing import SignedIntent, Signer
 from comity._api.connect.inputs.timing import overtakes_its_cause
 from comity._api.connect.ledger import Ledger
+from comity._api.connect.redaction import without_values
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.inbound.inputs import DeclarationFile
 from comity._api.protocol.early import is_early
@@ -71,7 +72,7 @@ class Judge:
             if plan.next is not None:
                 break
         imports = (document for document in documents if isinstance(document, DeclarationFile))
-        return replace(whole, warnings=tuple(warning for file in imports for warning in file.warnings))
+        return replace(whole, warnings=tuple(without_values(warning) for file in imports for warning in file.warnings))
 
     def sign(self, intent: Intent) -> SignedIntent | None:
         """Return the statement if the contracts would accept it, or None if it would change nothing."""
@@ -177,6 +178,7 @@ class Decider:
                 self._client.put_attachment(upload.kind.media_type, upload.data)
         except ProblemError as error:
             raise _refusal(error, intent) from error
+        _log_warnings(message, f": {intent.subject}", signed.warnings)
         batch[intent.key] = _OutgoingStatement(message, intent, signed)
 
     def _check_order(self, message: InboxMessage, batch: Collection[str]) -> None:
@@ -208,8 +210,7 @@ class Decider:
             self._inbox.settle(message, DONE)
         subject = plan.subject and f": {plan.subject}"
         _log.info("%s: %s is done%s", message.input, plain_file_name(message.name), subject)
-        for warning in plan.warnings:  # the quoting keeps a file's text from forging a line of the log
-            _log.warning("%s: %s%s: %r", message.input, plain_file_name(message.name), subject, warning)
+        _log_warnings(message, subject, plan.warnings)
 
     def _submit(self, batch: list[_OutgoingStatement]) -> None:
         raws = [each.signed.statement.raw for each in batch]
@@ -241,6 +242,11 @@ class Decider:
         name = f"{message.digest.hex()[:8]}-{plain_file_name(message.name)[-120:]}"
         self._dead_letters.put(message.input, name, self._inbox.body(message), f"{waited}{error}")
         self._inbox.settle(message, DEAD)
+
+
+def _log_warnings(message: InboxMessage, subject: str, warnings: Collection[str]) -> None:
+    for warning in warnings:  # the quoting keeps a file's text from forging a line of the log
+        _log.warning("%s: %s%s: %r", message.input, plain_file_name(message.name), subject, warning)
 
 
 def _outcome(result: Receipt | ProblemError) -> Outcome | None:

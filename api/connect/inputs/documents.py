@@ -33,6 +33,7 @@ from typing import Any, cast
 
 from comity._api.connect.config import FIELD_NAMES, Input
 from comity._api.connect.errors import BadMessageError
+from comity._api.connect.redaction import refusal_text, without_values
 from comity._api.documents.formats import registry, xml
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
@@ -153,8 +154,10 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
             return [replace(cast(DeclarationFile, declared), references=references_in(file))]
     except MissingExtraError:
         raise
-    except (FormatError, UnparsableInput, ValueError) as error:
-        raise BadMessageError(str(error)) from error
+    except FormatError as error:
+        raise BadMessageError(refusal_text(error)) from error
+    except (UnparsableInput, ValueError) as error:
+        raise BadMessageError(without_values(str(error))) from error
     return [Export(file)]
 
 

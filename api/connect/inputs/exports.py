@@ -18,6 +18,7 @@ from comity._api.connect.inputs.decision_subjects import statements_of
 from comity._api.connect.inputs.documents import read_options, references_in
 from comity._api.connect.inputs.identity import Identity
 from comity._api.connect.links import DeclarationLink, ExportFile, Links
+from comity._api.connect.redaction import problems_text, refusal_text
 from comity._api.documents.attachments.documents import Document, media_type_of
 from comity._api.documents.formats.already_lodged import (
     Candidate,
@@ -41,7 +42,6 @@ _ONLY_FOR_OTHER_GOODS = (
     "Give it a new id only if it is about other goods: under a new id it may be lodged as a second declaration"
 )
 _SHOWN_PROBLEMS = 5
-_SHOWN_PARTS = ("field", "path", "line", "message")
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,11 +163,9 @@ class ExportPlanner:
         try:
             result = import_file(file, replace(options, read=read_options(source, self._tables)))
         except FormatError as error:
-            raise BadMessageError(str(error)) from error
+            raise BadMessageError(refusal_text(error)) from error
         if not result.ready and result.fits:
-            shown = (each.as_dict() for each in result.problems[:_SHOWN_PROBLEMS])
-            problems = "; ".join(": ".join(str(each[name]) for name in _SHOWN_PARTS if each[name]) for each in shown)
-            raise BadMessageError(f"{problems}. `comity import --report` shows the whole report")
+            raise BadMessageError(f"{problems_text(result.problems)}. `comity import --report` shows the whole report")
         return result
 
     def _lodged(

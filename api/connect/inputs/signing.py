@@ -7,16 +7,16 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from comity._api.connect.errors import BadMessageError, NotYetError
-from comity._api.connect.followers.records import Intent
+from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.ledger import Ledger
+from comity._api.connect.redaction import problems_text, without_values
 from comity._api.documents.attachments import kinds
-from comity._api.documents.attachments.sealing import proven_envelope_keys, seal_content
-from comity._api.documents.formats.importing import WCO
-from comity._api.documents.formats.lodging import Lodgement, Upload, seal
+from comity._api.documents.attachments.sealing import proven_envelope_keys
+from comity._api.documents.formats.lodging import Lodgement, Upload, seal_prepared
+from comity._api.documents.formats.preparing import WCO, Draft, Source, prepare
 from comity._api.documents.inbound.figures import has_values, seal_figures
-from comity._contracts.declaration.commitments import encode_openings
-from comity._contracts.declaration.goods_list import check_full_content
-from comity._contracts.declaration.private_fields import COMMITMENTS, default_sealed_fields
+from comity._contracts.declaration.private_fields import COMMITMENTS
+from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_signable
 from comity._ledger.algorithms import PrivateKey
@@ -31,12 +31,18 @@ class SignedIntent:
     statement: Statement
     uploads: tuple[Upload, ...]
     openings: bytes
+    warnings: tuple[str, ...] = ()  # about its content, without any value
+
+
+def _has_open_content(intent: Intent) -> bool:
+    content = intent.payload.get("content")
+    return intent.kind.startswith("declaration.") and isinstance(content, dict) and COMMITMENTS not in content
 
 
 class Signer:
-    def __init__(self, ledger: Ledger, participant: str, key: PrivateKey) -> None:
+    def __init__(self, ledger: Ledger, records: Records, key: PrivateKey) -> None:
         self._ledger = ledger
-        self._participant = participant
+        self._records = records
         self._key = key
         self._keys: Mapping[str, bytes] = {}
         self._keys_until_s = 0.0
@@ -44,38 +50,41 @@ class Signer:
     def sign(self, intent: Intent, cti: bytes) -> SignedIntent:
         """Raises BadMessageError, and NotYetError while an authority has no envelope key."""
         try:
-            sealed = self._sealed(intent)
+            sealed, warnings = self._sealed_content(intent) if _has_open_content(intent) else (self._sealed(intent), ())
             validate_signable(intent.kind, intent.subject, sealed.payload)
         except (PayloadError, LedgerError) as error:
-            raise BadMessageError(f"{intent.kind}: {error}") from error
+            has_private_values = "content" in intent.payload or "figures" in intent.payload
+            reason = without_values(str(error)) if has_private_values else error
+            raise BadMessageError(f"{intent.kind}: {reason}") from error
         statement = sign_statement(
             self._key,
             kind=intent.kind,
-            iss=self._participant,
+            iss=self._records.me.id,
             sub=intent.subject,
             iat_s=int(time.time()),
             cti=cti,
             payload=dict(sealed.payload.items()),
         )
-        return SignedIntent(statement, sealed.uploads, sealed.openings)
+        return SignedIntent(statement, sealed.uploads, sealed.openings, warnings)
+
+    def _sealed_content(self, intent: Intent) -> tuple[Lodgement, tuple[str, ...]]:
+        source, original = Source(), None
+        if intent.imported is not None:
+            source = intent.imported[0].source
+            original = None if source.format == WCO else intent.imported[1]
+        record = self._records.get(intent.key)
+        present = None if record is None else declaration_view(record)
+        prepared = prepare(Draft(intent.kind, intent.subject, intent.payload, source), present)
+        # The other fields may be those of an older contract version, so `validate_signable` judges them.
+        if prepared.content_problems:
+            raise BadMessageError(f"{intent.kind}: {problems_text(prepared.content_problems)}")
+        lodgement = seal_prepared(prepared, self._envelope_keys(), original=original)
+        return lodgement, tuple(map(without_values, prepared.warnings))
 
     def _sealed(self, intent: Intent) -> Lodgement:
         payload = dict(intent.payload)
-        if intent.imported is not None:
-            result, original = intent.imported
-            return seal(result, self._envelope_keys(), original=None if result.format == WCO else original)
-        content, figures = payload.get("content"), payload.get("figures")
-        if not intent.kind.startswith("declaration."):
-            return Lodgement(payload)
-        if isinstance(content, dict) and COMMITMENTS not in content:
-            check_full_content(content)
-            if names := default_sealed_fields(content):
-                sealed = seal_content(intent.subject, content, names, self._envelope_keys())
-                uploads = [Upload(kinds.ENVELOPE, sealed.envelope.encode())]
-                uploads += [Upload(kinds.GOODS, sealed.goods.encode())] if sealed.goods else []
-                openings = encode_openings(sealed.openings)
-                return Lodgement(payload | {"content": sealed.content}, tuple(uploads), openings=openings)
-        if figures is not None:
+        figures = payload.get("figures")
+        if intent.kind.startswith("declaration.") and figures is not None:
             validate_payload(intent.kind, payload)
             if COMMITMENTS not in figures and has_values(figures):
                 payload["figures"], envelope = seal_figures(intent.subject, figures, self._envelope_keys())

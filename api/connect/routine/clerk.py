@@ -57,7 +57,7 @@ class RoutineClerk:
         self._may_take = may_take
         self._agenda = Agenda(store)
         self._records = Records(store, session.me, session.ledger.genesis_sha256, is_complete=True)
-        self._signer = Signer(session.ledger, session.me.id, session.secrets.key)
+        self._signer = Signer(session.ledger, self._records, session.secrets.key)
         self._watched: set[str] = set()
         self._sent_s: dict[str, float] = {}
         self._to_review: set[str] = set()

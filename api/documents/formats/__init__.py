@@ -11,7 +11,8 @@ it there on first use, so other modules import it only inside their functions. I
 lxml or openpyxl: WCO XML is imported without the extra `formats`.
 `r055` is the example to follow. The console asks the gateway for the formats. CONTRIBUTING.md says how to add a field.
 
-    importing   a file to a payload and a report; `lodging` seals it; `ucr` derives its subject
+    importing   a file to a payload and a report; `ucr` derives its subject
+    preparing   the checks of a content from any source, and the choice of fields to seal; `lodging` seals them
     exporting   a content on the ledger to a national draft
     content     the model to and from the contract's content
     model       the declaration that every format reads into and writes from

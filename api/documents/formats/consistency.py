@@ -79,5 +79,5 @@ def _in_item(item: Item, number: int) -> Iterator[Message]:
 
 
 def _rounding(number: Decimal, coarsest: int = _COARSEST_PART) -> Decimal:
-    """Return half a unit of the last decimal place."""
-    return Decimal("0.5").scaleb(min(int(number.as_tuple().exponent), coarsest))
+    """Return half a unit of the last decimal place. A content has no trailing zeros, so they say nothing."""
+    return Decimal("0.5").scaleb(min(int(number.normalize().as_tuple().exponent), coarsest))

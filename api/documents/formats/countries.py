@@ -1,11 +1,13 @@
-"""The codes of countries. The contracts accept any two letters, so that a new country needs no new version."""
+"""The codes of countries and currencies. The contracts accept any letters, so that a new code needs no new version."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 
+from comity._api.documents.money import CURRENCY_CODES
 from comity._api.messages import Message
 from comity._contracts.declaration.newest import CONTENT
+from comity._contracts.declaration.private_fields import parse_currency
 from comity._contracts.kernel.identifiers import parse_country
 from comity._contracts.kernel.schema import Type, map_of
 
@@ -26,25 +28,34 @@ _CONTENT = map_of(CONTENT, name="content")
 def unknown_countries(content: object, field_name: Callable[[str], str] = str) -> list[Message]:
     """Return a warning for each code in a content that names no country.
 
-    It is no error, because national lists have codes of their own. `field_name` renames a path of the content.
+    It is no error, because national lists have codes of their own. `field_name` renames a path of the payload.
     """
+    unknown = _unknown_codes(content, parse_country, COUNTRY_CODES).items()
+    return [Message("import.unknown_country", field=field_name(at[0]), code=code, n=len(at)) for code, at in unknown]
+
+
+def unknown_currencies(content: object, field_name: Callable[[str], str] = str) -> list[Message]:
+    """Return a warning for each code in a content that names no currency. It is no error, because it may be new."""
+    unknown = _unknown_codes(content, parse_currency, CURRENCY_CODES).items()
+    return [Message("import.unknown_currency", field=field_name(at[0]), code=code, n=len(at)) for code, at in unknown]
+
+
+def _unknown_codes(content: object, parse: Callable[[str], object], known: Collection[str]) -> dict[str, list[str]]:
+    """Return the paths of each unknown code, among the fields that `parse` reads."""
     paths: dict[str, list[str]] = {}
-    for path, code in _countries(_CONTENT, content, ""):
-        if code not in COUNTRY_CODES:
+    for path, code in _codes(_CONTENT, parse, content, "content"):
+        if code not in known:
             paths.setdefault(code, []).append(path)
-    return [
-        Message("import.unknown_country", field=field_name(found[0]), code=code, n=len(found))
-        for code, found in paths.items()
-    ]
+    return paths
 
 
-def _countries(kind: Type, value: object, path: str) -> Iterator[tuple[str, str]]:
-    if kind.parse is parse_country and kind.fits(value):
+def _codes(kind: Type, parse: Callable[[str], object], value: object, path: str) -> Iterator[tuple[str, str]]:
+    if kind.parse is parse and kind.fits(value):
         yield path, str(value)
-    elif kind.element is not None and isinstance(value, list):
+    elif kind.element is not None and isinstance(value, list | tuple):
         for index, each in enumerate(value):
-            yield from _countries(kind.element, each, f"{path}[{index}]")
+            yield from _codes(kind.element, parse, each, f"{path}[{index}]")
     elif kind.schema is not None and isinstance(value, dict):
         for field in kind.schema.fields:
             if field.name in value:
-                yield from _countries(field.type, value[field.name], f"{path}.{field.name}".lstrip("."))
+                yield from _codes(field.type, parse, value[field.name], f"{path}.{field.name}")

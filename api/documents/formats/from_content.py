@@ -59,6 +59,18 @@ def from_content(ucr: str, content: Payload, tables: CodeTables | None = None) -
     )
 
 
+def figures_from_content(content: Payload) -> model.Declaration:
+    """Return only the totals and the items of a valid content. This needs no code tables."""
+    return model.Declaration(
+        gross_mass_kg=_kilograms(content["gross_mass_g"]),
+        net_mass_kg=_kilograms(content.get("net_mass_g")),
+        packages=content.get("packages"),
+        value=_money(content.get("value")),
+        valuation=_valuation(content.get("valuation", {})),
+        items=[_item(item) for item in content["goods"]],
+    )
+
+
 def _parties(content: Payload) -> dict[str, model.Party]:
     parties = {"consignor": model.Party(), "consignee": model.Party()}
     for entry in reversed(content.get("parties", ())):  # the first of each role counts

@@ -1,7 +1,7 @@
 """Imports a file in any supported format: returns a payload to sign, and a report of every value.
 
-A result is `ready` if the contract accepts its payload. The payload is still open: `lodging.seal` seals it.
-Nothing here signs, sends or keeps anything.
+A result is `ready` if the contract accepts its payload. The payload is still open: `preparing` chooses what to seal,
+and `lodging` seals it. Nothing here signs, sends or keeps anything.
 
 ## Import
 
@@ -11,8 +11,8 @@ faults and uncarried values first, and `omitted` counts the rest.
 
 - Prices, parties and vehicles are [encrypted (sealed)](docs/reference/sealed-data.md), unless you give `--open`. The
   original file and the files of `--document` and `--attach` become sealed attachments.
-- XML that contradicts itself gets a warning with both figures, and nothing is corrected. Examples are a total that is
-  not the sum of the items, or a quantity times a price that is not the value. Rounding is allowed for.
+- Every content gets [the same checks](docs/reference/sealed-data.md#what-is-checked-before-signing). One that
+  contradicts itself gets a warning with both figures, and nothing is corrected. Rounding is allowed for.
 - The ledger counts whole grams and the smallest unit of a currency. Finer values are rounded, and the report says so.
 - A country code that is not in ISO 3166-1 gets a warning, except `EU` and `XK`. It is kept, because national lists have
   codes of their own. In a spreadsheet it is refused. If an optional field of a Chinese file has a code with no
@@ -33,7 +33,6 @@ from typing import Any, Protocol
 from comity._api.documents.formats import registry
 from comity._api.documents.formats.combining import combine
 from comity._api.documents.formats.control_totals import ControlTotal, control_totals, stated_totals
-from comity._api.documents.formats.countries import unknown_countries
 from comity._api.documents.formats.crossing.cited import cited_goods
 from comity._api.documents.formats.crossing.differences import warn_of_differences, warn_of_other_home
 from comity._api.documents.formats.errors import FormatError
@@ -41,6 +40,8 @@ from comity._api.documents.formats.interface import Format, InputFile, ReadOptio
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import Declaration, Document
 from comity._api.documents.formats.overrides import apply_overrides
+from comity._api.documents.formats.preparing import WCO as WCO
+from comity._api.documents.formats.preparing import Draft, PreparedDraft, Source, prepare
 from comity._api.documents.formats.questions import Question
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.to_content import ContentBuilder, filled
@@ -48,16 +49,10 @@ from comity._api.documents.formats.ucr import _invoice_ucrs, _keyed_ucrs, derive
 from comity._api.documents.formats.wco import importer as wco
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import Message, message_json, message_of, plain
-from comity._contracts.declaration.goods_list import check_full_content, fold_if_large
-from comity._contracts.declaration.private_fields import default_sealed_fields
+from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.identify import require_canonical
-from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.payloads import validate_payload
-from comity._ledger.errors import LedgerError
-from comity._ledger.statement import is_participant_id
 
-WCO = "wco"
 # The first version of the contract `declaration` that can hold a national declaration.
 NATIONAL_CONTRACT_VERSION = 3
 MAX_REPORTED_VALUES = 100_000
@@ -122,11 +117,16 @@ class ImportResult:
     sheets: tuple[Mapping[str, Any], ...] = ()
     mappings_to_save: tuple[Mapping[str, Any], ...] = ()
     file_sha256: bytes = b""
-    kept_sealed: tuple[str, ...] = ()  # those of `sealed_by_default` that an earlier version has sealed
+    source: Source = field(default_factory=Source)
 
     @property
     def ready(self) -> bool:
         return not self.problems
+
+    @property
+    def draft(self) -> Draft:
+        """What `prepare` takes, if the payload has a content."""
+        return Draft(self.kind, self.subject, self.payload, self.source)
 
     def as_dict(self, max_values: int = MAX_REPORTED_VALUES) -> dict[str, Any]:
         """Return the report. `omitted` counts what does not fit; values with a fault are the last to be left out."""
@@ -204,12 +204,15 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     )
     payload["content"] = content
     _lay_over(payload, options.fields, builder, report)
-    builder.check(content)
-    for warning in unknown_countries(content, builder.model_name):
+    source = Source(found.name, builder.field_namer())
+    prepared = prepare(Draft(kind, subject, payload, source), None)
+    builder.report_problems(content, prepared.content_problems)
+    for problem in prepared.term_problems:
+        if problem.field != "sub":  # `_subjects` has reported it
+            report.problem(problem.message, problem.field)
+    for warning in prepared.warnings:
         report.warn(warning)
-    if kind == wco.LODGE:
-        _check_sides(payload, report)
-    _check_contract(kind, subject, payload, options.contract_version, report)
+    _check_network(subject, content, options.contract_version, report)
     if report.arrivals and not report.problems:
         country = (
             options.authorities.get(payload.get("home", "")) or declaration.country or declaration.dispatch_country
@@ -224,7 +227,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         kind=kind,
         subject=subject,
         payload=payload,
-        sealed_by_default=() if report.problems else tuple(default_sealed_fields(content)),
+        sealed_by_default=() if report.problems else prepared.sealed_fields,
         warnings=tuple(report.warnings),
         problems=tuple(report.problems),
         notes=tuple(report.notes),
@@ -238,6 +241,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
         sheets=tuple(report.sheets),
         mappings_to_save=tuple(report.mappings_to_save),
         file_sha256=hashlib.sha256(file.data).digest(),
+        source=source,
     )
 
 
@@ -300,13 +304,17 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
         imported = wco.import_declaration(file.data, given)
     except XmlRefused as error:
         raise FormatError(error.code, message_of(error)) from error
+    source = Source(WCO, uninvoiced_items=imported.uninvoiced_items)
+    draft = Draft(imported.kind, imported.subject, imported.payload, source)
+    # The importer has reported the same problems, with the elements that they are in.
+    prepared = prepare(draft, None) if "content" in imported.payload else PreparedDraft(draft)
     return ImportResult(
         format=WCO,
         kind=imported.kind,
         subject=imported.subject,
         payload=imported.payload,
-        sealed_by_default=imported.commercial,
-        warnings=(*imported.warnings, *unknown_countries(imported.payload.get("content"), "content.{}".format)),
+        sealed_by_default=prepared.sealed_fields,
+        warnings=(*imported.warnings, *prepared.warnings),
         problems=imported.problems,
         notes=imported.notes,
         counts=imported.counts,
@@ -317,6 +325,7 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
         fits=imported.fits,
         # A WCO message's totals go into the payload as they are, unless the user has replaced them.
         totals=control_totals(imported.payload.get("content"), {} if options.fields else None),
+        source=source,
     )
 
 
@@ -397,33 +406,13 @@ def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: Conte
         report.problem(message_of(error.args[0]))
     for name in names:
         report.note(f"{name}: given with the import")
-    replaced = [builder.model_name(name.removeprefix("content.")) for name in names]
+    replaced = [builder.model_name(name) for name in names]
     report.discard(replaced, "replaced by a value that was given with the import")
 
 
-def _check_sides(payload: Mapping[str, Any], report: Report) -> None:
-    for side in ("home", "partner"):
-        name = payload.get(side, "")
-        if not isinstance(name, str) or "/" in name or not is_participant_id(name):
-            report.problem(Message("import.authority", got=f"{name or ''!s:.80}" or Message("text.none")), side)
-    if "home" in payload and payload["home"] == payload.get("partner"):
-        report.problem(Message("import.same_authority", name=payload["home"]), "partner")
-
-
-def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: int | None, report: Report) -> None:
+def _check_network(subject: str, content: dict[str, Any], version: int | None, report: Report) -> None:
+    """Report if the network cannot take a national declaration, and note how its goods will travel."""
     if version is not None and version < NATIONAL_CONTRACT_VERSION:
         report.problem(Message("import.old_contract", version=version, needed=NATIONAL_CONTRACT_VERSION))
-    if report.problems:
-        return
-    try:
-        check_full_content(payload["content"])
-        # Whoever signs makes the goods list, with a secret salt.
-        folded, goods = fold_if_large(subject, payload["content"], bytes)
-        validate_payload(kind, payload | {"content": folded})
-    except PayloadError as error:
-        report.problem(message_of(error.detail), error.path)
-    except LedgerError as error:
-        report.problem(Message("import.split_goods", detail=error.args[0]), "items")
-    else:
-        if goods is not None:
-            report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")
+    if not report.problems and (goods := fold_if_large(subject, content, bytes)[1]) is not None:
+        report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")

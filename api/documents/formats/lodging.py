@@ -1,17 +1,18 @@
-"""Seals an imported declaration and its files for signing, and compares it with one that is already lodged."""
+"""Seals a prepared declaration and its files for signing, and compares it with one that is already lodged."""
 
 from __future__ import annotations
 
 import hashlib
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportResult
+from comity._api.documents.formats.preparing import PreparedDraft
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.goods_list import fold_if_large
@@ -53,41 +54,63 @@ def seal(
     documents: Sequence[Document] = (),
     leave_open: bool = False,
 ) -> Lodgement:
-    """Seal the default fields of a ready result, unless `leave_open`, and attach the files, which are always sealed.
+    """Seal the fields that a ready result names, as `seal_prepared` does."""
+    names = result.sealed_by_default
+    kept = names if result.format == WCO else ()
+    draft = replace(result.draft, source=replace(result.source, format=result.format))
+    prepared = PreparedDraft(draft, names, kept)
+    return seal_prepared(prepared, keys, original=original, documents=documents, leave_open=leave_open)
 
-    `keys` has the envelope key of each authority. Raises LedgerError if one is lacking or something is too large.
+
+def seal_prepared(
+    prepared: PreparedDraft,
+    keys: Mapping[str, bytes],
+    *,
+    original: Document | None = None,
+    documents: Sequence[Document] = (),
+    leave_open: bool = False,
+) -> Lodgement:
+    """Seal the chosen fields, unless `leave_open`, and attach the files, which are always sealed.
+
+    `keys` has the envelope key of each authority. Raises LedgerError if one is lacking, if something is too large, or
+    if the content has a problem.
     """
-    if "content" not in result.payload:
-        return Lodgement(result.payload)
-    content = dict(result.payload["content"])
-    names = () if leave_open else result.sealed_by_default
+    if prepared.content_problems:
+        raise Misuse(str(prepared.content_problems[0]))
+    draft = prepared.draft
+    if "content" not in draft.payload:
+        return Lodgement(dict(draft.payload))
+    content = dict(draft.payload["content"])
+    names = () if leave_open else prepared.sealed_fields
     files = list(dict.fromkeys((*([original] if original else []), *documents)))
     for side in ("home", "partner") if names or files else ():
-        if side in result.payload and result.payload[side] not in keys:
-            raise Misuse(
-                f"expected an envelope key of {result.payload[side]}, got keys of {', '.join(keys) or 'nobody'}"
-            )
-    attached = [seal_document(result.subject, file, keys) for file in files]
+        if side in draft.payload and draft.payload[side] not in keys:
+            got = ", ".join(keys) or "nobody"
+            raise Misuse(f"expected an envelope key of {draft.payload[side]}, got keys of {got}")
+    attached = [seal_document(draft.subject, file, keys) for file in files]
     uploads = [Upload(kinds.DOCUMENT, each.raw) for each in attached]
     sealed_hashes = {hashlib.sha256(f.data).digest(): each.sha256 for f, each in zip(files, attached, strict=True)}
     if attached:
         content["attachments"] = [*content.get("attachments", ()), *(each.sha256 for each in attached)]
-        # A WCO import seals every field that it can, so its documents need not stay open.
-        linked = _link_documents(content, sealed_hashes, skip=names if result.format == WCO else result.kept_sealed)
+        linked = _link_documents(content, sealed_hashes, skip=() if leave_open else prepared.kept_sealed)
         names = tuple(name for name in names if name not in linked)
     if original is not None:
-        content["original"] = {"format": result.format, **content.get("original", {}), "sha256": attached[0].sha256}
+        content["original"] = {
+            "format": draft.source.format,
+            **content.get("original", {}),
+            "sha256": attached[0].sha256,
+        }
     openings = b""
     if names:
-        sealed = seal_content(result.subject, content, names, keys)
+        sealed = seal_content(draft.subject, content, names, keys)
         content, goods, openings = sealed.content, sealed.goods, encode_openings(sealed.openings)
         uploads.append(Upload(kinds.ENVELOPE, sealed.envelope.encode()))
     else:
-        content, goods = fold_if_large(result.subject, content, secrets.token_bytes)
+        content, goods = fold_if_large(draft.subject, content, secrets.token_bytes)
     if goods is not None:
         uploads.append(Upload(kinds.GOODS, goods.encode()))
     opened_files = {sealed_hashes[each]: each for each in readable_hashes(documents)}
-    return Lodgement(result.payload | {"content": content}, tuple(uploads), tuple(names), openings, opened_files)
+    return Lodgement({**draft.payload, "content": content}, tuple(uploads), tuple(names), openings, opened_files)
 
 
 def readable_hashes(documents: Sequence[Document]) -> set[bytes]:

@@ -14,8 +14,8 @@ ignored. The headings may also be Russian, Kazakh or Chinese.
 | `type` | required for a container, such as `45G1` |
 
 When an officer attests a list of tares, doubtful rows are left out. Those are rows that are hidden, struck out or
-listed twice, or have an impossible plate. A row is also left out if it differs from what a colleague has proposed, or
-from what the other side has attested.
+listed twice, or have an impossible plate, or a word such as a make or `Total` in its cell. A row is also left out if
+it differs from what a colleague has proposed, or from what the other side has attested.
 """
 
 from __future__ import annotations
@@ -84,6 +84,9 @@ _PLATE_OR_DOCUMENT = re.compile(r"[ABCEHKMOPTXY]{2}\d{6}|[ABCEHIKMOPTX]{2}\d{4}[
 # Chinese has no spaces, so a plate may stand in the middle of a word.
 _CHINESE_PLATE = re.compile(r"[\u4e00-\u9fff][A-Z][·\s-]?[A-Z0-9]{4,6}挂?")
 _MAX_PLATE_WORDS = 4
+# With a column of countries, any text would pass for a plate: a total's label, or a plate with the vehicle's make.
+_WHOLE_PLATE = rf"(\d{{3}}[A-Z]{{2,3}}\d\d|{_NEIGHBOURS_PLATE.pattern})"
+_WORD_IN_PLATE = re.compile(rf"^KZ/.*[^\W\d]{{4}}|/{_WHOLE_PLATE}[^\W\d]|[^\W\d]{{3}}{_WHOLE_PLATE}$")
 # MAZ-5440 or a ticket's WB-1042 has the form of a fleet number. Only the heading or a known name tells them apart.
 _MODEL_OR_DOCUMENT_HEADING = re.compile(
     "make|model|марка|модел|品牌|型号|车型|passport|certificate|ticket|паспорт|свидетельств|талон|куәлі|行驶证|磅单",
@@ -196,9 +199,14 @@ def _listed(row: ListRow, names: Names) -> ListedTare:
 
 def _read_plate(listed: ListedTare, country: str, names: Names) -> Message | None:
     with suppress(IdentifierError):
-        listed.subject = typed_equipment(listed.subject, country and (names.country(country) or country))
-        doubt = plate_doubt(listed.subject)
-        return Message(doubt, plate=listed.subject) if doubt else None
+        typed = listed.subject
+        listed.subject = typed_equipment(typed, country and (names.country(country) or country))
+        if doubt := plate_doubt(listed.subject):
+            return Message(doubt, plate=listed.subject)
+        # Digits are looked for in the cell, since a Cyrillic З is read as 3.
+        has_word = _WORD_IN_PLATE.search(listed.subject) or not any(map(str.isdigit, typed))
+        has_word = has_word and not listed.subject.startswith("fleet/")
+        return Message("tare_list.not_only_plate", got=repr(typed[:40])) if has_word else None
     return Message("tare_list.bad_plate", got=repr(f"{country:.40} {listed.subject}".strip()))
 
 

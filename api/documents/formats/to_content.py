@@ -1,15 +1,17 @@
-"""Builds the content of a declaration from the model, and checks it as the contract will."""
+"""Builds the content of a declaration from the model, and reports its problems where their values came from."""
 
 from __future__ import annotations
 
 import datetime
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from decimal import ROUND_HALF_UP, Context, Decimal
+from functools import partial
 from typing import Any
 
 from comity._api.documents.formats.codes import CodeTable, CodeTables
+from comity._api.documents.formats.draft_problems import GOODS, REQUIRED_OF_ITEM, DraftProblem
 from comity._api.documents.formats.model import (
     MAX_ITEMS,
     Charge,
@@ -25,19 +27,9 @@ from comity._api.documents.formats.registry import document_table
 from comity._api.documents.formats.report import Report, Value, ValueDisposition, parent_field
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages import Message, located, message_of
-from comity._contracts.declaration.newest import (
-    CONTENT,
-    DOCUMENT,
-    GOODS_ITEM,
-    MAX_DOCUMENTS,
-    consistency_fault,
-    mass_fault,
-)
 from comity._contracts.declaration.quantities import DECIMALS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_container
 from comity._contracts.kernel.identify import normalise_identifier
-from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.schema import PayloadError, Schema
 
 Payload = dict[str, Any]
 
@@ -45,17 +37,13 @@ GRAM_DIGITS = 3
 # The lengths that an item's `hs` may have. Other codes keep their digits in `tariff_codes`.
 _HS_LENGTHS = (6, 10)
 _EXACT = Context(prec=80, rounding=ROUND_HALF_UP)
-_REQUIRED = {
-    "consignor": ("consignor.name", Message("import.consignor_name")),
-    "consignee": ("consignee.name", Message("import.consignee_name")),
-    "origin": ("dispatch_country", Message("import.dispatch_country")),
-    "destination": ("destination_country", Message("import.destination_country")),
-    "gross_mass_g": ("gross_mass_kg", Message("import.gross_mass")),
-}
-_REQUIRED_OF_ITEM = {"hs": Message("import.tariff_code"), "description": Message("import.description")}
 # Content fields whose model field has another name.
 _MODEL_NAMES = {
-    **{key: field for key, (field, _) in _REQUIRED.items()},
+    "consignor": "consignor.name",
+    "consignee": "consignee.name",
+    "origin": "dispatch_country",
+    "destination": "destination_country",
+    "gross_mass_g": "gross_mass_kg",
     "net_mass_g": "net_mass_kg",
     "delivery_terms.code": "incoterm",
     "delivery_terms.place": "incoterm_place",
@@ -123,68 +111,32 @@ class ContentBuilder:
             self._report.discard(fields, why)
         return content | {"goods": goods, "containers": list(dict.fromkeys(containers))}
 
-    def check(self, content: Payload) -> None:
-        """Report what is missing from a content, and what the contract would refuse."""
+    def report_problems(self, content: Payload, problems: Sequence[DraftProblem]) -> None:
+        """Report the problems of a content, except those that follow from a value that could not be read."""
         self._sources = None  # the user may have replaced values since the content was built
-        goods, documents = content.get("goods"), content.get("documents", [])
-        if not _is_list_of_maps(goods) or not _is_list_of_maps(documents):
-            self._problem("items", Message("import.not_lists"))
-            return
-        self._check_required(content)
-        for index, item in enumerate(content["goods"]):
-            # A placeholder for what is already reported as missing lets the schema find the other problems.
-            self._check_schema(GOODS_ITEM, f"goods[{index}]", {"hs": "010121"} | item)
-        for index, document in enumerate(documents):
-            self._check_schema(DOCUMENT, f"documents[{index}]", document)
-        if len(documents) > MAX_DOCUMENTS:
-            self._problem("documents", Message("import.too_many_documents", limit=MAX_DOCUMENTS, got=len(documents)))
-        placeholders = {"origin": "AA", "destination": "AA", "gross_mass_g": 1}
-        self._check_schema(CONTENT, "", placeholders | content | {"goods": [{"hs": "010121"}], "documents": []})
-        if not self._report.problems:
-            self._check_consistency(content)
-
-    def _check_required(self, content: Payload) -> None:
         reported = {problem.field for problem in self._report.problems}
-        for key, (field, what) in _REQUIRED.items():
-            if key not in content and field not in reported:
-                self._problem(field, Message("import.missing", what=what))
-        goods = content["goods"]
-        if not goods:
-            self._problem("items", Message("import.no_items"))
-        for key, what in _REQUIRED_OF_ITEM.items():
-            lacking = [f"items[{index}].{key}" for index, item in enumerate(goods) if key not in item]
-            if len(lacking) == len(goods) > 1:
-                self._problem(f"items[*].{key}", Message("import.missing_in_all", what=what, count=len(goods)))
-                continue
-            for field in lacking:
-                if field not in reported:
-                    self._problem(field, Message("import.missing", what=what))
-
-    def _check_schema(self, schema: Schema, path: str, value: Payload) -> None:
-        try:
-            schema.check(path, value)
-        except PayloadError as error:
-            detail = error.detail
-            is_missing = error.outcome is Outcome.PAYLOAD_FIELD_MISSING
-            message = Message("import.missing_field", detail=detail) if is_missing else message_of(detail)
-            self._problem(self.model_name(error.path), message)
-
-    def _check_consistency(self, content: Payload) -> None:
-        goods = content["goods"]
-        net_g = max(content.get("net_mass_g", 0), sum(item.get("mass_g", 0) for item in goods))
-        if net_g > content["gross_mass_g"]:
-            net, gross = (plain(Decimal(grams).scaleb(-GRAM_DIGITS)) for grams in (net_g, content["gross_mass_g"]))
-            self._problem("gross_mass_kg", Message("import.gross_below_net", net=net, got=gross))
-        elif fault := mass_fault(content) or consistency_fault(content):
-            path, _, message = fault[1].removeprefix("content.").partition(": ")
-            self._problem(self.model_name(path), message_of(message))
+        missing = {problem.field for problem in problems if problem.is_missing}
+        goods = content.get("goods")
+        count = len(goods) if isinstance(goods, list) else 0
+        summarised: set[str] = set()
+        for name, what in REQUIRED_OF_ITEM.items():
+            paths = {f"{GOODS}[{position}].{name}" for position in range(count)}
+            if count > 1 and paths <= missing:
+                self._problem(f"items[*].{name}", Message("import.missing_in_all", what=what, count=count))
+                summarised |= paths
+        for problem in problems:
+            field = self.model_name(problem.field)
+            is_consequence = (problem.is_missing and field in reported) or (problem.is_contradiction and reported)
+            if problem.field not in summarised and not is_consequence:
+                self._problem(field, problem.message)
 
     def model_name(self, path: str) -> str:
-        """Return the model's name for a field of the content: `items[0].net_mass_kg` for `goods[0].mass_g`."""
-        known = path
-        while known and known not in self._model_names:
-            known = parent_field(known)
-        return self._model_names[known] + path.removeprefix(known) if known else path
+        """Return the model's name for a field of the payload: `items[0].net_mass_kg` for `content.goods[0].mass_g`."""
+        return _renamed(self._model_names, path)
+
+    def field_namer(self) -> Callable[[str], str]:
+        """Return a function like `model_name` that does not keep the report in memory."""
+        return partial(_renamed, self._model_names)
 
     def _problem(self, field: str, message: Message) -> None:
         """Report a problem at the element or cell that the field came from, if there is one."""
@@ -404,5 +356,9 @@ def _national_fields(fields: Mapping[str, str]) -> list[Payload]:
     return [{"name": name, "text": text} for name, text in sorted(fields.items()) if text]
 
 
-def _is_list_of_maps(value: object) -> bool:
-    return isinstance(value, list) and all(isinstance(each, dict) for each in value)
+def _renamed(names: Mapping[str, str], payload_path: str) -> str:
+    path = payload_path.removeprefix("content.")
+    known = path
+    while known and known not in names:
+        known = parent_field(known)
+    return names[known] + path.removeprefix(known) if known else path

@@ -34,7 +34,8 @@ A joint ruling on a list of movements is for customs and auditors only. Each par
 officers' reasons, in its movement's record, crossing certificate and EPCIS events.
 
 A statement about a record that its signer may not see is rejected as if the record did not exist. A declarant can still
-learn that a UCR is taken, or that a carrier is not enrolled.
+learn that a UCR is taken, or that a carrier is not enrolled. A carrier that requests a trip for any plate learns
+whether that vehicle is on another movement.
 
 An officer signs for the authority, and not as a person. So somebody who is no longer an officer cannot read the
 statements that they signed, or the movements that they decided on. A terminal does keep access to the movements in

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from comity._api.client.amending import as_correction, keeping_sealed
+from comity._api.client.amending import as_correction
 from comity._api.client.errors import NotFound
 from comity._api.client.lodged import Network as Network
 from comity._api.client.lodged import find_lodged, network_of, original_file
@@ -51,17 +51,20 @@ class Gateway:
         with self._client() as client:
             return find_lodged(client, self.participant, result, search, openings, self._open_original)
 
-    def new_version(self, amendment: ImportResult, corrected_version: int | None) -> ImportResult | None:
-        """Return the amendment with all that must stay sealed, or that version's correction. None if not lodged."""
+    def new_version(
+        self, amendment: ImportResult, corrected_version: int | None
+    ) -> tuple[ImportResult, Mapping[str, Any] | None]:
+        """Return the amendment, or else that version's correction, and the declaration's record if it is lodged."""
         with self._client() as client:
             try:
                 record = client.declaration(amendment.subject)["record"]
             except NotFound:
                 if corrected_version is not None:
                     raise
-                return None  # an earlier file of this run may lodge it
-            result = keeping_sealed(client, amendment, record)
-            return result if corrected_version is None else as_correction(result, record, corrected_version)
+                return amendment, None  # an earlier file of this run may lodge it
+            if corrected_version is None:
+                return amendment, record
+            return as_correction(amendment, record, corrected_version), record
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
         """Send each statement after its files, and note the result in its report. Return whether any got no answer."""

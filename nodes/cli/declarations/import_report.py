@@ -112,6 +112,8 @@ def _problem(problem: dict[str, Any], document_format: str) -> str:
     field, advice = problem["field"], ""
     if field in _OPTION_OF_FIELD:
         advice = f"; give {_OPTION_OF_FIELD[field]}"
+    elif document_format == "dictionary":
+        advice = ""  # it takes no --set: the file itself is corrected
     elif field == "items[*].hs":
         option = "--answer 'codes.PRODUCT=CODE'" if document_format == "tabular" else "--set 'items[0].hs=CODE'"
         advice = f"; give each product its own, as in {option}"

@@ -30,9 +30,11 @@ from comity._api.documents.formats.importing import (
     ImportResult,
 )
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
-from comity._api.documents.formats.lodging import Lodgement, seal, takes_files
-from comity._api.documents.formats.wco.importer import AMEND, LODGE, unused_file_problems
+from comity._api.documents.formats.lodging import Lodgement, seal_prepared, takes_files
+from comity._api.documents.formats.preparing import PreparedDraft, prepare
+from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
+from comity._api.messages import message_json
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity._contracts.queries.fingerprints import fingerprint
@@ -77,6 +79,7 @@ class ImportJob:
     result: ImportResult | None = None
     sha256: bytes = b""
     report: dict[str, Any] = field(default_factory=dict)
+    present: Mapping[str, Any] | None = None  # the record that it changes, if that was read
     lodgement: Lodgement | None = None
     statement: Statement | None = None
     goods: tuple[Path, ...] = ()  # the lists that complete it
@@ -197,19 +200,8 @@ def skip_if_lodged(job: ImportJob, earlier: dict[str, Candidate], gateway: Gatew
 
 def fit_new_version(job: ImportJob, gateway: Gateway | None, corrected_version: int | None) -> None:
     """Fit an amendment to its declaration. With `corrected_version`, make it an officer's correction."""
-    if job.result is None or job.result.kind != AMEND:
-        return
-    result = None if gateway is None else gateway.new_version(job.result, corrected_version)
-    if result is None:
-        if job.result.format != WCO:  # that format seals every field that it can
-            job.report["warnings"].append(
-                "the lodged version was not read, so this amendment may publish descriptions and references to "
-                "documents that it seals: to keep them sealed, sign with --submit while the gateway answers"
-            )
-        return
-    job.result = result
-    fitted = result.as_dict(max_values=0)
-    job.report.update({name: fitted[name] for name in ("kind", "payload", "commercial")})
+    if job.result is not None and job.result.kind == AMEND and gateway is not None:
+        job.result, job.present = gateway.new_version(job.result, corrected_version)
 
 
 def consignment_folder(job: ImportJob, out: Path) -> Path:
@@ -239,17 +231,18 @@ def sign(job: ImportJob, signing: SigningOptions, options: ImportOptions, lists:
     result = job.result
     if result is None:
         return
-    if result.sealed_by_default and not signing.leave_open and not signing.envelope_keys:
+    prepared = _prepare(job, result, leave_open=signing.leave_open)
+    if prepared.sealed_fields and not signing.leave_open and not signing.envelope_keys:
         stop(
-            f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(result.sealed_by_default)}; "
+            f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(prepared.sealed_fields)}; "
             f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open",
             EXIT_USAGE,
         )
     files = _files_to_attach(job, result, signing, options, lists)
     try:
         original = files[0] if files else None
-        job.lodgement = seal(
-            result, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
+        job.lodgement = seal_prepared(
+            prepared, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
         )
     except LedgerError as error:
         stop(f"{job.file}: cannot be sealed: {error}", EXIT_USAGE)
@@ -260,6 +253,20 @@ def sign(job: ImportJob, signing: SigningOptions, options: ImportOptions, lists:
         sealed=list(job.lodgement.sealed_fields),
         attached=[file.name for file in dict.fromkeys(files)],
     )
+
+
+def _prepare(job: ImportJob, result: ImportResult, *, leave_open: bool) -> PreparedDraft:
+    """Prepare the job's statement now that its record is known, and bring its report up to date."""
+    if "content" not in result.payload:
+        return PreparedDraft(result.draft)
+    prepared = prepare(result.draft, job.present)
+    warnings = [each for each in prepared.warnings if each not in result.warnings]
+    job.report["warnings"] += map(str, warnings)
+    job.report["warning_messages"] += map(message_json, warnings)
+    job.report.update(kind=result.kind, payload=as_json(result.payload), commercial=list(prepared.sealed_fields))
+    if result.kind == AMEND and job.present is None and not leave_open:
+        job.report["notes"].append("the lodged version was not read, so everything that can be sealed is sealed")
+    return prepared
 
 
 def _files_to_attach(

@@ -7,6 +7,7 @@ offline, with the light install.
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -135,7 +136,8 @@ def envelope_keys(
     "names",
     multiple=True,
     metavar="FIELD",
-    help="A field to hide, such as goods/0/value; repeat for each, or `all`. Default: prices and personal details.",
+    help="A field to hide, such as goods/0/value; repeat for each, or `all`. Default: prices and personal details, "
+    "and what the version that it replaces seals.",
 )
 @click.option("--gateway", metavar="URL", help="Gateway to fetch the authorities' keys from.")
 @ledger_option
@@ -193,58 +195,75 @@ def envelope_seal(
     gateway, verified with --policy, or from files given with --seal-to. If the goods (up to 999 items) do not fit in a
     statement, they go to a list: upload it with `comity attachment put LIST --kind goods`.
     """
-    from comity._api.documents.attachments.sealing import seal_content
-    from comity._contracts.declaration.commitments import encode_openings
-    from comity._contracts.declaration.goods_list import check_full_content
-    from comity._contracts.declaration.private_fields import default_sealed_fields, every_private_field
+    from comity._api.documents.attachments import kinds
+    from comity._api.documents.formats.lodging import seal_prepared
+    from comity._api.documents.formats.preparing import LODGE, Draft, prepare
+    from comity._contracts.declaration.commitments import parse_openings
+    from comity._contracts.declaration.private_fields import ENVELOPE, every_private_field
     from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
     from comity._contracts.kernel.schema import PayloadError
 
-    payload = payload_of_file(payload_path)
-    content: Any = payload.get("content")
-    if not isinstance(content, dict):
+    payload: dict[Any, Any] = payload_of_file(payload_path)
+    if not isinstance(payload.get("content"), dict):
         stop(f"{payload_path}: expected a payload with a map `content`", EXIT_USAGE)
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
+    # Only `comity sign` learns the kind and checks the other fields. All new versions are sealed alike.
+    kind = LODGE if "home" in payload or payload.keys() == {"content"} else "declaration.request_amendment"
     try:
         parse_ucr(subject)
-        check_full_content(content)  # once sealed, the fields cannot be validated until an authority opens them
-        chosen = every_private_field(content) if EVERY_FIELD in names else list(names or default_sealed_fields(content))
-        sealed = seal_content(subject, content, chosen, keys)
+        present = None if kind == LODGE else _present_record(gateway, participant_id, key, subject)
+        prepared = prepare(Draft(kind, subject, payload), present)
+        chosen = every_private_field(payload["content"]) if EVERY_FIELD in names else names
+        sealed = seal_prepared(replace(prepared, sealed_fields=tuple(chosen or prepared.sealed_fields)), keys)
     except IdentifierError as error:
         stop(f"--about: {error}", EXIT_USAGE)
     except (LedgerError, PayloadError, KeyError, TypeError) as error:
         stop(f"{payload_path}: {error}", EXIT_USAGE)
-    # If the gateway listed the key of one side only, the other side could never open the fields.
-    for side in ("home", "partner"):
-        name = payload.get(side)
-        if isinstance(name, str) and name not in keys:
-            stop(
-                f"no key of {name}, the declaration's {side} authority: got keys of {', '.join(sorted(keys))}",
-                EXIT_USAGE,
-            )
+    if not sealed.openings:
+        stop(f"{payload_path}: expected at least one field to conceal, got none", EXIT_USAGE)
+    for warning in prepared.warnings:
+        click.echo(f"warning: {printable_line(warning)}", err=True)
+    content = sealed.payload["content"]
+    uploads = {each.kind.name: each.data for each in sealed.uploads}
+    listed = content.get("goods_list")
+    list_path = list_path or envelope_path.with_suffix(".goods")
     files = [
-        (openings_path, encode_openings(sealed.openings), PRIVATE_FILE_MODE),
-        (envelope_path, sealed.envelope.encode(), PUBLIC_FILE_MODE),
-        (out, cbor.encode({**payload, "content": sealed.content}), PUBLIC_FILE_MODE),
+        (openings_path, sealed.openings, PRIVATE_FILE_MODE),
+        (envelope_path, uploads[kinds.ENVELOPE.name], PUBLIC_FILE_MODE),
+        (out, cbor.encode(sealed.payload), PUBLIC_FILE_MODE),
     ]
-    if sealed.goods is not None:
-        list_path = list_path or envelope_path.with_suffix(".goods")
-        files.append((list_path, sealed.goods.encode(), PUBLIC_FILE_MODE))
+    if listed is not None:
+        files.append((list_path, uploads[kinds.GOODS.name], PUBLIC_FILE_MODE))
     write_all_or_none(*files)
     shown: dict[str, Any] = {
-        "envelope_sha256": sealed.envelope.sha256.hex(),
+        "envelope_sha256": content[ENVELOPE].hex(),
         "sealed_to": sorted(keys),
-        "fields": [opening.name for opening in sealed.openings],
-        "goods_list": None if sealed.goods is None else {"sha256": sealed.goods.sha256.hex(), "file": str(list_path)},
+        "fields": [opening.name for opening in parse_openings(sealed.openings)],
+        "goods_list": None if listed is None else {"sha256": listed["sha256"].hex(), "file": str(list_path)},
     }
     if as_json:
         click.echo(json.dumps(shown, indent=2))
     else:
-        hidden = ", ".join(shown["fields"]) if len(sealed.openings) <= 20 else f"{len(sealed.openings)} fields"
+        hidden = ", ".join(shown["fields"]) if len(shown["fields"]) <= 20 else f"{len(shown['fields'])} fields"
         click.echo(f"{hidden}: sealed to {', '.join(sorted(keys))}")
         click.echo(f"envelope {shown['envelope_sha256']}; send it before the statement, and keep {openings_path}")
-        if sealed.goods is not None:
-            click.echo(f"{len(sealed.goods.items)} goods items are in {list_path}; send it before the statement, too")
+        if listed is not None:
+            click.echo(f"{listed['items']} goods items are in {list_path}; send it before the statement, too")
+
+
+def _present_record(
+    gateway: str | None, participant_id: str | None, key: KeyLocation | None, ucr: str
+) -> dict[str, Any] | None:
+    """Return a declaration's record, or None if there is no gateway or it does not show one."""
+    if gateway is None:
+        return None
+    from comity._api.client.errors import NotFound
+
+    with open_client(gateway, participant_id, key) as client:
+        try:
+            return dict(client.declaration(ucr)["record"])
+        except NotFound:
+            return None
 
 
 def keys_to_seal_to(

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import httpx
 import pytest
 
-from comity._api.client.sdk import declaration_sources
+from comity._api.documents.formats import preparing
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration.private_fields import every_private_field
 from comity._contracts.payloads import SCHEMAS
@@ -106,7 +106,7 @@ def test_whatever_carries_a_content_seals_it(world, tmp_path, event, form, way):
 @pytest.mark.parametrize("event", list(SEALING)[1:])
 def test_a_new_version_seals_all_that_was_sealed(world, tmp_path, monkeypatch, event):
     with monkeypatch.context() as patch:
-        patch.setattr(declaration_sources, "default_sealed_fields", every_private_field)
+        patch.setattr(preparing, "default_sealed_fields", every_private_field)
         ucr = ready_for(world, event, tmp_path)
     who, arguments = SEALING[event]
     assert b"wheat" not in connected(world, who).lodge(priced(), ucr=ucr, out=tmp_path, **arguments).statement.raw
@@ -140,13 +140,17 @@ def test_an_amendment_is_a_repetition_only_with_the_same_files(world, tmp_path):
     assert trader.lodge(content, **arguments).index > first.index
 
 
-def test_an_amendment_that_is_signed_offline_warns_of_what_it_cannot_check(world, tmp_path):
+def test_an_amendment_that_is_signed_offline_seals_all_that_it_can(world, tmp_path):
     file = tmp_path / "content.json"
     file.write_text(json.dumps(priced()))
-    arguments = {"as": TRADER, "key": world.key(TRADER), "out": tmp_path / "out", "ucr": "U1", "amend": "new price"}
+    arguments = {"as": TRADER, "key": world.key(TRADER), "ucr": "U1", "amend": "new price"}
     options = [f"--{name}={value}" for name, value in arguments.items()]
-    done = run_command("import", str(file), *options, "--open", status=0)
+    keys = [f"--seal-to={side}={world.key(f'{side}/envelope')}.pub" for side in (KZ, CN)]
+    done = run_command("import", file, *options, *keys, "--out", tmp_path / "sealed", status=0)
     assert "the lodged version was not read" in done.output
+    assert b"wheat" not in (tmp_path / "sealed/content.cose").read_bytes()
+    run_command("import", file, *options, "--open", "--out", tmp_path / "open", status=0)
+    assert b"Abai Agro" in (tmp_path / "open/content.cose").read_bytes()
 
 
 def test_a_wco_file_amends_without_naming_the_two_sides():

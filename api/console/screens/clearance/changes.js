@@ -130,11 +130,11 @@ export async function loadChanges(view, isAmendment) {
 
 const titleOf = (since) => (since ? t("changes.since", { n: since }) : t("lodge.changes"));
 
-function Comparison({ changes: { before, after, refusal } }) {
+function Comparison({ changes: { before, after, refusal, checked } }) {
   return html`
     <div class="change-notices">
       ${refusal && html`<${Notice} tone="warning" icon="lock" title=${t("changes.sealed")}>${errorText(refusal)}<//>`}
-      <${Concerns} content=${after} before=${before} />
+      <${Concerns} content=${after} before=${before} checked=${checked} />
     </div>
     <${ChangesTable} before=${before} after=${after} />
   `;

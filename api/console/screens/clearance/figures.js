@@ -83,17 +83,17 @@ function priceConcerns(before, after) {
   return found.length ? found : [priceConcern(before, after)];
 }
 
-/** Return a sentence for each thing that deserves a look. `before` is the content that this one replaces. */
-export const concernsOf = (content, before) =>
-  [
-    invoiceConcern(content),
-    ...massConcerns(content),
-    packagesConcern(content),
-    ...(before ? priceConcerns(before, content) : []),
-  ].filter(Boolean);
+const sumConcerns = (content) => [invoiceConcern(content), ...massConcerns(content), packagesConcern(content)];
 
-export function Concerns({ content, before }) {
-  const found = concernsOf(content, before);
+/**
+ * Return a sentence for each thing that deserves a look. `before` is the content that this one replaces. A content that
+ * is about to be signed has been `checked` by the gateway, whose warnings cover its sums.
+ */
+export const concernsOf = (content, before, checked = sumConcerns(content)) =>
+  [...checked, ...(before ? priceConcerns(before, content) : [])].filter(Boolean);
+
+export function Concerns({ content, before, checked = undefined }) {
+  const found = concernsOf(content, before, checked);
   const more = found.length - LISTED_CONCERNS;
   const list = (texts) => html`<ul class="concerns">${texts.map((text) => html`<li>${text}</li>`)}</ul>`;
   return (

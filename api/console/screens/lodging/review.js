@@ -22,11 +22,15 @@ export const Remarks = ({ remarks }) =>
 /** How the review shows a statement's content. */
 export const contentAids = ({ content }) => ({ opened: { content: html`<${WholeContent} content=${content} />` } });
 
-export function DeclarationReview({ statement: { content, sealed, coverage }, remarks, before }) {
+export function DeclarationReview({ statement: { content, sealed, coverage, warnings }, remarks, before }) {
+  const checked = warnings?.map((each) => messageText(each, each.message));
+  // The file's report had the same checks, under the file's names for the fields.
+  const codes = new Set(warnings?.map(({ code }) => code));
+  const others = remarks?.filter((each) => !codes.has(each.message?.code));
   return html`
     ${sealed.length ? html`<${Notice} icon="lock">${t("lodge.sealed")}<//>` : html`<${Notice} tone="warning">${t("lodge.open")}<//>`}
-    <${Remarks} remarks=${remarks} />
-    ${before ? html`<${Changes} changes=${{ before, after: content }} />` : html`<${Concerns} content=${content} />`}
+    <${Remarks} remarks=${others} />
+    ${before ? html`<${Changes} changes=${{ before, after: content, checked }} />` : html`<${Concerns} content=${content} checked=${checked} />`}
     ${coverage?.kinds.length > 0 && html`<${CoverageCard} data=${coverage} />`}
   `;
 }

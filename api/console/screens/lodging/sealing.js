@@ -79,12 +79,21 @@ export async function sealedStatement(kind, head, values, refuse) {
     throw new FormError(t("lodge.exists"), "subject");
   }
   const { open, files } = leave_open ? { open: checked, files: [] } : await withFiles(checked, values);
-  const { payload, sealed, opened, party_openings } = await prepare(open, false);
+  const { payload, sealed, opened, party_openings, warnings } = await prepare(open, false);
   if (party_openings && [LODGE, AMEND].includes(kind)) await keepOpenings(subject, fromHex(party_openings));
   // Missing certificates do not prevent lodging, but they will hold up the release.
   const asked = { method: "POST", json: { home, partner, content: checked } };
   const coverage = await get("v1/document-checks", asked).catch(ifRefused(null));
-  return { kind, subject, payload: withBytes(payload), content: opened, sealed, sealedFiles: files, coverage };
+  return {
+    kind,
+    subject,
+    payload: withBytes(payload),
+    content: opened,
+    sealed,
+    warnings,
+    sealedFiles: files,
+    coverage,
+  };
 }
 
 /** Return a declaration's present content. If the gateway cannot open the sealed fields, they are missing from it. */

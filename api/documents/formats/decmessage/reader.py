@@ -6,6 +6,10 @@ China's `DecMessage` states up to three quantities for an item. Comity takes the
 mass, or from the header if there is only one item. Otherwise the item has no net mass. Elements that only China needs
 are kept as sealed national fields, and are written again when you export a `DecMessage`.
 
+The foreign party's code is sealed too, because firms put tax numbers there. It counts as an AEO number, which cannot be
+sealed, only if it has `AEO` beside its country (`AEOKZ0042`, `DEAEOC123`) or the EAEU's form (`KZ/0042/3`). Give any
+other with `--set consignee.aeo_number=NUMBER --set consignee.aeo_country=CODE`.
+
 Files of before August 2018 lack the foreign party. Give it with `--set consignee.name=NAME`, or `consignor.name` for an
 import.
 """
@@ -17,7 +21,7 @@ from collections.abc import Iterable
 from decimal import Decimal
 
 from comity._api.documents.formats import model, xml
-from comity._api.documents.formats.consistency import contradictions
+from comity._api.documents.formats.countries import COUNTRY_CODES
 from comity._api.documents.formats.decmessage import form
 from comity._api.documents.formats.decmessage.form import CHINA, national_name
 from comity._api.documents.formats.errors import FormatError
@@ -43,7 +47,10 @@ _UCR = re.compile(r"(?<![A-Za-z])UCR ?[:：] ?([A-Z0-9/-]{1,35})(?![A-Za-z0-9/-]
 _PLACEHOLDER = re.compile(r"None|null|NULL|#+")
 _PLACEHOLDER_REASON = "a placeholder"
 _ZERO = "zero stands for no value"
-_AEO_COUNTRY = re.compile(r"(?:AEO)?([A-Z]{2})")
+# An AEO number cannot be sealed, so a code counts as one only if it says so, or has the form of the EAEU's register.
+_AEO_NUMBER = re.compile(r"AEO[ <]?([A-Z]{2})|([A-Z]{2})(?:[ /]?AEO|/\d{4}/\d$)")
+# The form allows an AEO number to be written so, but firms write their tax numbers in the same way.
+_COUNTRY_AND_NUMBER = re.compile(r"([A-Z]{2})\W?\d")
 
 
 def read(file: InputFile, options: ReadOptions, report: Report) -> model.Declaration:
@@ -121,8 +128,6 @@ class _Reader:
             for count, row in enumerate(self._message.find_all(f"{group}s/{group}"), 1):
                 self._keep(row, names, group=group, key=str(count))
         self._read_containers()
-        for warning in contradictions(self._declaration):
-            self._report.warn(warning)
         return self._declaration
 
     # National fields and codes.
@@ -239,9 +244,11 @@ class _Reader:
             party.other_name = chinese.take(f"{to}.other_name")
         party.address.street = head.find(f"{prefix}Addr").take(f"{to}.address.street")
         code = head.find(f"{prefix}Code")
-        # The element is for AEO numbers, which begin with a country. Others write NO.
-        if (found := _AEO_COUNTRY.match(code.text)) and any(map(str.isdigit, code.text)):
-            party.aeo_number, party.aeo_country = code.take(f"{to}.aeo_number"), found[1]
+        if (found := _AEO_NUMBER.match(code.text)) and any(map(str.isdigit, code.text)):
+            party.aeo_number = code.take(f"{to}.aeo_number")
+            party.aeo_country = found[1] or found[2]
+        elif (found := _COUNTRY_AND_NUMBER.match(code.text)) and found[1] in COUNTRY_CODES:
+            self._report.warn(Message("import.maybe_aeo", path=code.path, field=to))
         return party
 
     def _read_consignment(self) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from decimal import Decimal
 
 from comity._api.documents.formats import xml
-from comity._api.documents.formats.consistency import contradictions
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.model import Declaration, Document, Money, Office, Party, Vehicle, plain
@@ -77,8 +76,6 @@ class _TransitReader(_Reader):
         for document in declaration.documents:
             if len(document.items) == len(declaration.items):
                 document.items = []
-        for warning in contradictions(declaration):
-            self._report.warn(warning)
         return declaration
 
     def _consignment(self, shipments: list[Element]) -> None:

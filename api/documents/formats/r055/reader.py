@@ -6,7 +6,6 @@ import copy
 from decimal import Decimal
 
 from comity._api.documents.formats import xml
-from comity._api.documents.formats.consistency import contradictions
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.model import (
@@ -143,8 +142,6 @@ class _Reader:
         self._transport(shipment.find("GDConsignmentDetails"))
         self._items()
         self._check_containers(shipment.find("GDConsignmentDetails").find("ContainerIndicator"))
-        for warning in contradictions(declaration):
-            self._report.warn(warning)
         return declaration
 
     def _check_containers(self, indicator: Element) -> None:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from decimal import Decimal
 from typing import Any
 
 from comity._api.documents.formats import model
@@ -18,7 +17,6 @@ from comity._api.documents.formats.wco.import_report import ValueTracker
 from comity._api.documents.formats.wco.mapping import ValueDisposition
 from comity._api.documents.formats.wco.units import MeasureError, amount, count, mass_g
 from comity._api.documents.formats.wco.xml_reader import Element
-from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages import Message, message_of
 from comity._contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity._contracts.kernel.dangerous_goods import parse_un_number
@@ -54,13 +52,6 @@ def checked_identifier(
         return ""
 
 
-def _money(value: Payload | None) -> model.Money | None:
-    if value is None:
-        return None
-    digits = MINOR_UNIT_DIGITS.get(value["currency"], USUAL_MINOR_UNIT_DIGITS)
-    return model.Money(Decimal(value["amount"]).scaleb(-digits), value["currency"])
-
-
 class ContentReader:
     """Reads the content of one declaration, and records problems in the import report."""
 
@@ -84,6 +75,7 @@ class ContentReader:
         self.escort: dict[str, Any] = {}
         self.notes: list[str] = []
         self.warnings: dict[Message, None] = {}
+        self.uninvoiced_items: set[int] = set()
 
     def content(self) -> Payload:
         declaration, leaves = self._declaration, self._leaves
@@ -436,13 +428,12 @@ class ContentReader:
         if declared not in (None, self._items):
             leaves.fault(element, "content.goods", Message("wco.item_count", declared=declared, got=self._items))
         packages = self._count(leaves.one(self._declaration, "TotalPackageQuantity"), ValueDisposition.CHECK, why)
-        figures = model.Declaration(packages=packages, value=_money(content["value"]))
-        for item, each in zip(items, goods, strict=True):
-            # An item without an invoice line has its statistical value, which need not add up to the invoice.
-            is_invoiced = leaves.value(leaves.one(item, "Commodity", "InvoiceLine", "ItemChargeAmount"))
-            value = _money(each.get("value")) if is_invoiced else None
-            figures.items.append(model.Item(packages=each.get("packages"), value=value))
-        self.warnings |= dict.fromkeys(contradictions(figures))
+        # The content has no place for this total, so no later check can compare it.
+        counts = [model.Item(packages=each.get("packages")) for each in goods]
+        self.warnings |= dict.fromkeys(contradictions(model.Declaration(packages=packages, items=counts)))
+        for position, item in enumerate(items):
+            if not leaves.value(leaves.one(item, "Commodity", "InvoiceLine", "ItemChargeAmount")):
+                self.uninvoiced_items.add(position)
 
     def _value(self, to: str, *elements: Element | None) -> Payload | None:
         """Return the exact amount of the first element that has one, and ignore the others."""

@@ -29,6 +29,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from comity._api.documents.formats.draft_problems import content_problems, term_problems
 from comity._api.documents.formats.wco import field_locations
 from comity._api.documents.formats.wco.content import ContentReader, Payload, checked_identifier
 from comity._api.documents.formats.wco.import_report import Leaf, Problem, ValueTracker
@@ -44,12 +45,11 @@ from comity._api.messages import Message, message_of, plain
 from comity._contracts.declaration.content_schemas import GOODS_ITEM_2
 from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.declaration.newest import GOODS_ITEM
-from comity._contracts.declaration.private_fields import every_private_field, private_fields_refusal
+from comity._contracts.declaration.private_fields import every_private_field
 from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.payloads import SCHEMAS, validate_size
+from comity._contracts.payloads import validate_size
 from comity._ledger.errors import LedgerError
-from comity._ledger.statement import is_participant_id
 
 VERSION = "3.6"
 DOCUMENT_TYPE = "DEC"
@@ -108,6 +108,8 @@ class WcoImportResult:
     used_files: frozenset[str] = frozenset()
     # What the user must see first, although the document can be signed.
     warnings: tuple[str, ...] = ()
+    # The positions of the items that have no invoice line, and so have their statistical value.
+    uninvoiced_items: frozenset[int] = frozenset()
 
     @property
     def ready(self) -> bool:
@@ -172,6 +174,7 @@ class _Import:
         self._warnings: list[str] = []
         self._number = ""
         self._used_files: frozenset[str] = frozenset()
+        self._uninvoiced_items: frozenset[int] = frozenset()
         self._leaves = ValueTracker(root)
 
     def run(self) -> WcoImportResult:
@@ -192,6 +195,7 @@ class _Import:
             self._notes += reader.notes
             self._warnings += reader.warnings
             self._used_files = frozenset(reader.used_files)
+            self._uninvoiced_items = frozenset(reader.uninvoiced_items)
             if not self._given.with_others:
                 for problem in unused_file_problems(self._given.documents, self._used_files):
                     leaves.fault(None, problem.field, problem.message)
@@ -203,7 +207,7 @@ class _Import:
         folded = payload
         if kind and not leaves.problems:
             folded = self._folded(subject, payload)
-            self._check_payload(kind, folded, payload.get("content"))
+            self._check_payload(kind, subject, folded, payload.get("content"))
         fits = not kind or not subject or bool(leaves.problems) or self._check_size(kind, subject, folded)
         return WcoImportResult(
             kind,
@@ -219,6 +223,7 @@ class _Import:
             fits,
             self._used_files,
             tuple(self._warnings),
+            self._uninvoiced_items,
         )
 
     def _check_complete(self) -> None:
@@ -397,36 +402,14 @@ class _Import:
         )
         return {**payload, "content": folded}
 
-    def _check_payload(self, kind: str, payload: Payload, content: Payload | None) -> None:
-        """Run the contract's stateless checks before anything is signed."""
+    def _check_payload(self, kind: str, subject: str, folded: Payload, content: Payload | None) -> None:
+        """Report the problems of the payload at the elements that its fields came from."""
         if self._leaves.problems:
             return
-        try:
-            SCHEMAS[kind].check("", payload)
-        except PayloadError as error:
-            self._add_problem(error.path, message_of(error.detail))
-            return
-        if kind == LODGE:
-            self._check_sides(payload["home"], payload["partner"])
-        if content is not None:
-            refusal = private_fields_refusal(content)
-            if refusal is not None:
-                self._add_problem("content", message_of(refusal.fact))
-            net_g = sum(each.get("mass_g", 0) for each in content["goods"])
-            if net_g > content["gross_mass_g"]:
-                message = Message("wco.gross_below_net", net=net_g, gross=content["gross_mass_g"])
-                self._add_problem("content.gross_mass_g", message)
-
-    def _check_sides(self, home: str, partner: str) -> None:
-        """Check for authority names that no network can have. The ledger would reject them, but store the statement for
-        a time.
-        """
-        for side, name in (("home", home), ("partner", partner)):
-            if "/" in name or not is_participant_id(name):
-                message = Message("wco.authority", got=f"{name!r:.80}")
-                self._add_problem(side, message)
-        if home == partner:
-            self._add_problem("partner", Message("import.same_authority", name=home))
+        problems = [each for each in term_problems(kind, subject, folded) if subject or each.field != "sub"]
+        problems += [] if content is None else content_problems(subject, content)
+        for problem in problems:
+            self._add_problem(problem.field, problem.message)
 
     def _check_size(self, kind: str, subject: str, payload: Payload) -> bool:
         try:

@@ -7,7 +7,8 @@ declarant who does not want to show the data to the gateway seals with `comity i
 from __future__ import annotations
 
 import asyncio
-import secrets
+from collections.abc import Sequence
+from contextlib import suppress
 from hashlib import sha256
 from typing import Annotated, Any, Literal
 
@@ -17,8 +18,10 @@ from pydantic import Field, ValidationError
 
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import MAX_DOCUMENT_BYTES, Document, media_type_of, seal_document
-from comity._api.documents.attachments.sealing import seal_content, unseal_content
-from comity._api.documents.formats.form_check import declaration_problems
+from comity._api.documents.attachments.sealing import unseal_content
+from comity._api.documents.formats.draft_problems import MAX_FORM_PROBLEMS
+from comity._api.documents.formats.lodging import Lodgement, seal_prepared
+from comity._api.documents.formats.preparing import LODGE, Draft, PreparedDraft, Record, Source, prepare
 from comity._api.documents.formats.report import Problem as FormProblem
 from comity._api.documents.formats.wco.importer import as_json
 from comity._api.gateway.access.access import Principal
@@ -39,10 +42,13 @@ from comity._api.gateway.routes.common import (
 from comity._api.messages import message_json, message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
-from comity._contracts.declaration.commitments import encode_openings
-from comity._contracts.declaration.goods_list import fold_if_large, unfold
-from comity._contracts.declaration.private_fields import PARTIES, default_sealed_fields
-from comity._contracts.kernel.identifiers import parse_ucr
+from comity._contracts.catalogue import read_record
+from comity._contracts.declaration.commitments import encode_openings, parse_openings
+from comity._contracts.declaration.goods_list import unfold
+from comity._contracts.declaration.private_fields import PARTIES
+from comity._contracts.declaration.record import declaration_key
+from comity._contracts.declaration.views import declaration_view
+from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.ids import parse_document_id
 from comity._contracts.payloads import validate_signable
@@ -72,10 +78,15 @@ class DraftProblem(CodedMessage):
     message: str
 
 
+class DraftWarning(CodedMessage):
+    message: str
+
+
 class SealedDraft(Model):
     """`payload` is what to sign; null if there are problems, or if only a check was requested."""
 
     problems: list[DraftProblem]
+    warnings: list[DraftWarning] = Field([], description="What to look at before signing. It prevents nothing.")
     sealed: list[str]
     payload: dict[str, Any] | None = None
     opened: dict[str, Any] | None = Field(None, description="The content of `payload`, as officers will open it.")
@@ -91,7 +102,8 @@ class SealedFile(Model):
 
 _DRAFT = {"kind": "declaration.lodge", "subject": EXAMPLE_UCR, "payload": {"home": "kz-kgd", "content": {}}}
 _ANSWER = {
-    "problems": [{"field": "content.goods[2].hs", "message": "expected the field, got none"}],
+    "problems": [{"field": "content.goods[2].hs", "message": "expected a tariff code, got none"}],
+    "warnings": [],
     "sealed": [],
     "payload": None,
 }
@@ -172,8 +184,8 @@ async def post_document(
     description=(
         "Use it if your program cannot encrypt prices and parties itself. The gateway then sees them. For declarants, "
         "and for officers who correct a declaration. `problems` has the invalid fields. If there is none, the gateway "
-        "stores the envelope and any goods list. With `check_only` it stores nothing; with `leave_open` it seals "
-        "nothing."
+        "stores the envelope and any goods list. A new version keeps sealed what the present one seals. With "
+        "`check_only` it stores nothing; with `leave_open` it seals nothing."
     ),
     response_model=SealedDraft,
     openapi_extra={
@@ -189,21 +201,46 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
     gateway.attaching.admit(caller, kinds.ENVELOPE)
     with gateway.attaching.uploading(caller):
         queue = gateway.work.imports
-        draft = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
-        found = await queue.run(caller, declaration_problems, draft.kind, draft.subject, draft.payload)
-        names = [] if found or draft.leave_open else list(default_sealed_fields(draft.payload["content"]))
-        payload = opened = parties = None
-        if not found and not draft.check_only:
+        asked = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
+        draft = Draft(asked.kind, asked.subject, asked.payload, Source(_original_format(asked.payload)))
+        prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
+        found: Sequence[FormProblem] = prepared.problems[:MAX_FORM_PROBLEMS]
+        names = [] if found or asked.leave_open else list(prepared.sealed_fields)
+        answer: dict[str, Any] = {"sealed": names, "payload": None, "opened": None, "party_openings": None}
+        if not found and not asked.check_only:
             keys = await _envelope_keys(gateway) if names else {}
             try:
-                payload, opened, parties, files = await queue.run(caller, _seal, draft, names, keys)
+                lodgement, sealed = await queue.run(caller, _seal, prepared, keys, asked.leave_open)
             except (PayloadError, LedgerError) as error:
-                found, files = [FormProblem(message_of(error))], []
-            for kind, data in files:
-                await _store(gateway, caller, kind, data)
+                found = [FormProblem(message_of(error))]
+            else:
+                answer |= sealed
+                for upload in lodgement.uploads:
+                    await _store(gateway, caller, upload.kind, upload.data)
     shown = [{"field": each.field, "message": each.message} | message_json(each.message) for each in found]
-    answer = {"problems": shown, "sealed": names, "payload": as_json(payload), "opened": as_json(opened)}
-    return json_response(answer | {"party_openings": parties}, 200, NO_STORE)
+    warnings = [{"message": each} | message_json(each) for each in prepared.warnings]
+    return json_response({"problems": shown, "warnings": warnings} | answer, 200, NO_STORE)
+
+
+def _original_format(payload: dict[str, Any]) -> str:
+    """Return the format of the file that a content was read from, if it names one. The content is not yet checked."""
+    match payload:
+        case {"content": {"original": {"format": str(name)}}}:
+            return name
+    return ""
+
+
+async def _present_record(gateway: Gateway, caller: Principal, draft: Draft) -> Record | None:
+    """Return the record that a new version changes. A hidden one counts as unknown, so the answer tells nothing."""
+    if draft.kind == LODGE:
+        return None
+    with suppress(Problem, IdentifierError):
+        parse_ucr(draft.subject)
+        key = declaration_key(draft.subject)
+        if await gateway.access.may_see_declaration(caller, draft.subject):
+            raw = (await gateway.pool.records([key])).get(key)
+            return None if raw is None else declaration_view(read_record("declaration", raw)[1])
+    return None
 
 
 def _parse_draft(body: bytes) -> SealingRequest:
@@ -221,23 +258,17 @@ def _parse_draft(body: bytes) -> SealingRequest:
     return draft
 
 
-def _seal(
-    draft: SealingRequest, names: list[str], keys: dict[str, bytes]
-) -> tuple[dict[str, Any], dict[str, Any], str | None, list[tuple[kinds.AttachmentKind, bytes]]]:
-    """Return the payload to sign, its content opened again, its parties' openings, and the files that it refers to."""
-    files = []
-    if names:
-        sealed = seal_content(draft.subject, draft.payload["content"], names, keys)
-        content, goods = sealed.content, sealed.goods
-        files.append((kinds.ENVELOPE, sealed.envelope.encode()))
-    else:
-        content, goods = fold_if_large(draft.subject, draft.payload["content"], secrets.token_bytes)
-    listed = None if goods is None else goods.encode()
-    if listed is not None:
-        files.append((kinds.GOODS, listed))
-    payload = draft.payload | {"content": content}
-    validate_signable(draft.kind, draft.subject, payload)
-    if names:
-        parties = encode_openings([opening for opening in sealed.openings if opening.name in PARTIES])
-        return payload, unseal_content(draft.subject, content, sealed.openings, listed), parties.hex(), files
-    return payload, unfold(draft.subject, content, listed), None, files
+def _seal(prepared: PreparedDraft, keys: dict[str, bytes], leave_open: bool) -> tuple[Lodgement, dict[str, Any]]:
+    """Seal a draft. Also return its part of the answer: the payload, its content opened again, and its parties."""
+    draft = prepared.draft
+    lodgement = seal_prepared(prepared, keys, leave_open=leave_open)
+    validate_signable(draft.kind, draft.subject, lodgement.payload)
+    content = lodgement.payload["content"]
+    listed = next((each.data for each in lodgement.uploads if each.kind is kinds.GOODS), None)
+    answer = {"payload": as_json(lodgement.payload)}
+    if not lodgement.openings:
+        return lodgement, answer | {"opened": as_json(unfold(draft.subject, content, listed))}
+    openings = parse_openings(lodgement.openings)
+    parties = encode_openings([opening for opening in openings if opening.name in PARTIES])
+    opened = unseal_content(draft.subject, content, openings, listed)
+    return lodgement, answer | {"opened": as_json(opened), "party_openings": parties.hex()}

@@ -18,6 +18,6 @@ def test_a_refusal_lists_the_place_and_english_text_of_each_problem_without_its_
     with pytest.raises(BadMessageError) as refused:
         next(planner.intents(SimpleNamespace(carrier="", sheet_fields={}, mappings=None), file, b""))
     assert str(refused.value).startswith(
-        "items[0].origin: C2: 2: expected a country, got 'Atlantis': write its two-letter code of ISO 3166-1, "
+        "items[0].origin: C2: 2: expected a country, got …: write its two-letter code of ISO 3166-1, "
         "or add it to [countries] in the mapping; "
     )

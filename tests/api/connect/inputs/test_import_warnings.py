@@ -17,4 +17,4 @@ def test_a_header_that_contradicts_its_items_is_logged_once(tmp_path, monkeypatc
         for file in (declaration, example("cn-receipts/1-saved.xml"), receipt("P")):
             office.send(file)
         assert (office.waiting, office.dead) == ({}, {})
-    assert caplog.text.count("but the items add up to 33000") == warnings
+    assert caplog.text.count("the net mass in kg is …, but the items add up to …") == warnings

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from comity._api.documents.formats import xml
+from comity._api.documents.formats.draft_problems import MAX_FORM_PROBLEMS, content_problems
 from comity._api.documents.formats.errors import FormatError
-from comity._api.documents.formats.form_check import MAX_FORM_PROBLEMS, declaration_problems
 from comity._api.documents.formats.importing import MAX_REPORTED_FINDINGS
 from comity._api.documents.formats.report import Problem, Report
 from comity._api.messages import Message
@@ -15,7 +15,7 @@ from tests.api.documents.formats.support import imported, wheat
 
 def form_problems(**content):
     payload = imported(wheat()).payload
-    return declaration_problems("declaration.lodge", "KZ-1", payload | {"content": payload["content"] | content})
+    return content_problems("KZ-1", payload["content"] | content)
 
 
 def test_a_report_says_how_many_problems_it_leaves_out():
@@ -26,11 +26,14 @@ def test_a_report_says_how_many_problems_it_leaves_out():
 
 
 def test_checking_a_form_stops_at_the_limit_of_problems():
-    assert len(form_problems(goods=[{"quantities": [{}] * 8}] * 999)) == MAX_FORM_PROBLEMS
+    assert (
+        len(form_problems(goods=[{"hs": "100199", "description": "wheat", "quantities": [{}] * 8}] * 999))
+        == MAX_FORM_PROBLEMS
+    )
 
 
 def test_a_form_with_too_many_items_is_told_the_true_limit():
-    (problem,) = form_problems(goods=[{}] * 9990)
+    (problem,) = form_problems(goods=[{"hs": "100199", "description": "wheat"}] * 9990)
     assert "1 to 999" in problem.message
 
 

@@ -240,11 +240,18 @@ def test_a_whole_wco_declaration_can_be_an_amendment(document: Path) -> None:
     assert "consignee" in report["commercial"]
 
 
-@pytest.mark.parametrize("text", ["", "[]", "{", '{"gross_mass_g": 1.5}', '{"goods": 7}', '{"commitments": []}'])
+@pytest.mark.parametrize("text", ["", "[]", "{", '{"gross_mass_g": 1.5}', '{"commitments": []}'])
 def test_json_that_is_no_readable_content_is_refused(tmp_path: Path, text: str) -> None:
     path = tmp_path / "content.json"
     path.write_text(text)
     assert "REFUSED" in run_command("import", str(path), *SIDES, "--ucr", "A-1", status=EXIT_FAILED).stdout
+
+
+def test_json_with_a_wrong_content_gets_every_problem_and_no_advice_that_it_cannot_follow(tmp_path: Path) -> None:
+    path = tmp_path / "content.json"
+    path.write_text('{"goods": 7}')
+    output = run_command("import", str(path), *SIDES, "--ucr", "A-1", status=EXIT_FAILED).stdout
+    assert [each in output for each in ("content.consignee: ", "content.goods: ", "--set")] == [True, True, False]
 
 
 @pytest.mark.parametrize("words", ["--correct checked --ucr A-1 --version 1", "--version 1"])

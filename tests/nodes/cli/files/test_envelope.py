@@ -185,9 +185,9 @@ def test_fields_sealed_to_one_side_only_are_not_written(sealed: Path) -> None:
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
     seal = ("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--hide", "consignee", *out)
     result = run_command(*seal, "--seal-to", "kz-kgd=kz.pub")
-    assert (result.exit_code, "no key of cn-gacc" in result.output) == (EXIT_USAGE, True)
+    assert (result.exit_code, "an envelope key of cn-gacc" in result.output) == (EXIT_USAGE, True)
     result = run_command(*seal, "--seal-to", "cn-gacc=cn.pub", "--seal-to", "another=kz.pub")
-    assert (result.exit_code, "no key of kz-kgd" in result.output) == (EXIT_USAGE, True)
+    assert (result.exit_code, "an envelope key of kz-kgd" in result.output) == (EXIT_USAGE, True)
     assert not any(Path(name).exists() for name in "peo")
 
 

@@ -159,7 +159,7 @@ def test_columns_for_one_carton_and_for_all_keep_the_unit_above_them():
 
 def test_an_answer_without_effect_and_a_price_without_a_value_are_pointed_out():
     book = as_xlsx(rows_of("Goods;Qty (pcs);G.W. (kg);Price (USD)\nKettle;600;610;5\nPallets;;80;"))
-    price, _, unused = sorted(
+    price, *_, unused = sorted(
         imported(book, {"rows.#3": "tare", "rows.#9": "skip"}).warnings,
         key=lambda each: ("rows" in each, "price" not in each),
     )

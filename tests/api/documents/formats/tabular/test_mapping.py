@@ -125,8 +125,8 @@ def test_the_invoice_lacks_only_tariff_codes_a_currency_and_a_mass():
     _, report = content_of("invoice.xlsx", with_codes=False)
     assert [problem.message.partition(",")[0] for problem in report.problems] == [
         "expected a currency",
-        "expected the gross mass",
         "expected a tariff code",
+        "expected the gross mass",
     ]
     content, report = content_of("invoice.xlsx", with_codes=True, currency="USD")
     assert [problem.field for problem in report.problems] == ["gross_mass_kg"]

@@ -105,7 +105,7 @@ def test_a_dropped_national_subdivision_of_a_tariff_code_is_reported() -> None:
             ('unitCode="TNE"', 'unitCode="LBR"'),
             "content.gross_mass_g: unit of mass: expected one of GRM, KGM, TNE, got",
         ),
-        (("24.6<", "24.5<"), "content.gross_mass_g: expected at least the goods' net mass, 24500125 g, got 24500000 g"),
+        (("24.6<", "24.5<"), "content.gross_mass_g: expected at least the net mass, 24500.125 kg, got 24500 kg"),
         (("24500.125", "0"), "content.goods[0].mass_g: expected 1 to"),
         (("KZ-AGRO-2026/77", "KZ-agro"), "PreviousDocument/ID, line 28: subject: ucr: character 4"),
         (("<TypeCode>DCR", "<TypeCode>MCR"), "subject: expected a UCR, got none: give the UCR"),
@@ -376,8 +376,8 @@ def test_the_user_must_give_both_authorities() -> None:
         "partner: expected the name of an authority, got none: WCO documents do not contain it",
     ]
     assert problems_of(given=WcoImportOptions("KZ-KGD", "cn-gacc ")) == [
-        "home: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'KZ-KGD'",
-        "partner: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'cn-gacc '",
+        "home: expected the name of an authority, such as kz-kgd, got 'KZ-KGD'",
+        "partner: expected the name of an authority, such as kz-kgd, got 'cn-gacc '",
     ]
     assert problems_of(given=WcoImportOptions("kz-kgd", "cn-gacc", fields={"partner": "kz-kgd"})) == [
         "partner: expected another authority than home, got kz-kgd twice"

@@ -218,3 +218,17 @@ def test_an_exchanged_truck_with_the_proposed_tare_passes_every_scale(containers
     ]
     p.do("amend", KZ, mrn, {"vehicle": plates[0], "tare_g": expected_g, "reason_code": "vehicle_fault"})
     assert p.cross(mrn, 30 + expected_g / 1e6) == "discharged"
+
+
+@pytest.mark.parametrize(
+    ("plate", "country", "is_doubtful"),
+    [
+        *((each, "KZ", True) for each in ("Итого", "Резерв", "Total 3", "716ABC18 MAN", "MAN 716 ABC 18")),
+        ("01123ABC MAN", "UZ", True),
+        *((each, "KZ", False) for each in ("716ABC18", "71 ABC 18", "A123BCD", "fleet/SPARE")),
+        *(("A123BC777", "RU", False), ("01KG123ABC", "KG", False), ("01A123BC", "UZ", False)),
+    ],
+)
+def test_a_column_of_countries_does_not_make_a_word_a_plate(plate, country, is_doubtful):
+    (listed,) = read_tare_list(f"plate,tare,country\n{plate},8000,{country}\n".encode())
+    assert (listed.problem and listed.problem.code) == ("tare_list.not_only_plate" if is_doubtful else None)

@@ -1,0 +1,150 @@
+"""Prepares a declaration for signing: checks its content, and chooses the fields to seal.
+
+Every way of lodging, amending or correcting calls `prepare`, and passes the result to `lodging.seal_prepared`. Readers
+of formats only read, and callers have no checks of their own. A new rule belongs here, with a row in
+`tests/api/lodging/checks.py`.
+
+## What is checked before signing
+
+Every content gets the same checks, whether it comes from a national file, a spreadsheet, WCO XML, JSON or a dictionary,
+and through the command, Python, the console or a connector. The checks change nothing in it.
+
+| finding | result |
+| --- | --- |
+| a missing party, country, gross mass, tariff code or description, or any invalid field | refused |
+| a net mass above the gross mass | refused |
+| an `amount` of money with a decimal point: it counts the smallest unit, so 7,200.50 USD is `720050` | refused |
+| a total that is not the sum of the items, or a quantity times a price that is not the value | warning |
+| a country that is not in ISO 3166-1, or a currency that is not in ISO 4217, such as `RMB` for `CNY` | warning |
+| a readable field, such as the place of delivery or a reason, that has a sealed party's name or number | warning |
+
+A name is recognised without its legal form, but not if it is translated, shortened, or has fewer than four letters.
+A connector logs these warnings without their values. A spreadsheet's reader is stricter about its own cells: it reads
+`RMB` as `CNY`, and refuses an unknown country or a total row that does not add up.
+
+## What a new version seals
+
+An amendment or a correction seals the default fields, and every kind of field that the present version or a pending
+amendment seals. For example, if one description is sealed now, all descriptions are sealed in the new version. A
+reference to a document that is already readable stays so.
+
+If the present version cannot be read, as when you sign without a gateway, the new one seals everything that can be
+sealed. So does any content that is read from WCO XML.
+
+You choose for yourself with `comity import --open`, `leave_open` or `comity envelope seal --hide`. A handle's methods
+and `comity sign` sign their content as given, and so does a connector if that content is already sealed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from comity._api.documents.formats.consistency import contradictions
+from comity._api.documents.formats.countries import unknown_countries, unknown_currencies
+from comity._api.documents.formats.draft_problems import DraftProblem, content_problems, term_problems
+from comity._api.documents.formats.from_content import figures_from_content
+from comity._api.documents.formats.repeated_parties import repeated_parties
+from comity._api.messages import Message
+from comity._contracts.declaration.private_fields import COMMITMENTS, default_sealed_fields, every_private_field
+
+WCO = "wco"
+LODGE = "declaration.lodge"
+# A declaration's record, as `declaration_view` and a gateway give it.
+Record = Mapping[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """What a reader knows about a content besides its fields."""
+
+    format: str = ""
+    # Returns the name under which the user corrects a field of the payload.
+    field_name: Callable[[str], str] = str
+    # The positions of items that have only a statistical value, which need not add up to the invoice.
+    uninvoiced_items: frozenset[int] = frozenset()
+
+
+@dataclass(frozen=True, slots=True)
+class Draft:
+    """An open statement with a content, whose goods items are all in place."""
+
+    kind: str
+    subject: str
+    payload: Mapping[str, Any]
+    source: Source = Source()
+
+
+@dataclass(frozen=True, slots=True)
+class PreparedDraft:
+    """A draft with the findings about it, and the fields to seal. It can be signed if it has no problems."""
+
+    draft: Draft
+    sealed_fields: tuple[str, ...] = ()
+    # Those of `sealed_fields` that stay sealed even if they only refer to a sealed file.
+    kept_sealed: tuple[str, ...] = ()
+    warnings: tuple[Message, ...] = ()
+    content_problems: tuple[DraftProblem, ...] = ()
+    term_problems: tuple[DraftProblem, ...] = ()
+
+    @property
+    def problems(self) -> tuple[DraftProblem, ...]:
+        return (*self.term_problems, *self.content_problems)
+
+
+def prepare(draft: Draft, present: Record | None) -> PreparedDraft:
+    """Check a draft, and choose what to seal. `present` is the declaration's record, or None if it is not known."""
+    content: Any = draft.payload.get("content")
+    of_terms = tuple(term_problems(draft.kind, draft.subject, draft.payload))
+    of_content = tuple(content_problems(draft.subject, content))
+    if not all(each.is_contradiction for each in of_content):
+        return PreparedDraft(draft, content_problems=of_content, term_problems=of_terms)
+    kept = _kept_sealed(draft, present)
+    sealed = tuple(dict.fromkeys((*kept, *default_sealed_fields(content))))
+    source = draft.source
+    warnings = (
+        *_contradictions(content, source),
+        *unknown_countries(content, source.field_name),
+        *unknown_currencies(content, source.field_name),
+        *repeated_parties(draft.payload, sealed, source.field_name),
+    )
+    return PreparedDraft(draft, sealed, kept, warnings, of_content, of_terms)
+
+
+def _contradictions(content: Mapping[str, Any], source: Source) -> list[Message]:
+    figures = figures_from_content(content)
+    for position, item in enumerate(figures.items):
+        if position in source.uninvoiced_items:
+            item.value = None
+    return contradictions(figures)
+
+
+def _kept_sealed(draft: Draft, present: Record | None) -> tuple[str, ...]:
+    """Return the fields to seal whether or not they are prices or personal details."""
+    content = draft.payload["content"]
+    sealable = every_private_field(content)
+    if draft.source.format == WCO:
+        return tuple(sealable)
+    if draft.kind == LODGE or COMMITMENTS in content:
+        return ()
+    if present is None:
+        return tuple(sealable)
+    versions = [each["content"] for each in (present, present["amendment"]) if each is not None]
+    sealed_kinds = {kind for version in versions for kind in _sealed_kinds(version)}
+    # Items and documents may have moved, so their positions say nothing.
+    public = {(each["kind"], each["number"]) for version in versions for each in version["documents"]}
+    documents = enumerate(content.get("documents", ()))
+    left_open = {f"documents/{at}" for at, each in documents if (each["kind"], each["number"]) in public}
+    return tuple(name for name in sealable if _kind_of(name) in sealed_kinds and name not in left_open)
+
+
+def _sealed_kinds(content: Record) -> Iterator[str]:
+    yield from map(_kind_of, content["commitments"])
+    yield from (f"goods/{name}" for name in (content.get("goods_list") or {}).get("sealed", ()))
+
+
+def _kind_of(name: str) -> str:
+    """Return a field's name without its position: `goods/value` for `goods/3/value`."""
+    return re.sub(r"/\d+", "", name)

@@ -1,0 +1,89 @@
+"""The rules of `prepare` that need no network. `tests/api/lodging` crosses them with every way of lodging."""
+
+import pytest
+
+from comity._api.documents.formats.importing import ImportOptions, import_file
+from comity._api.documents.formats.interface import InputFile
+from comity._api.documents.formats.preparing import Draft, prepare
+from comity._ledger.parsing.json_text import parse_json_text
+from comity._ledger.parsing.text import UnparsableInput
+from tests.api.lodging.files import FORMATS, Goods, content
+
+DEFAULT = {"consignor", "consignee", "value", "goods/0/value"}
+OPEN = {"commitments": {"value": ""}, "goods_list": None, "documents": []}
+INVOICE = {"kind": "invoice", "number": "INV-A"}
+
+
+def amendment(present, reason="weighed", **fields):
+    payload = {"reason": reason, "content": content(Goods("A")) | fields}
+    return prepare(Draft("declaration.request_amendment", "A", payload), present)
+
+
+@pytest.mark.parametrize(
+    ("present", "pending", "also_sealed"),
+    [
+        ({}, None, set()),
+        ({"commitments": {"goods/7/description": ""}}, None, {"goods/0/description"}),
+        ({"goods_list": {"sealed": ["description"]}}, None, {"goods/0/description"}),
+        ({}, {"commitments": {"goods/0/description": ""}}, {"goods/0/description"}),
+        ({"commitments": {"documents/0": ""}}, None, {"documents/0"}),
+        ({"commitments": {"documents/0": ""}, "documents": [INVOICE]}, None, set()),
+    ],
+)
+def test_a_new_version_seals_each_kind_of_field_that_is_sealed_now(present, pending, also_sealed):
+    record = {"content": OPEN | present, "amendment": pending and {"content": OPEN | pending}}
+    assert set(amendment(record).sealed_fields) == DEFAULT | also_sealed
+
+
+def test_without_the_record_a_new_version_seals_all_that_it_can():
+    assert set(amendment(None).sealed_fields) == DEFAULT | {"goods/0/description", "documents/0"}
+
+
+@pytest.mark.parametrize(
+    ("buyer", "place", "is_repeated"),
+    [
+        ("Semey Sample Retail LLP", "SEMEY  sample retail, warehouse", True),
+        ("ТОО «Абай Агро»", "склад Абай-Агро", True),
+        ("塔城示范果蔬有限公司", "塔城示范果蔬仓库", True),
+        ("Tacheng Flour Mill", "Tacheng", False),
+        ("Agro LLP", "Agrogorodok", False),
+        ("DAP LLC", "Semey", False),
+    ],
+)
+def test_a_sealed_name_is_found_in_whole_words_without_its_legal_form(buyer, place, is_repeated):
+    warnings = amendment(None, consignee=buyer, delivery_terms={"code": "DAP", "place": place}).warnings
+    assert [each.params["field"] for each in warnings] == ["content.delivery_terms.place"] * is_repeated
+
+
+def test_a_reason_that_has_a_sealed_business_number_gets_a_warning():
+    parties = [{"role": "buyer", "business_number": "170440012345"}]
+    (warning,) = amendment(None, "now sold to BIN170440012345", parties=parties).warnings
+    assert warning.params == {"field": "reason", "party": "170440012345"}
+
+
+@pytest.mark.parametrize("amount", ["7200.00", "7200.50", "7200.0", "7.2e3"])
+def test_json_refuses_a_decimal_point_in_money_and_names_the_unit(amount):
+    with pytest.raises(UnparsableInput, match=r"line 2: goods\[0\].value.amount: .*smallest unit, such as cents"):
+        parse_json_text(f'{{"gross_mass_g": 5.0, "goods":\n[{{"value": {{"amount": {amount}}}}}]}}')
+
+
+def test_json_still_takes_a_decimal_point_in_other_whole_numbers():
+    assert parse_json_text('{"mass_g": 5.0, "value": {"amount": 7}}') == {"mass_g": 5, "value": {"amount": 7}}
+
+
+@pytest.mark.parametrize(
+    ("code", "country", "warns"),
+    [
+        *((each, None, False) for each in ("BIN170440012345", "TIN123456789", "IIN170440012345", "170440012345")),
+        ("KZ170440012345", None, True),
+        *((each, "KZ", False) for each in ("AEOKZ0042", "KZ/0042/3")),
+        ("DEAEOC123456", "DE", False),
+    ],
+)
+def test_an_overseas_code_is_public_only_if_it_is_clearly_an_aeo_number(code, country, warns):
+    text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", code)
+    result = import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd"))
+    lodged = result.payload["content"]
+    assert [each["country"] for each in lodged.get("trusted_traders", ())] == ([country] if country else [])
+    assert (code in str(lodged.get("national_fields"))) == (country is None)
+    assert [each.code for each in result.warnings] == ["import.maybe_aeo"] * warns
