@@ -9,7 +9,6 @@ from __future__ import annotations
 from typing import Any
 
 from comity._api.documents.formats.codes import CodeTables
-from comity._api.documents.formats.draft_problems import content_problems
 from comity._api.documents.formats.from_content import from_content
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
@@ -22,5 +21,5 @@ def to_content(declaration: Declaration, report: Report, tables: CodeTables | No
     """Return the open content. Whatever is missing, or would be refused by the contract, is a problem in the report."""
     builder = ContentBuilder(report, tables or CodeTables())
     content = builder.build(declaration)
-    builder.report_problems(content, content_problems(declaration.ucr, content))
+    builder.check(content)
     return content

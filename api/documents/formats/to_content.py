@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from comity._api.documents.formats.codes import CodeTable, CodeTables
-from comity._api.documents.formats.draft_problems import GOODS, REQUIRED_OF_ITEM, DraftProblem
+from comity._api.documents.formats.draft_problems import GOODS, REQUIRED_OF_ITEM, DraftProblem, content_problems
 from comity._api.documents.formats.model import (
     MAX_ITEMS,
     Charge,
@@ -110,6 +110,10 @@ class ContentBuilder:
         for why, fields in self._dropped.items():
             self._report.discard(fields, why)
         return content | {"goods": goods, "containers": list(dict.fromkeys(containers))}
+
+    def check(self, content: Payload) -> None:
+        """Report the problems of a content that is not part of a statement."""
+        self.report_problems(content, content_problems("", content))
 
     def report_problems(self, content: Payload, problems: Sequence[DraftProblem]) -> None:
         """Report the problems of a content, except those that follow from a value that could not be read."""

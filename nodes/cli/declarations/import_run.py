@@ -79,11 +79,11 @@ class ImportJob:
     result: ImportResult | None = None
     sha256: bytes = b""
     report: dict[str, Any] = field(default_factory=dict)
-    present: Mapping[str, Any] | None = None  # the record that it changes, if that was read
     lodgement: Lodgement | None = None
     statement: Statement | None = None
     goods: tuple[Path, ...] = ()  # the lists that complete it
     out: Path | None = None  # the folder for its output
+    present: Mapping[str, Any] | None = None  # the record that it changes, if that was read
 
 
 def input_file(path: Path) -> InputFile:

@@ -97,7 +97,7 @@ def _party(role, country):
         other_name=f"{role} 别名",
         business_number=f"9165420100000000{serial}" if country == "CN" else f"1203400012{serial}",
         customs_number=f"65120000{serial}",
-        aeo_number=f"{country}00{serial}",
+        aeo_number=f"{country}/{serial:04}/3",
         aeo_country=country,
         address=m.Address(country, f"{role} region", f"{role} city", f"{role} street", f"0700{serial}"),
         contact=f"{role}@example.org",
