@@ -75,8 +75,17 @@ def events_of(caller, form):
     return (AMEND,) if form == "comity-crossing" else (AMEND, CORRECT)
 
 
-@pytest.mark.parametrize(("caller", "form"), WAYS)
-def test_no_way_publishes_a_sealed_value(world, tmp_path, caller, form):
+@pytest.mark.parametrize("caller", CALLERS)
+def test_no_caller_publishes_a_sealed_value(world, tmp_path, caller):
+    check_every_event(world, tmp_path, caller, JSON)
+
+
+@pytest.mark.parametrize(("caller", "form"), [way for way in WAYS if way[1] != JSON])
+def test_no_file_publishes_a_sealed_value(world, tmp_path, caller, form):
+    check_every_event(world, tmp_path, caller, form)
+
+
+def check_every_event(world, tmp_path, caller, form):
     first = world.size()
     new = Goods(world.numbers()[0], **(SEALED_BY_WCO if form == "wco" else {}))
     told = send(world, tmp_path, caller, LODGE, form, [new])
