@@ -4,7 +4,8 @@
 
 If a record's rows cannot be derived, or have a value that SQLite, PostgreSQL or a file cannot hold, those rows are left
 out and `set_aside` names the record. No value is shortened or rounded to make it fit. **Look at `set_aside` before you
-publish a total.** Every export has that table whole, whatever its period, and warns if it has rows.
+publish a total.** Every export has that table whole, whatever its period, and warns if it has rows. As in every other
+total, a declaration's trade is also left out if it exceeds ten million tonnes under one heading.
 
 | `part` | what is missing | it is tried again |
 | --- | --- | --- |
