@@ -42,7 +42,8 @@ from = "now"                          # or an entry's index; default 0
 
 Webhooks and AMQP need TLS, except on loopback or with `plaintext = true`. `ca_certificate` names a private CA. An input
 that listens has its TLS certificate in `certificate` and `certificate_key`. `create_queue = true` creates a missing
-queue, as a durable one of the broker's default type. It works for an input too.
+queue, as a durable one of the broker's default type. It works for an input too. An input refuses a RabbitMQ stream,
+because it would skip the messages that arrive during a restart.
 
 ### Inputs
 

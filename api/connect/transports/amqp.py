@@ -19,11 +19,21 @@ _TIMEOUT_S = 30.0
 # Pika notices silence after up to twice this time plus ten seconds. A broker may propose minutes, or no heartbeat.
 _HEARTBEAT_S = 30
 _PREFETCH = 16
-_NOT_FOUND, _PRECONDITION_FAILED = 404, 406
+_ACCESS_REFUSED, _NOT_FOUND, _PRECONDITION_FAILED = 403, 404, 406
 
 
 class MissingQueueError(OSError):
     """The broker works, and has no queue of the configured name."""
+
+
+class UnsuitableQueueError(OSError):
+    """The queue exists, but reading it could lose messages."""
+
+
+def _dismiss_refusal(connection: Any) -> None:
+    """Drop a refusal that has been handled. Pika would raise it again when the connection next waits for events."""
+    with suppress(ChannelClosedByBroker):
+        connection.process_data_events(0)
 
 
 class AmqpSession:
@@ -41,7 +51,7 @@ class AmqpSession:
             if self._channel is None or not self._channel.is_open:
                 self._connect()
             yield self._channel
-        except MissingQueueError:
+        except (MissingQueueError, UnsuitableQueueError):
             self.close()
             raise
         except (AMQPError, OSError) as error:
@@ -64,20 +74,30 @@ class AmqpSession:
         if broker.exchange:
             channel.exchange_declare(broker.exchange, passive=True)
         else:
-            try:
-                # Passively first: an existing queue may have arguments that only its owner knows.
-                channel.queue_declare(broker.queue, passive=True)
-            except ChannelClosedByBroker as error:
-                if error.reply_code != _NOT_FOUND:
-                    raise
-                if not broker.creates_queue:
-                    advice = "correct the name, create the queue, or set create_queue = true"
-                    raise MissingQueueError(f"the broker has no queue {broker.queue}: {advice}") from error
-                channel = self._connection.channel()
-                channel.queue_declare(broker.queue, durable=True)
+            channel = self._find_queue(channel)
         channel.confirm_delivery()
         channel.basic_qos(prefetch_count=_PREFETCH)
         self._channel = channel
+
+    def _find_queue(self, channel: Any) -> Any:
+        """Look for the queue, create it if the settings say so, and return a channel that is still open."""
+        broker = self._broker
+        try:
+            # Passively first: an existing queue may have arguments that only its owner knows.
+            channel.queue_declare(broker.queue, passive=True)
+        except ChannelClosedByBroker as error:
+            _dismiss_refusal(self._connection)
+            # From RabbitMQ 4.2.6, a user who may only publish cannot look. Sending still notices a missing queue.
+            if error.reply_code == _ACCESS_REFUSED:
+                return self._connection.channel()
+            if error.reply_code != _NOT_FOUND:
+                raise
+            if not broker.creates_queue:
+                advice = "correct the name, create the queue, or set create_queue = true"
+                raise MissingQueueError(f"the broker has no queue {broker.queue}: {advice}") from error
+            channel = self._connection.channel()
+            channel.queue_declare(broker.queue, durable=True)
+        return channel
 
     def keep_alive(self) -> None:
         if self._connection is not None:
@@ -91,22 +111,37 @@ class AmqpSession:
                 connection.close()
 
 
+def check_readable(connection: Any, queue: str) -> None:
+    """Raise an error unless this user may read the queue, and it is not a stream. Nothing is taken."""
+    channel = connection.channel()
+    try:
+        # RabbitMQ checks the right first. A stream then refuses a reader without a prefetch count, and any other
+        # queue refuses the offset.
+        channel.basic_consume(queue, lambda *_: None, arguments={"x-stream-offset": "next"})
+    except ChannelClosedByBroker as error:
+        if error.reply_code != _PRECONDITION_FAILED:
+            raise
+        _dismiss_refusal(connection)
+        if "prefetch count" in error.reply_text:
+            raise UnsuitableQueueError(
+                f"the queue {queue} is a stream, so messages that arrive during a restart would be skipped: "
+                "use a quorum queue or a classic one"
+            ) from error
+    else:
+        channel.close()
+
+
 def probe(broker: Amqp, *, reads: bool, kind: str = "") -> None:
     """Raise OSError unless this user may read the queue, or publish an event of this kind. Nothing is sent or taken."""
     try:
         with closing(AmqpSession(replace(broker, creates_queue=False))) as session, session.channel() as opened:
-            channel = opened.connection.channel()  # one with confirms can have no transaction
-            if not reads:
-                channel.tx_select()
-                channel.basic_publish(broker.exchange, broker.queue or kind, b"")
-                channel.tx_rollback()
+            if reads:
+                check_readable(opened.connection, broker.queue)
                 return
-            try:
-                # RabbitMQ checks the right first, and then refuses this priority, before it delivers anything.
-                channel.basic_consume(broker.queue, lambda *_: None, arguments={"x-priority": "none"})
-            except ChannelClosedByBroker as error:
-                if error.reply_code != _PRECONDITION_FAILED:
-                    raise
+            channel = opened.connection.channel()  # one with confirms can have no transaction
+            channel.tx_select()
+            channel.basic_publish(broker.exchange, broker.queue or kind, b"")
+            channel.tx_rollback()
     except MissingQueueError:
         if not broker.creates_queue:
             raise

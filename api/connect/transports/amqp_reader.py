@@ -13,7 +13,7 @@ from hashlib import sha256
 from comity._api.connect.config import Amqp
 from comity._api.connect.dead_letters import DeadLetters
 from comity._api.connect.inputs.inbox import SenderIds
-from comity._api.connect.transports.amqp import AmqpSession
+from comity._api.connect.transports.amqp import AmqpSession, check_readable
 from comity._api.documents.formats.interface import MAX_FILE_BYTES
 
 _IDLE_S = 0.25
@@ -37,6 +37,10 @@ class AmqpReader(AmqpSession):
         self._check_writable = check_writable
         self._has_written = False
         self._unstored: tuple[bytes, SenderIds] | None = None
+
+    def _connect(self) -> None:
+        super()._connect()
+        check_readable(self._connection, self._broker.queue)
 
     def step(self) -> bool:
         """Take one message, and return whether there was one."""

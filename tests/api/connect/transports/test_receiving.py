@@ -5,11 +5,15 @@ from contextlib import closing, contextmanager, suppress
 
 import pika
 import pytest
+from pika.adapters.blocking_connection import BlockingChannel
 
 from comity._api.connect.config import Amqp
 from comity._api.connect.dead_letters import DeadLetters
+from comity._api.connect.errors import NotTakenError
 from comity._api.connect.inputs.inbox import Inbox
+from comity._api.connect.message import Message
 from comity._api.connect.store import Store
+from comity._api.connect.transports.amqp import AmqpSender, probe
 from comity._api.connect.transports.amqp_reader import AmqpReader
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.inputs.office_support import Killed, open_office
@@ -113,3 +117,43 @@ def test_a_quorum_queue_keeps_its_messages_while_the_connector_cannot_write(rabb
 def test_decisions_through_a_real_broker_take_effect_once(rabbitmq, tmp_path, monkeypatch):
     with open_office(tmp_path, monkeypatch, queue=QuorumQueue(*rabbitmq, "decisions")) as office:
         assert play(office, seed=12, disorder=0)[1] == set()
+
+
+@pytest.mark.processes
+def test_a_stream_is_refused_because_a_restart_would_skip_its_messages(rabbitmq, tmp_path):
+    broker, channel = rabbitmq
+    channel.queue_declare("stream", durable=True, arguments={"x-queue-type": "stream"})
+    settings = Amqp(broker.url, rabbitmq_support.PASSWORD, "stream")
+    with pytest.raises(OSError, match="is a stream"):
+        probe(settings, reads=True)
+    reader = AmqpReader("amqp", settings, print, DeadLetters(tmp_path), lambda: None)
+    with closing(reader), pytest.raises(OSError, match="is a stream"):
+        reader.step()
+    probe(settings, reads=False)
+
+
+@pytest.mark.processes
+@pytest.mark.parametrize("kind", ["classic", "quorum"])
+def test_the_check_of_another_queue_takes_no_message(rabbitmq, kind):
+    broker, channel = rabbitmq
+    channel.queue_declare(kind, durable=True, arguments={"x-queue-type": kind})
+    channel.basic_publish("", kind, b"release")
+    probe(Amqp(broker.url, rabbitmq_support.PASSWORD, kind), reads=True)
+    assert not channel.basic_get(kind, auto_ack=True)[0].redelivered
+
+
+@pytest.mark.processes
+def test_an_output_needs_no_right_to_look_at_its_queue(rabbitmq, monkeypatch):
+    def refuse(channel, *_, **__):
+        channel.basic_get("Z")  # which the broker refuses to this user
+
+    broker, channel = rabbitmq
+    channel.queue_declare("ledger", durable=True)
+    monkeypatch.setattr(BlockingChannel, "queue_declare", refuse)  # as RabbitMQ does from 4.2.6
+    message = Message({"id": "1", "type": "comity.declaration.release"}, "1.json", "application/json", b"{}")
+    with closing(AmqpSender(Amqp(broker.url, rabbitmq_support.PASSWORD, "ledger"))) as sender:
+        sender.send(message)
+    assert channel.basic_get("ledger", auto_ack=True)[2] == b"{}"
+    absent = Amqp(broker.url, rabbitmq_support.PASSWORD, "absent")
+    with closing(AmqpSender(absent)) as sender, pytest.raises(NotTakenError):
+        sender.send(message)
