@@ -36,6 +36,25 @@ def test_a_gateway_permits_the_keep_alive_pings_of_its_devices() -> None:
     assert borne_ms < asked_ms
 
 
+async def test_a_gateway_pings_a_device_that_has_no_call() -> None:
+    settings_frame, ping_frame = 4, 6
+    options = dict(grpc_options(1)) | {"grpc.keepalive_time_ms": 100}
+    server = grpc.aio.server(options=list(options.items()))
+    port = server.add_insecure_port("127.0.0.1:0")
+    await server.start()
+    reader, writer = await asyncio.open_connection("127.0.0.1", port)
+    try:
+        writer.write(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        for flags in (0, 1):  # empty settings, and the acknowledgement of the server's
+            writer.write(bytes([0, 0, 0, settings_frame, flags, 0, 0, 0, 0]))
+        async with asyncio.timeout(PATIENCE_S):
+            while (header := await reader.readexactly(9))[3] != ping_frame:
+                await reader.readexactly(int.from_bytes(header[:3]))
+    finally:
+        writer.close()
+        await server.stop(None)
+
+
 def test_released_validators_permit_the_pings_of_a_gateway() -> None:
     permitted_by_0_9_ms = 1000
     assert dict(upstream.CHANNEL_OPTIONS)["grpc.keepalive_time_ms"] > permitted_by_0_9_ms
