@@ -15,16 +15,24 @@ settings for mosquitto, of which the last lets a large fleet's messages be store
 
 ```text
 persistence true
+autosave_interval 5
 queue_qos0_messages true
 max_queued_messages 0
 max_inflight_messages 1000
 ```
+
+If mosquitto crashes, it loses the messages that it has queued since it last saved, and no bridge can tell. Without
+`autosave_interval`, it saves only every 30 minutes.
 
 EMQX keeps only 1,000 messages, and keeps a 3.1.1 session for two hours. Raise `mqtt.max_mqueue_len` and
 `mqtt.session_expiry_interval`, and leave `mqtt.mqueue_store_qos0` on.
 
 To divide a large fleet among several bridges, a topic or an `interface` may be a shared subscription, such as
 `$share/bridges/uagv`. Have the broker send all messages of one truck to the same bridge.
+
+**When you change a bridge's topics, clear its session.** The broker otherwise keeps the old subscriptions, and delivers
+some messages twice. Clearing discards what is queued, so choose a time when no device sends. Stop the bridge, and
+connect once with its client id and a clean session: `mosquitto_sub -h BROKER -i CLIENT_ID -t OLD_TOPIC -E`.
 """
 
 from __future__ import annotations
