@@ -14,6 +14,8 @@ NODE_KEEPALIVE: Final = (
     ("grpc.http2.min_ping_interval_without_data_ms", 1000),
 )
 
+# Earlier servers reject `tcp_user_timeout`.
+MIN_POSTGRES_VERSION: Final = 12
 # Parameters of libpq. A database's address may set others.
 POSTGRES_KEEPALIVE: Final = {"keepalives_idle": 5, "keepalives_interval": 2, "tcp_user_timeout": 10_000}
 # A select list that gives the server's end of a transaction its limit. Otherwise the server would keep the locks of

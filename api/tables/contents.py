@@ -19,7 +19,8 @@ have not been decrypted, `opened` if they are in the tables, and `erased` if the
 
 **When the gateway erases a file or lets it expire, its values leave the tables** at the next update. SQLite overwrites
 them. PostgreSQL keeps no statistics of these columns, and vacuums them once no older transaction, standby or
-replication slot needs them. You must erase earlier exports, and PostgreSQL's own logs and backups, yourself.
+replication slot needs them. A vacuum only frees their space, so the bytes may stay in the table's file until you run
+`VACUUM FULL`. You must erase earlier exports, and PostgreSQL's own logs and backups, yourself.
 """
 
 from __future__ import annotations

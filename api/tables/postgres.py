@@ -19,8 +19,9 @@ postgres = "postgresql://comity@db.example/analytics"
 schema = "comity"
 ```
 
-- Put the password in libpq's password file. The database must be in UTF8, and the connector's user must own the tables.
-  PgBouncer works in transaction mode.
+- Put the password in libpq's password file. The server must be PostgreSQL 12 or later, the database must be in UTF8,
+  and the connector's user must own the tables. PgBouncer works in transaction mode.
+- If the address names several hosts, the connector finds the primary.
 - `comity_progress` says how many entries the tables have.
 - The connector copies all rows to PostgreSQL again, with a warning in its log, if `tables.sqlite` was lost or restored,
   or a table or column was dropped. Your views and grants stay.
@@ -45,7 +46,7 @@ import psycopg
 from psycopg import sql
 from psycopg.conninfo import conninfo_to_dict
 
-from comity._api.runtime.keepalive import POSTGRES_KEEPALIVE, POSTGRES_SERVER_KEEPALIVE
+from comity._api.runtime.keepalive import MIN_POSTGRES_VERSION, POSTGRES_KEEPALIVE, POSTGRES_SERVER_KEEPALIVE
 from comity._api.tables.comparison import compare_rows
 from comity._api.tables.database import DELETIONS, TablesDatabase
 from comity._api.tables.postgres_schema import ERASABLE, PROGRESS, TYPES, Connection, Schema, names
@@ -58,8 +59,19 @@ _VACUUMED = "vacuumed"
 _TOKEN, _WRITER = "token", "writer"
 _LEASE_S = 900  # longer than the longest `poll_ms`
 _RENEWAL_S = 60
-_CONNECTION_DEFAULTS = {"connect_timeout": 10, **POSTGRES_KEEPALIVE}
+_CONNECTION_DEFAULTS = {
+    "target_session_attrs": "read-write",  # of several hosts, the primary
+    "connect_timeout": 10,
+    **POSTGRES_KEEPALIVE,
+}
 _CHUNK_ROWS = 4096
+# The ages of the transactions that keep old rows from being vacuumed. A standby's session has no database.
+_TRANSACTION_AGES = sql.SQL("""
+SELECT greatest(age(backend_xmin), age(backend_xid)) FROM pg_stat_activity
+WHERE (datname = current_database() OR datname IS NULL) AND pid != pg_backend_pid()
+UNION ALL SELECT age(xmin) FROM pg_replication_slots
+UNION ALL SELECT age(transaction) FROM pg_prepared_xacts WHERE database = current_database()
+""")
 
 _log = logging.getLogger("comity.api.tables._postgres")
 
@@ -124,6 +136,8 @@ class PostgresCopy:
     def check(self, database: TablesDatabase | None = None) -> None:
         """Try everything that updates from this file need, and leave no trace."""
         with self._connected() as connection, connection.transaction(force_rollback=True):
+            if (major_version := connection.info.server_version // 10_000) < MIN_POSTGRES_VERSION:
+                raise Misuse(f"PostgreSQL: expected version {MIN_POSTGRES_VERSION} or later, got {major_version}")
             encoding = connection.info.parameter_status("server_encoding")
             if encoding not in ("UTF8", "SQL_ASCII"):
                 raise Misuse(f"PostgreSQL: expected a database with the encoding UTF8, got {encoding}")
@@ -264,11 +278,10 @@ def _vacuum(connection: Connection, schema: str) -> bool:
     """Free the old versions of rows, which hold erased values. Return False while a transaction may still read them."""
     # The row `removals` was written by the transaction of the last erasure or refill.
     older_transactions = sql.SQL(
-        "SELECT 1 FROM pg_stat_activity AS other, {} AS progress "
-        "WHERE progress.name = 'removals' AND other.datname = current_database() AND other.pid != pg_backend_pid() "
-        "AND greatest(age(other.backend_xmin), age(other.backend_xid)) >= age(progress.xmin)"
+        "SELECT 1 FROM ({}) AS other (age), {} AS progress "
+        "WHERE progress.name = 'removals' AND other.age >= age(progress.xmin)"
     )
-    if connection.execute(older_transactions.format(sql.Identifier(schema, PROGRESS))).fetchone():
+    if connection.execute(older_transactions.format(_TRANSACTION_AGES, sql.Identifier(schema, PROGRESS))).fetchone():
         return False
     tables = sql.SQL(", ").join(sql.Identifier(schema, name) for name in ERASABLE)
     connection.execute(sql.SQL("VACUUM {}").format(tables))

@@ -81,9 +81,10 @@ def _run_checks(kind: str, config_path: Path, wait_s: float, report: Callable[[F
     silence_grpc()
     from comity._nodes.config import ConfigError
     from comity._nodes.setup.doctor.findings import failed
-    from comity._nodes.setup.doctor.machine import check_python
+    from comity._nodes.setup.doctor.machine import check_python, check_sqlite
 
     report(check_python())
+    report(check_sqlite())
     try:
         if kind == "gateway":
             from comity._nodes.setup.doctor.gateway import check_gateway

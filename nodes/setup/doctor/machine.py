@@ -1,4 +1,4 @@
-"""Checks of the machine: Python, disk, open files and ports."""
+"""Checks of the machine: Python, SQLite, disk, open files and ports."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import platform
 import resource
 import shutil
 import socket
+import sqlite3
 import statistics
 import sys
 import tempfile
@@ -20,6 +21,7 @@ from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 from comity._nodes.validator.ordering.disk_health import SLOW_SYNC_S
 
 SERVICE_PYTHONS = ((3, 11), (3, 12))
+MIN_SQLITE_VERSION = (3, 33)
 SYNC_SAMPLES = 21
 SYNC_WARNING_S = 0.02
 FREE_BYTES_NEEDED = 1024**3
@@ -34,6 +36,14 @@ def check_python() -> Finding:
     if sys.version_info[:2] in SERVICE_PYTHONS:
         return ok("python", "", version)
     return warning("python", "", f"{version} is not recommended for service", "Use Python 3.11 or 3.12.")
+
+
+def check_sqlite() -> Finding:
+    if sqlite3.sqlite_version_info >= MIN_SQLITE_VERSION:
+        return ok("sqlite", "", sqlite3.sqlite_version)
+    least = ".".join(map(str, MIN_SQLITE_VERSION))
+    detail = f"expected {least} or later, got {sqlite3.sqlite_version}"
+    return failed("sqlite", "", detail, "Use a Python that is built with a newer SQLite, such as that of Debian 12.")
 
 
 def check_disk(folder: Path) -> Iterator[Finding]:

@@ -23,6 +23,7 @@ from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._api.gateway.files.transfer.tables import FIRST_BYTES
 from comity._api.gateway.shared_storage import SharedStorage
+from comity._api.runtime.keepalive import MIN_POSTGRES_VERSION
 from comity._nodes.setup.doctor.attachments import check_backup, check_damaged, check_files, check_pause
 from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 
@@ -48,6 +49,9 @@ def check_shared_storage(limits: AttachmentLimits, storage: SharedStorage, autho
 
 
 def _check_database(shared: SharedState) -> Finding:
+    if (major_version := shared.server.major_version()) < MIN_POSTGRES_VERSION:
+        detail = f"expected PostgreSQL {MIN_POSTGRES_VERSION} or later, got {major_version}"
+        return failed("database", "", detail, "Upgrade the server.")
     version, fsync, is_read_only = shared.server.server_settings("server_version", "fsync", "transaction_read_only")
     if is_read_only == "on":
         return failed("database", "", "the server is read-only", "Name the primary server in `address`.")
@@ -77,7 +81,7 @@ def _check_bucket(shared: SharedState) -> Iterator[Finding]:
         shared.blobs.check_pairing()
         shared.blobs.probe()
         yield ok("bucket", "", f"wrote, read and erased an object in {shared.storage.bucket.name}")
-        yield _check_expiry_rules(shared)
+        yield _check_lifecycle_rules(shared)
         if not paused:
             yield _check_agreement(shared)
         yield _check_erased(shared)
@@ -90,14 +94,17 @@ def _check_bucket(shared: SharedState) -> Iterator[Finding]:
         yield failed("bucket", "", _reason(error), advice)
 
 
-def _check_expiry_rules(shared: SharedState) -> Finding:
-    rules = shared.blobs.expiry_rules()
+def _check_lifecycle_rules(shared: SharedState) -> Finding:
+    rules = shared.blobs.lifecycle_rules()
     if rules is None:
         advice = "Let the key read them, or make sure yourself that none expires objects."
         return warning("bucket rules", "", "the store does not show the bucket's lifecycle rules", advice)
-    if rules:
-        detail = f"the lifecycle rule {rules[0]} deletes objects, whether or not they are held"
+    if rules.expiring:
+        detail = f"the lifecycle rule {rules.expiring[0]} deletes objects, whether or not they are held"
         return failed("bucket rules", "", detail, "Remove it. The gateways let files expire themselves.")
+    if rules.archiving:
+        detail = f"the lifecycle rule {rules.archiving[0]} moves objects to an archive, where they cannot be read"
+        return warning("bucket rules", "", detail, "Remove it, or choose a class that needs no restoring.")
     return ok("bucket rules", "", "no lifecycle rule expires the files")
 
 

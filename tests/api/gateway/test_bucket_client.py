@@ -1,9 +1,12 @@
 """The S3 client talks only to the configured endpoint, with the configured key."""
 
 import socket
+import ssl
+import subprocess
 import threading
 from contextlib import closing, contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from types import SimpleNamespace
 
 import pytest
 
@@ -12,6 +15,7 @@ from comity._api.gateway.files.storage.s3 import S3BlobStore, _session
 from comity._api.gateway.shared_storage import BucketSettings
 from comity._ledger.errors import Misuse
 from comity._nodes.config import ConfigError, load_gateway_config
+from comity._nodes.setup.doctor.shared_storage import _check_lifecycle_rules
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 
 TABLES = """
@@ -28,7 +32,7 @@ secret_key_file = "bucket-secret.key"
 
 
 @contextmanager
-def serving(status, headers, note=lambda request: request.headers.get("Authorization")):
+def serving(status, headers, note=lambda request: request.headers.get("Authorization"), body=b"", tls=None):
     """Yield the URL of a server that always gives one response, and a `note` of each request."""
     seen = []
 
@@ -36,16 +40,19 @@ def serving(status, headers, note=lambda request: request.headers.get("Authoriza
         def respond(self):
             seen.append(note(self))
             self.send_response(status)
-            for name, value in (headers | {"Content-Length": "0"}).items():
+            for name, value in (headers | {"Content-Length": str(len(body))}).items():
                 self.send_header(name, value)
             self.end_headers()
+            self.wfile.write(body)
 
         do_GET = do_HEAD = do_PUT = respond
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:
-            yield f"http://127.0.0.1:{server.server_port}", seen
+            yield f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}", seen
         finally:
             server.shutdown()
 
@@ -124,3 +131,48 @@ def test_a_faulty_setting_is_named_and_no_secret_is_repeated(tmp_path):
         with pytest.raises(ConfigError, match=key) as refused:
             load_gateway_config(path)
         assert "hunter2" not in str(refused.value)
+
+
+def bucket_at(endpoint):
+    return closing(S3BlobStore(BucketSettings(endpoint, "files", "gateways", "secret"), None, pairs=False))
+
+
+def test_a_store_may_answer_with_the_whole_object_only_if_the_range_ends_past_it():
+    with serving(200, {}, body=b"0123456789") as (endpoint, _), bucket_at(endpoint) as blobs:
+        parts = [blobs.read(bytes(32), offset, length) for offset, length in ((0, 20), (6, 5), (12, 5))]
+        assert parts == [(b"0123456789", 10), (b"6789", 10), (b"", 10)]
+        with pytest.raises(StorageUnavailable, match="ignored the range"):
+            blobs.read(bytes(32), 2, 5)
+
+
+def test_the_environments_profile_is_ignored(monkeypatch):
+    monkeypatch.setenv("AWS_PROFILE", "backups")
+    _session.cache_clear()
+    with serving(200, {}, body=b"ours") as (endpoint, _), bucket_at(endpoint) as blobs:
+        assert blobs.identity() == "ours"
+
+
+def test_the_systems_cas_are_trusted_and_no_others(tmp_path, monkeypatch):
+    certificate, key = tmp_path / "ca.pem", tmp_path / "ca.key"
+    command = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=store -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run([*command.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate, key)
+    with serving(200, {}, body=b"ours", tls=tls) as (endpoint, _):
+        with bucket_at(endpoint) as blobs, pytest.raises(StorageUnavailable, match="SSLError"):
+            blobs.identity()
+        monkeypatch.setenv("SSL_CERT_FILE", str(certificate))  # where OpenSSL finds the system's CAs
+        with bucket_at(endpoint) as blobs:
+            assert blobs.identity() == "ours"
+
+
+@pytest.mark.parametrize(
+    ("storage_class", "prefix", "verdict"),
+    [("GLACIER", "", "warning"), ("ColdArchive", "", "warning"), ("GLACIER_IR", "", "ok"), ("GLACIER", "logs/", "ok")],
+)
+def test_the_doctor_warns_of_a_rule_that_archives_the_files(storage_class, prefix, verdict):
+    transition = f"<Transition><Days>90</Days><StorageClass>{storage_class}</StorageClass></Transition>"
+    rule = f"<Rule><Status>Enabled</Status><Filter><Prefix>{prefix}</Prefix></Filter>{transition}</Rule>"
+    body = f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode()
+    with serving(200, {}, body=body) as (endpoint, _), bucket_at(endpoint) as blobs:
+        assert _check_lifecycle_rules(SimpleNamespace(blobs=blobs)).verdict == verdict

@@ -2,12 +2,14 @@
 
 import datetime
 import shutil
-from contextlib import closing
+from contextlib import closing, contextmanager
 from decimal import Decimal
+from types import SimpleNamespace
 
 import psycopg
 import pytest
 
+from comity._api.gateway.files.storage.postgres import PostgresDatabase
 from comity._api.tables import postgres
 from comity._api.tables.builder import update_tables
 from comity._api.tables.database import quoted
@@ -16,6 +18,8 @@ from comity._api.tables.schema import TABLES
 from comity._api.tables.set_aside import UnstorableValue
 from comity._api.tables.updater import TablesTarget, TablesUpdater
 from comity._ledger.errors import Misuse
+from comity._nodes.setup.doctor.shared_storage import _check_database
+from tests.api.gateway.storage.administration_support import cluster
 from tests.api.tables.gateway_support import StoreClient
 from tests.api.tables.log_support import (
     KEYS,
@@ -33,7 +37,9 @@ from tests.api.tables.postgres_support import running_pgbouncer, running_postgre
 from tests.api.tables.set_aside_support import DECLARATION, with_huge_import
 from tests.contained_errors import expected
 from tests.contracts.timelines_support import eventful_day
+from tests.waiting import wait_until
 
+__all__ = ["cluster"]  # a fixture
 pytestmark = pytest.mark.processes
 SCHEMA = 'an "odd" name; --'
 
@@ -181,6 +187,77 @@ def test_an_erasure_is_vacuumed_after_a_crash_or_a_long_query(server, tmp_path, 
             assert query(server, row_versions) == [(1,)]
             monkeypatch.setattr(postgres, "_vacuum", crash)
             updater.step(checkpoint)  # once is enough
+
+
+@contextmanager
+def query_on_standby(cluster, slot):
+    if slot:
+        cluster.execute(f"SELECT pg_create_physical_replication_slot('{slot}', true)")
+    settings = {
+        "primary_conninfo": f"host=127.0.0.1 port={cluster.primary.port} user=comity",
+        "primary_slot_name": slot,
+        "hot_standby_feedback": "on",
+        "wal_receiver_status_interval": "1",
+    }
+    for name, value in settings.items():
+        cluster.execute(f"ALTER SYSTEM SET {name} = '{value}'")  # the standby gets a copy of the settings
+    cluster.start_standby()
+    with psycopg.connect(cluster.other.address) as analyst:
+        analyst.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
+        analyst.execute("SELECT 1")
+        feedback = "SELECT xmin FROM pg_replication_slots UNION SELECT backend_xmin FROM pg_stat_replication"
+        wait_until(lambda: any(xmin for (xmin,) in query(cluster.primary, feedback)), "the standby's feedback")
+        yield
+
+
+@contextmanager
+def prepared_transaction(cluster):
+    cluster.execute("ALTER SYSTEM SET max_prepared_transactions = 1")
+    cluster.primary.stop()
+    cluster.primary.start()
+    cluster.execute("BEGIN; SELECT txid_current(); PREPARE TRANSACTION 'old'")
+    yield
+    cluster.execute("COMMIT PREPARED 'old'")
+
+
+@pytest.mark.parametrize("obstacle", ["standby", "slot", "prepared"])
+def test_the_vacuum_waits_for_whatever_keeps_erased_rows(cluster, tmp_path, obstacle):
+    server = cluster.primary
+    entries, files = lodged(3)
+    source, checkpoint = archive(tmp_path / "archive", entries)
+    target = TablesTarget(tmp_path / "tables.sqlite", server.address, SCHEMA, [KEYS["kz-kgd"]])
+    query(server, 'CREATE SCHEMA "an ""odd"" name; --"; CREATE EXTENSION pageinspect')
+    slot = "analysts" if obstacle == "slot" else ""
+
+    def count_row_versions_after_update():
+        with closing(TablesUpdater(target, client)) as updater:
+            updater.step(checkpoint)
+        return query(server, "SELECT count(t_data) FROM heap_page_items(get_raw_page('versions', 0))")[0][0]
+
+    with closing(StoreClient(tmp_path / "files", source)) as client:
+        client.upload(files)
+        assert count_row_versions_after_update() == 1
+        with prepared_transaction(cluster) if obstacle == "prepared" else query_on_standby(cluster, slot):
+            for digest in files:
+                client.store.delete(digest)
+            assert count_row_versions_after_update() == 2
+        wait_until(lambda: count_row_versions_after_update() == 1, "the vacuum")
+
+
+def test_the_primary_is_found_behind_a_standby(cluster):
+    cluster.start_standby()
+    address = f"postgresql://comity@127.0.0.1:{cluster.other.port},127.0.0.1:{cluster.primary.port}/postgres"
+    with closing(PostgresCopy(address, SCHEMA)) as copy:
+        copy.check()
+
+
+def test_the_checks_name_the_least_version_of_postgresql(server, monkeypatch):
+    monkeypatch.setattr(psycopg.ConnectionInfo, "server_version", 110022)
+    with closing(PostgresCopy(server.address, SCHEMA)) as copy, pytest.raises(Misuse, match="12 or later, got 11"):
+        copy.check()
+    with closing(PostgresDatabase(server.address, "gateways", "kz-kgd")) as database:
+        finding = _check_database(SimpleNamespace(server=database))
+    assert (finding.verdict, finding.detail) == ("failed", "expected PostgreSQL 12 or later, got 11")
 
 
 def test_a_new_sqlite_file_fills_the_copy_again_and_keeps_the_analysts_view(server, tmp_path):

@@ -105,6 +105,11 @@ class PostgresDatabase:
             connection.execute(_BEGIN, [self._schema])
             return connection.execute(sql.encode(), parameters).fetchall()[0][0]
 
+    def major_version(self) -> int:
+        """Return the server's major version. It sends no statement, because an old server rejects our settings."""
+        with self._as_outages(), psycopg.connect(**self._options) as connection:
+            return connection.info.server_version // 10_000
+
     def has_tables(self) -> bool:
         return self._ask("SELECT to_regclass('settings')") is not None
 

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import os
 import secrets
+import ssl
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 import boto3
+import botocore.session
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 from botocore.parsers import ResponseParserError
@@ -44,7 +47,21 @@ _SESSION_LOCK = threading.Lock()
 
 @cache
 def _session() -> Any:
-    return boto3.session.Session()
+    """Return a session that reads no profile, whichever the environment names."""
+    # Each has its name in a profile, its environment variables, its default and its conversion.
+    variables: dict[str, Any] = {
+        "profile": (None, None, None, None),
+        "config_file": (None, None, os.devnull, None),
+        "credentials_file": (None, None, os.devnull, None),
+    }
+    return boto3.session.Session(botocore_session=botocore.session.Session(variables))
+
+
+def _trusted_cas(settings: BucketSettings) -> str | bool:
+    """Return the file of the CAs to trust. On a system that has none, True selects the client's own list."""
+    if settings.ca_certificate is not None:
+        return str(settings.ca_certificate)
+    return ssl.get_default_verify_paths().cafile or True
 
 
 def _new_client(**arguments: Any) -> Any:
@@ -64,14 +81,31 @@ def _code(error: ClientError) -> str:
     return str(error.response.get("Error", {}).get("Code"))
 
 
-def _expires(rule: dict[str, Any], prefix: str) -> bool:
+class LifecycleRules(NamedTuple):
+    """The names of the rules that delete our current objects, and of those that make them unreadable."""
+
+    expiring: list[str]
+    archiving: list[str]
+
+
+def _applies(rule: dict[str, Any], prefix: str) -> bool:
     selected = rule | rule.get("Filter", {}) | rule.get("Filter", {}).get("And", {})
-    start, expiration = selected.get("Prefix", ""), rule.get("Expiration", {})
+    start = selected.get("Prefix", "")
     is_tagged = selected.get("Tag") or selected.get("Tags")  # our objects have no tags
     folders = (IDENTITY_OBJECT, f"{JOURNAL}/", f"{DAMAGED}/", *(f"{byte:02x}/" for byte in range(256)))
     overlaps = any(start.startswith(prefix + each) or (prefix + each).startswith(start) for each in folders)
-    deletes = expiration.get("Days") or expiration.get("Date")
-    return bool(rule.get("Status") == "Enabled" and deletes and overlaps and not is_tagged)
+    return rule.get("Status") == "Enabled" and overlaps and not is_tagged
+
+
+def _expires(rule: dict[str, Any]) -> bool:
+    expiration = rule.get("Expiration", {})
+    return bool(expiration.get("Days") or expiration.get("Date"))
+
+
+def _archives(rule: dict[str, Any]) -> bool:
+    """Return whether a rule moves objects to a class from which they must be restored before a read."""
+    classes = (each.get("StorageClass", "").upper() for each in rule.get("Transitions", ()))
+    return any(name == "GLACIER" or "ARCHIVE" in name for name in classes)
 
 
 class S3BlobStore:
@@ -91,7 +125,7 @@ class S3BlobStore:
             region_name=settings.region,
             aws_access_key_id=settings.access_key,
             aws_secret_access_key=settings.secret_key,
-            verify=True if settings.ca_certificate is None else str(settings.ca_certificate),
+            verify=_trusted_cas(settings),
             config=_config(settings),
         )
 
@@ -169,6 +203,10 @@ class S3BlobStore:
             raise
         with found["Body"]:
             total_bytes = str(found.get("ContentRange", "")).rpartition("/")[2]
+            # Some stores answer a range that ends past the object with the whole object.
+            if not total_bytes and found["ContentLength"] < offset + length:
+                whole = found["Body"].read()
+                return BlobPart(whole[offset:], len(whole))
             if found["ContentLength"] > length or (offset and not total_bytes.isdigit()):
                 raise self._breaker.report("it ignored the range of a request")
             # Reading it whole makes the client check the length, so a broken connection is not taken for damage.
@@ -266,14 +304,17 @@ class S3BlobStore:
         with self._requests(paired=False):
             self._check_pairing()
 
-    def expiry_rules(self) -> list[str] | None:
-        """Return the names of the lifecycle rules that delete our current objects; None if the store does not tell."""
+    def lifecycle_rules(self) -> LifecycleRules | None:
+        """Return the lifecycle rules that harm our objects, or None if the store does not tell."""
         with self._requests(paired=False):
             try:
                 rules = self._client.get_bucket_lifecycle_configuration(Bucket=self._bucket).get("Rules", [])
             except ClientError as error:
-                return [] if _code(error).startswith("NoSuchLifecycle") else None
-        return [rule.get("ID") or "without a name" for rule in rules if _expires(rule, self._prefix)]
+                return LifecycleRules([], []) if _code(error).startswith("NoSuchLifecycle") else None
+        ours = [(rule.get("ID") or "without a name", rule) for rule in rules if _applies(rule, self._prefix)]
+        expiring = [name for name, rule in ours if _expires(rule)]
+        archiving = [name for name, rule in ours if _archives(rule)]
+        return LifecycleRules(expiring, archiving)
 
     def identity(self) -> str | None:
         """Return the identity of the database that the bucket is paired with, whichever that is."""
