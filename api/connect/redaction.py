@@ -41,6 +41,8 @@ def refusal_text(error: FormatError) -> str:
 
 
 def _redacted(message: Message) -> Message:
+    if message.code == "xml.malformed":  # the parser quotes text that it has taken for a tag
+        return Message(message.code, detail=_HIDDEN)
     return Message(message.code, **{name: _parameter(name, value) for name, value in message.params.items()})
 
 

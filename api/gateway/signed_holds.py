@@ -41,6 +41,8 @@ class SignedHolds:
         self._forward = forward
         self._in_order = asyncio.Lock()
         self._tasks: set[asyncio.Task[None]] = set()
+        # The ids of accepted holds whose senders were told to send them again.
+        self._unstored: set[str] = set()
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
         """Forward a statement. If it places or lifts a hold, that is stored before `callback` is called."""
@@ -66,10 +68,13 @@ class SignedHolds:
                 raw = (await self._pool.records([key])).get(key)
                 if raw and signer and signer.authority == self._authority:
                     await write_for_lanes(self._apply, statement, answer, decode_movement(raw))
+            self._unstored.discard(statement.id_hex)
         except (Problem, StorageUnavailable) as error:
             log.error("hold_not_updated", movement=statement.sub, error=str(error))
             # A hold that was not lifted still shows. One that was not stored would end with the other side's `resume`.
             if statement.kind == _INCIDENT:
+                if not answer.duplicate:
+                    self._unstored.add(statement.id_hex)
                 problem = error if isinstance(error, Problem) else disk_problem(error)
                 result = Unavailable(problem.code, _NOT_STORED, problem.retry_after_ms or DEFAULT_RETRY_AFTER_MS)
         finally:
@@ -78,7 +83,8 @@ class SignedHolds:
     def _apply(self, statement: Statement, answer: Accepted, record: Movement) -> None:
         """Anybody who has an old statement can send it again, which must neither hold nor free the truck."""
         if statement.kind == _INCIDENT:
-            if not answer.duplicate or record.state == HELD:
+            is_new = not answer.duplicate or statement.id_hex in self._unstored
+            if is_new or record.state == HELD:
                 self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
             return
         holds = holds_naming(self._board.hold_overview().holds, names_of(record))

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import Any, NoReturn
 
@@ -51,9 +51,13 @@ def _check_value_count(text: str | bytes) -> None:
 
 
 class JsonText:
-    """A parsed JSON document: its `value`, and the line number of each field. Raises UnparsableInput."""
+    """A parsed JSON document: its `value`, and the line number of each field. Raises UnparsableInput.
 
-    def __init__(self, data: bytes | str) -> None:
+    `is_money` tells by a field's path whether it counts a currency's smallest unit.
+    """
+
+    def __init__(self, data: bytes | str, *, is_money: Callable[[str], bool] = is_money_field) -> None:
+        self._is_money = is_money
         self._text = decode_text(data) if isinstance(data, bytes) else data
         _check_value_count(self._text)
         self._has_decimal_point = False
@@ -101,7 +105,7 @@ class JsonText:
                     f"is given twice, the first time in line {seen[path]}", line, 0, _format_path(path)
                 )
             seen[path] = line
-            if _WITH_DECIMAL_POINT.match(token) and is_money_field(_format_path(path)):
+            if _WITH_DECIMAL_POINT.match(token) and self._is_money(_format_path(path)):
                 return UnparsableInput(MINOR_UNITS_EXPECTED, line, 0, _format_path(path))
             try:
                 if not _is_clearly_valid(token):

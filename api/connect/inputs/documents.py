@@ -42,7 +42,7 @@ from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.saved import load_saved
 from comity._api.documents.inbound.inputs import DeclarationFile, ReceiptFile, read_input
 from comity._api.protocol.payload_json import payload_from_json
-from comity._ledger.parsing.json_text import MAX_JSON_VALUES, _value_count, parse_json_text
+from comity._ledger.parsing.json_text import MAX_JSON_VALUES, JsonText, _value_count, is_money_field
 from comity._ledger.parsing.text import UnparsableInput, decode_text
 
 MAX_DECISION_BYTES = 1024 * 1024
@@ -98,11 +98,20 @@ def is_incomplete(data: bytes) -> bool:
     return False
 
 
+def _parse_message(data: bytes) -> Any:
+    """Parse a JSON message. Only its payload follows our rule for money, and other members follow the sender's."""
+
+    def is_money(path: str) -> bool:
+        return path.startswith(("payload.", "data.payload.")) and is_money_field(path)
+
+    return JsonText(data, is_money=is_money).value
+
+
 def canonical_form(data: bytes) -> bytes:
     """Return the same bytes for a message in any encoding, with any line ends, indentation or order of members."""
     with suppress(FormatError, UnparsableInput, ValueError):
         if _looks_like_json(data):
-            return json.dumps(parse_json_text(data), sort_keys=True, default=repr).encode()
+            return json.dumps(_parse_message(data), sort_keys=True, default=repr).encode()
         if xml.looks_like_xml(data):
             outline = [
                 (each.name, each.text, sorted((one.name, one.text) for one in each.attributes), len(each.children))
@@ -119,7 +128,7 @@ def open_event(data: bytes) -> tuple[str, bytes]:
     """
     event = None
     with suppress(UnparsableInput, ValueError):  # reading the message reports it
-        event = parse_json_text(data) if _looks_like_json(data) else None
+        event = _parse_message(data) if _looks_like_json(data) else None
     if not isinstance(event, dict) or "specversion" not in event:
         return "", data
     if event.get("data_base64") is not None:
@@ -184,7 +193,7 @@ def references_in(file: InputFile) -> frozenset[str]:
 def _json_decision(source: Input, data: bytes) -> Decision:
     if len(data) > MAX_DECISION_BYTES:
         raise BadMessageError(f"too large: expected JSON of at most {MAX_DECISION_BYTES} bytes")
-    document = parse_json_text(data)
+    document = _parse_message(data)
     if isinstance(document, dict) and "specversion" in document and isinstance(document.get("data"), dict):
         identity = {"id": event_id} if (event_id := _event_id(document)) else {}
         document = identity | _without_nulls(document["data"])

@@ -26,7 +26,7 @@ A connector logs these warnings without their values. A spreadsheet's reader is 
 
 An amendment or a correction seals the default fields, and every kind of field that the present version or a pending
 amendment seals. For example, if one description is sealed now, all descriptions are sealed in the new version. A
-reference to a document that is already readable stays so.
+reference to a document that is already readable stays so, unless it changes.
 
 If the present version cannot be read, as when you sign without a gateway, the new one seals everything that can be
 sealed. So does any content that is read from WCO XML.
@@ -134,10 +134,16 @@ def _kept_sealed(draft: Draft, present: Record | None) -> tuple[str, ...]:
     versions = [each["content"] for each in (present, present["amendment"]) if each is not None]
     sealed_kinds = {kind for version in versions for kind in _sealed_kinds(version)}
     # Items and documents may have moved, so their positions say nothing.
-    public = {(each["kind"], each["number"]) for version in versions for each in version["documents"]}
+    public = [_stated(each) for version in versions for each in version["documents"]]
     documents = enumerate(content.get("documents", ()))
-    left_open = {f"documents/{at}" for at, each in documents if (each["kind"], each["number"]) in public}
+    left_open = {f"documents/{at}" for at, each in documents if _stated(each) in public}
     return tuple(name for name in sealable if _kind_of(name) in sealed_kinds and name not in left_open)
+
+
+def _stated(document: Record) -> dict[str, Any]:
+    """Return a reference to a document in one form, whether it comes from a payload or from a record."""
+    stated = {name: value for name, value in document.items() if value is not None}
+    return {name: value.hex() if isinstance(value, bytes) else value for name, value in stated.items()}
 
 
 def _sealed_kinds(content: Record) -> Iterator[str]:

@@ -193,7 +193,8 @@ def envelope_seal(
     The payload gets a hash of each field, and the envelope gets the encrypted fields. Then run `comity sign --payload
     OUT`, `comity attachment put ENVELOPE --kind envelope` and `comity submit`. The authorities' keys come from a
     gateway, verified with --policy, or from files given with --seal-to. If the goods (up to 999 items) do not fit in a
-    statement, they go to a list: upload it with `comity attachment put LIST --kind goods`.
+    statement, they go to a list: upload it with `comity attachment put LIST --kind goods`. Without a gateway, a
+    payload that has only `content` counts as a new declaration, so give an amendment its `reason`.
     """
     from comity._api.documents.attachments import kinds
     from comity._api.documents.formats.lodging import seal_prepared
@@ -207,11 +208,12 @@ def envelope_seal(
     if not isinstance(payload.get("content"), dict):
         stop(f"{payload_path}: expected a payload with a map `content`", EXIT_USAGE)
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
-    # Only `comity sign` learns the kind and checks the other fields. All new versions are sealed alike.
-    kind = LODGE if "home" in payload or payload.keys() == {"content"} else "declaration.request_amendment"
     try:
         parse_ucr(subject)
-        present = None if kind == LODGE else _present_record(gateway, participant_id, key, subject)
+        present = None if "home" in payload else _present_record(gateway, participant_id, key, subject)
+        # Only `comity sign` learns the kind and checks the other fields. All new versions are sealed alike.
+        is_lodging = "home" in payload or (payload.keys() == {"content"} and present is None)
+        kind = LODGE if is_lodging else "declaration.request_amendment"
         prepared = prepare(Draft(kind, subject, payload), present)
         chosen = every_private_field(payload["content"]) if EVERY_FIELD in names else names
         sealed = seal_prepared(replace(prepared, sealed_fields=tuple(chosen or prepared.sealed_fields)), keys)

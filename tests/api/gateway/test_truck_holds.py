@@ -189,6 +189,17 @@ def test_a_signed_hold_is_acknowledged_only_once_it_is_stored(post, error):
     assert len(post.gateway.lane_board.holds.all()) == 1
 
 
+@pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
+def test_a_hold_that_is_sent_again_is_stored_although_the_other_side_has_resumed(post):
+    mrn = trip(post)
+    hold = post.sign("incident", mrn, **HOLD)
+    with mock.patch.object(post.gateway.lane_board.holds, "place", side_effect=Problem("storage_unavailable")):
+        post.request("POST", "statements?wait=committed", media_type="application/cose", content=hold.raw)
+    post.submit(post.sign("resume", mrn, post.partner))
+    post.submit(hold)
+    assert post.is_held(mrn)
+
+
 @from_departure
 def test_a_gateway_that_cannot_store_holds_says_so(post):
     health = post.gateway._health

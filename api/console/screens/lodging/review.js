@@ -25,8 +25,9 @@ export const contentAids = ({ content }) => ({ opened: { content: html`<${WholeC
 export function DeclarationReview({ statement: { content, sealed, coverage, warnings }, remarks, before }) {
   const checked = warnings?.map((each) => messageText(each, each.message));
   // The file's report had the same checks, under the file's names for the fields.
-  const codes = new Set(warnings?.map(({ code }) => code));
-  const others = remarks?.filter((each) => !codes.has(each.message?.code));
+  const findingOf = (message) => `${message?.code} ${message?.params?.stated}`;
+  const findings = new Set(warnings?.map(findingOf));
+  const others = remarks?.filter((each) => !findings.has(findingOf(each.message)));
   return html`
     ${sealed.length ? html`<${Notice} icon="lock">${t("lodge.sealed")}<//>` : html`<${Notice} tone="warning">${t("lodge.open")}<//>`}
     <${Remarks} remarks=${others} />

@@ -2,8 +2,12 @@
 
 import pytest
 
+from comity._api.connect.inputs.documents import _parse_message, canonical_form
+from comity._api.connect.redaction import refusal_text
+from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile
+from comity._api.documents.formats.lodging import differences
 from comity._api.documents.formats.preparing import Draft, prepare
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
@@ -27,7 +31,8 @@ def amendment(present, reason="weighed", **fields):
         ({"goods_list": {"sealed": ["description"]}}, None, {"goods/0/description"}),
         ({}, {"commitments": {"goods/0/description": ""}}, {"goods/0/description"}),
         ({"commitments": {"documents/0": ""}}, None, {"documents/0"}),
-        ({"commitments": {"documents/0": ""}, "documents": [INVOICE]}, None, set()),
+        ({"commitments": {"documents/0": ""}, "documents": [INVOICE | {"sha256": None}]}, None, set()),
+        ({"commitments": {"documents/0": ""}, "documents": [INVOICE | {"date": "2026-01-02"}]}, None, {"documents/0"}),
     ],
 )
 def test_a_new_version_seals_each_kind_of_field_that_is_sealed_now(present, pending, also_sealed):
@@ -87,3 +92,25 @@ def test_an_overseas_code_is_public_only_if_it_is_clearly_an_aeo_number(code, co
     assert [each["country"] for each in lodged.get("trusted_traders", ())] == ([country] if country else [])
     assert (code in str(lodged.get("national_fields"))) == (country is None)
     assert [each.code for each in result.warnings] == ["import.maybe_aeo"] * warns
+
+
+def test_a_file_does_not_differ_from_itself_as_release_0_10_0_read_its_aeo_number():
+    text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", "SG123456789012")
+    ours = import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd")).payload["content"]
+    lodged = {name: value for name, value in ours.items() if name != "national_fields"}
+    trader = {"role": "consignee", "number": "SG123456789012", "country": "SG"}
+    assert differences(ours, lodged | {"trusted_traders": [trader]}) == []
+    assert "trusted_traders" in differences(ours, lodged | {"trusted_traders": [trader | {"number": "SG1"}]})
+
+
+def test_a_connector_s_reason_does_not_quote_a_name_that_the_parser_took_for_a_tag():
+    text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", "<Canary>")
+    with pytest.raises(FormatError, match="Canary") as refusal:
+        import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd"))
+    assert "Canary" not in refusal_text(refusal.value)
+
+
+def test_only_the_payload_of_a_connector_s_message_follows_our_rule_for_money():
+    assert canonical_form(b'{"data": {"amount": 100.0}}') == canonical_form(b'{"data":{"amount":100}}')
+    with pytest.raises(UnparsableInput, match="smallest unit"):
+        _parse_message(b'{"data": {"payload": {"content": {"value": {"amount": 100.0}}}}}')
