@@ -15,6 +15,8 @@ from comity._api.messages import Message
 _SHOWN_ITEMS = 10
 # Prices and masses lose their trailing zeros, so 5 stands for 5.00 and not for anything from 4.5 to 5.5.
 _COARSEST_PART = -2
+# Tonnes for kilograms make a factor of a thousand, and hardly any packing weighs a hundred times its goods.
+_PLAUSIBLE_GROSS_PER_NET = 100
 
 
 def contradictions(declaration: Declaration) -> list[Message]:
@@ -22,7 +24,7 @@ def contradictions(declaration: Declaration) -> list[Message]:
     of_items = [each for number, item in enumerate(declaration.items, 1) for each in _in_item(item, number)]
     if len(of_items) > _SHOWN_ITEMS:
         of_items[_SHOWN_ITEMS:] = [Message("import.more_contradictions", n=len(of_items) - _SHOWN_ITEMS)]
-    return [*_in_totals(declaration), *of_items]
+    return [*_in_totals(declaration), *_in_units(declaration), *of_items]
 
 
 def _in_totals(declaration: Declaration) -> Iterator[Message]:
@@ -33,6 +35,21 @@ def _in_totals(declaration: Declaration) -> Iterator[Message]:
     yield from _money_sum(Message("import.total_value"), declaration.value, [item.value for item in items])
     customs_values = [item.valuation.customs_value for item in items]
     yield from _money_sum(Message("import.total_customs_value"), declaration.valuation.customs_value, customs_values)
+
+
+def _in_units(declaration: Declaration) -> Iterator[Message]:
+    """Warn of a net mass that is far too small, because certificates and quotas are written off by it."""
+    masses = [_net_mass_kg(item) for item in declaration.items]
+    net_kg = sum(masses, Decimal(0))
+    gross_kg = declaration.gross_mass_kg
+    if net_kg and all(masses) and gross_kg is not None and gross_kg > _PLAUSIBLE_GROSS_PER_NET * net_kg:
+        yield Message("import.gross_far_above_net", gross=plain(gross_kg), net=plain(net_kg))
+
+
+def _net_mass_kg(item: Item) -> Decimal:
+    """Return an item's net mass, or else its largest quantity that is a mass, or zero."""
+    quantities = (each.amount * KILOGRAMS[each.unit] for each in item.quantities if each.unit in KILOGRAMS)
+    return item.net_mass_kg or max(quantities, default=Decimal(0))
 
 
 def _money_sum(what: Message, total: Money | None, parts: Sequence[Money | None]) -> Iterator[Message]:

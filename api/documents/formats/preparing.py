@@ -15,6 +15,7 @@ and through the command, Python, the console or a connector. The checks change n
 | a net mass above the gross mass | refused |
 | an `amount` of money with a decimal point: it counts the smallest unit, so 7,200.50 USD is `720050` | refused |
 | a total that is not the sum of the items, or a quantity times a price that is not the value | warning |
+| a gross mass of over a hundred times the net mass, as when tonnes are taken for kilograms | warning |
 | a country that is not in ISO 3166-1, or a currency that is not in ISO 4217, such as `RMB` for `CNY` | warning |
 | a readable field, such as the place of delivery or a reason, that has a sealed party's name or number | warning |
 

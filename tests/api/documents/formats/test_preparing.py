@@ -60,6 +60,13 @@ def test_a_sealed_name_is_found_in_whole_words_without_its_legal_form(buyer, pla
     assert [each.params["field"] for each in warnings] == ["content.delivery_terms.place"] * is_repeated
 
 
+@pytest.mark.parametrize(("unit", "warns"), [("KGM", True), ("TNE", False), ("LTR", False)])
+def test_a_quantity_stands_in_for_a_missing_net_mass_in_the_check_of_units(unit, warns):
+    item = {"hs": "100199", "description": "Wheat", "quantities": [{"amount": "19.8", "unit": unit}]}
+    codes = [each.code for each in amendment(None, goods=[item]).warnings]
+    assert ("import.gross_far_above_net" in codes) == warns
+
+
 def test_a_reason_that_has_a_sealed_business_number_gets_a_warning():
     parties = [{"role": "buyer", "business_number": "170440012345"}]
     (warning,) = amendment(None, "now sold to BIN170440012345", parties=parties).warnings
