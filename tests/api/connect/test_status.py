@@ -15,6 +15,7 @@ from comity._api.connect.status import StatusCollector, read_status
 from comity._api.connect.store import Store
 from comity._api.connect.tables import TablesKeeper
 from comity._api.tables.set_aside import UnstorableValue
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 from tests.api.connect.world_support import EXAMPLES
 from tests.api.tables.gateway_support import StoreClient
 from tests.api.tables.log_support import archive
@@ -60,7 +61,11 @@ def test_the_status_and_a_metric_name_a_record_that_the_tables_lack_until_it_is_
         client = StoreClient(tmp_path / "files", source)
         ledger = SimpleNamespace(client=client, checkpoint=lambda checkpoint=checkpoint: checkpoint)
         session = SimpleNamespace(reads_whole_log=True, config=config, ledger=ledger)
-        with closing(client), closing(Store(tmp_path, durable=False)) as store, expected(UnstorableValue):
+        with (
+            closing(client),
+            closing(Store(tmp_path, durable=False)) as store,
+            expected(UnstorableValue, ShareOutOfRange),
+        ):
             with closing(TablesKeeper(config.tables, session, store, once=True)) as keeper:
                 keeper.step()
             assert read_status(config, store)["tables_set_aside"] == named

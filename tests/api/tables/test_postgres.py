@@ -17,6 +17,7 @@ from comity._api.tables.postgres import PostgresCopy
 from comity._api.tables.schema import TABLES
 from comity._api.tables.set_aside import UnstorableValue
 from comity._api.tables.updater import TablesTarget, TablesUpdater
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._ledger.errors import Misuse
 from comity._nodes.setup.doctor.shared_storage import _check_database
 from tests.api.gateway.storage.administration_support import cluster
@@ -420,7 +421,7 @@ def test_a_record_that_is_set_aside_leaves_the_copy_and_is_named_there_until_it_
     entries, mistyped = border.entries(), border.marks["declaration.declare_import"]
     with built(tmp_path, entries[: mistyped - 2]) as database, closing(PostgresCopy(server.address, SCHEMA)) as copy:
         for size, trade_rows, named in ((mistyped - 2, 2, []), (mistyped, 1, [(DECLARATION,)]), (len(entries), 2, [])):
-            with expected(UnstorableValue):
+            with expected(UnstorableValue, ShareOutOfRange):
                 update_tables(database, *archive(tmp_path / "archive", entries[:size]))
             copy.update(database)
             assert query(server, "SELECT count(*) FROM trade") == [(trade_rows,)]

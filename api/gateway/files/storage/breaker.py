@@ -8,7 +8,7 @@ the primary again by themselves.
 
 - A server that does not answer counts as down, as does a database that waits for its synchronous standby. Lanes'
   reports, orders and holds on trucks get 503 after four seconds, and other requests after a minute. Such a write may
-  still take effect later, and is safe to repeat.
+  still take effect later. Reports and holds are safe to repeat, but look at the lane before you repeat an order.
 - If the holds cannot be read within four seconds, passes follow those that the gateway last read. A lane is never sent
   such a list. It keeps the holds that it has, as when its gateway is down.
 - A read-only database counts as down, and so does one whose bucket belongs to another database.
