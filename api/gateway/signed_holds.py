@@ -18,7 +18,8 @@ from comity._api.gateway.upstream.submission import Submit
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.record import HELD, Movement, decode_movement, movement_key
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.queries.endings import has_ended
 from comity._ledger.statement import Statement, parse_statement, parse_statement_header
 
 _INCIDENT = "escort.incident"
@@ -41,8 +42,6 @@ class SignedHolds:
         self._forward = forward
         self._in_order = asyncio.Lock()
         self._tasks: set[asyncio.Task[None]] = set()
-        # The ids of accepted holds whose senders were told to send them again.
-        self._unstored: set[str] = set()
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
         """Forward a statement. If it places or lifts a hold, that is stored before `callback` is called."""
@@ -68,23 +67,20 @@ class SignedHolds:
                 raw = (await self._pool.records([key])).get(key)
                 if raw and signer and signer.authority == self._authority:
                     await write_for_lanes(self._apply, statement, answer, decode_movement(raw))
-            self._unstored.discard(statement.id_hex)
         except (Problem, StorageUnavailable) as error:
             log.error("hold_not_updated", movement=statement.sub, error=str(error))
             # A hold that was not lifted still shows. One that was not stored would end with the other side's `resume`.
             if statement.kind == _INCIDENT:
-                if not answer.duplicate:
-                    self._unstored.add(statement.id_hex)
                 problem = error if isinstance(error, Problem) else disk_problem(error)
                 result = Unavailable(problem.code, _NOT_STORED, problem.retry_after_ms or DEFAULT_RETRY_AFTER_MS)
         finally:
             callback(result)
 
     def _apply(self, statement: Statement, answer: Accepted, record: Movement) -> None:
-        """Anybody who has an old statement can send it again, which must neither hold nor free the truck."""
+        """Anybody who has an old statement can send it again, which must not undo what an officer has done here."""
         if statement.kind == _INCIDENT:
-            is_new = not answer.duplicate or statement.id_hex in self._unstored
-            if is_new or record.state == HELD:
+            # A repetition may be the first to reach the storage. `place` ignores a hold that has been lifted here.
+            if not (answer.duplicate and has_ended(record.state)):
                 self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
             return
         holds = holds_naming(self._board.hold_overview().holds, names_of(record))

@@ -9,8 +9,8 @@ placed on another.
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
 
-A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again to
-the same gateway. If that has restarted, and the other side has resumed the truck meanwhile, place a new hold.
+A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
+the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 """
 
 from __future__ import annotations

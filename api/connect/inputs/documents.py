@@ -25,7 +25,7 @@ import base64
 import codecs
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import islice
@@ -99,12 +99,15 @@ def is_incomplete(data: bytes) -> bool:
 
 
 def _parse_message(data: bytes) -> Any:
-    """Parse a JSON message. Only its payload follows our rule for money, and other members follow the sender's."""
+    """Parse a JSON message, whose amounts may follow the sender's rules. `_check_money` applies ours."""
+    return JsonText(data, is_money=lambda _: False).value
 
-    def is_money(path: str) -> bool:
-        return path.startswith(("payload.", "data.payload.")) and is_money_field(path)
 
-    return JsonText(data, is_money=is_money).value
+def _check_money(data: bytes, paths: Iterable[str]) -> None:
+    """Raise UnparsableInput if an amount below one of these paths of a message, or of its `data`, has a point."""
+    members = [path.strip("/").replace("/", ".") for path in paths]
+    prefixes = tuple(f"{parent}{member}." for member in members for parent in ("", "data."))
+    JsonText(data, is_money=lambda path: path.startswith(prefixes) and is_money_field(path))
 
 
 def canonical_form(data: bytes) -> bytes:
@@ -200,7 +203,9 @@ def _json_decision(source: Input, data: bytes) -> Decision:
     if not isinstance(document, dict):
         raise BadMessageError("expected one JSON object, got a list: send each decision as a message of its own")
     if source.paths and (code := source.paths.get("code")) and _json_value(document, code) is not None:
+        _check_money(data, (path for name, path in source.paths.items() if name not in _MEMBERS))
         return _mapped_decision(source, {name: _json_value(document, path) for name, path in source.paths.items()})
+    _check_money(data, ["payload"])
     document = _without_nulls(document)
     if unknown := sorted(document.keys() - set(_MEMBERS)):
         raise BadMessageError(f"expected only the members {', '.join(_MEMBERS)}, got {unknown[0]!r:.60}")

@@ -115,6 +115,7 @@ def check_readable(connection: Any, queue: str) -> None:
     """Raise an error unless this user may read the queue, and it is not a stream. Nothing is taken."""
     channel = connection.channel()
     try:
+        channel.basic_qos(prefetch_count=0)  # a broker may give every channel a count by default
         # RabbitMQ checks the right first. A stream then refuses a reader without a prefetch count, and any other
         # queue refuses the offset.
         channel.basic_consume(queue, lambda *_: None, arguments={"x-stream-offset": "next"})

@@ -334,9 +334,26 @@ def _details(content: Content) -> dict[str, str]:
     return {name: text for name, text in details.items() if text}
 
 
+def _with_aeo_numbers_of(lodged: Content, ours: Content) -> Content:
+    """Return a `DecMessage`'s content with its foreign party's code as it was lodged, if that is the same text.
+
+    Releases up to 0.10.0 took more codes for AEO numbers, some with a wrong country. The same file is no amendment.
+    """
+    fields, before = ours.get("national_fields", []), lodged.get("trusted_traders", [])
+    codes = {each["text"] for each in fields if each["name"].startswith("CN:Overseas")}
+    traders = {(each["role"], each["number"]) for each in ours.get("trusted_traders", ())}
+    moved = {(each["role"], each["number"]) for each in before if each["number"] in codes}
+    is_same = traders | moved == {(each["role"], each["number"]) for each in before}
+    if not before or not is_same or ours.get("original", {}).get("format") != "cn-decmessage":
+        return ours
+    remaining = [each for each in fields if each["text"] not in {number for _, number in moved}]
+    others = {name: value for name, value in ours.items() if name != "national_fields"}
+    return others | {"trusted_traders": before} | ({"national_fields": remaining} if remaining else {})
+
+
 def changes(result: ImportResult, lodged: Content) -> list[str]:
     """Return the fields in which a file differs from its declaration. A header that was not read then is no change."""
-    ours = result.payload["content"]
+    ours = _with_aeo_numbers_of(lodged, result.payload["content"])
     if not _is_headless(result, lodged):
         return differences(ours, lodged)
     others = [each for each in ours.get("documents", ()) if each["kind"] != model.INVOICE]

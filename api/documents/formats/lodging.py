@@ -136,7 +136,6 @@ def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]
 
     Fields that are sealed in the lodged content cannot be compared, and files are sealed anew each time.
     """
-    ours = _with_aeo_numbers_of(lodged, ours)
     sealed = {each["name"] for each in lodged.get("commitments", ())}
     ignored = {"commitments", "envelope_sha256", "attachments", "original", "goods", "documents", "offices"} | sealed
     found = [name for name in sorted({*ours, *lodged} - ignored) if ours.get(name) != lodged.get(name)]
@@ -152,25 +151,6 @@ def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]
         names = (name for name in sorted({*item, *other}) if item.get(name) != other.get(name))
         found += [path for name in names if (path := f"goods/{index}/{name}") not in sealed]
     return found
-
-
-def _with_aeo_numbers_of(lodged: Mapping[str, Any], ours: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return a content in which a national field is an AEO number, if it was lodged as one.
-
-    Releases up to 0.10.0 took more codes of a `DecMessage` for AEO numbers. The same file must not become an amendment.
-    """
-    fields, traders = ours.get("national_fields", []), ours.get("trusted_traders", [])
-    texts = {each["text"] for each in fields if each["name"].startswith("CN:Overseas")}
-    moved = [each for each in lodged.get("trusted_traders", ()) if each["number"] in texts and each not in traders]
-    if not moved:
-        return ours
-    numbers = {each["number"] for each in moved}
-    added = [each for each in traders if each not in lodged["trusted_traders"]]
-    changed = {
-        "national_fields": [each for each in fields if each["text"] not in numbers],
-        "trusted_traders": [each for each in lodged["trusted_traders"] if each in traders or each in moved] + added,
-    }
-    return {name: value for name, value in {**ours, **changed}.items() if value or name not in changed}
 
 
 def _border_offices(content: Mapping[str, Any]) -> list[Any]:

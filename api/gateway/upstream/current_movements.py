@@ -93,6 +93,7 @@ class CurrentMovementSource:
         return [key for key, each in records.items() if timeline_of(each).phase != CLOSED and _has(each, identifier)]
 
     async def _all_open(self) -> dict[str, bytes]:
+        """Return all open movements. While the lists are rebuilt this raises Problem, and lanes work as if offline."""
         raws: dict[str, bytes] = {}
         after = b""
         while True:

@@ -223,6 +223,8 @@ def envelope_seal(
         stop(f"{payload_path}: {error}", EXIT_USAGE)
     if not sealed.openings:
         stop(f"{payload_path}: expected at least one field to conceal, got none", EXIT_USAGE)
+    if is_lodging and "home" not in payload and gateway is None and not names:
+        click.echo("warning: sealed as a new declaration. For an amendment, add its `reason` and seal again", err=True)
     for warning in prepared.warnings:
         click.echo(f"warning: {printable_line(warning)}", err=True)
     content = sealed.payload["content"]

@@ -190,14 +190,16 @@ def test_a_signed_hold_is_acknowledged_only_once_it_is_stored(post, error):
 
 
 @pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
-def test_a_hold_that_is_sent_again_is_stored_although_the_other_side_has_resumed(post):
+@pytest.mark.parametrize("has_ended", [False, True])
+def test_a_repeated_hold_is_stored_after_the_other_sides_resume_until_the_trip_ends(post, has_ended):
     mrn = trip(post)
     hold = post.sign("incident", mrn, **HOLD)
-    with mock.patch.object(post.gateway.lane_board.holds, "place", side_effect=Problem("storage_unavailable")):
-        post.request("POST", "statements?wait=committed", media_type="application/cose", content=hold.raw)
+    with mock.patch.object(post.gateway.lane_board.holds, "place"):  # as if another gateway had failed to store it
+        post.submit(hold)
     post.submit(post.sign("resume", mrn, post.partner))
-    post.submit(hold)
-    assert post.is_held(mrn)
+    with mock.patch("comity._api.gateway.signed_holds.has_ended", return_value=has_ended):
+        post.submit(hold)
+    assert post.is_held(mrn) != has_ended
 
 
 @from_departure

@@ -1,13 +1,16 @@
 """The rules of `prepare` that need no network. `tests/api/lodging` crosses them with every way of lodging."""
 
+from contextlib import nullcontext
+from types import SimpleNamespace
+
 import pytest
 
-from comity._api.connect.inputs.documents import _parse_message, canonical_form
+from comity._api.connect.inputs.documents import _json_decision
 from comity._api.connect.redaction import refusal_text
+from comity._api.documents.formats.already_lodged import changes
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.lodging import differences
 from comity._api.documents.formats.preparing import Draft, prepare
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
@@ -101,13 +104,14 @@ def test_an_overseas_code_is_public_only_if_it_is_clearly_an_aeo_number(code, co
     assert [each.code for each in result.warnings] == ["import.maybe_aeo"] * warns
 
 
-def test_a_file_does_not_differ_from_itself_as_release_0_10_0_read_its_aeo_number():
-    text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", "SG123456789012")
-    ours = import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd")).payload["content"]
-    lodged = {name: value for name, value in ours.items() if name != "national_fields"}
-    trader = {"role": "consignee", "number": "SG123456789012", "country": "SG"}
-    assert differences(ours, lodged | {"trusted_traders": [trader]}) == []
-    assert "trusted_traders" in differences(ours, lodged | {"trusted_traders": [trader | {"number": "SG1"}]})
+@pytest.mark.parametrize(("code", "country"), [("SG123456789012", "SG"), ("AEO KZ0042", "AE")])
+def test_a_file_does_not_differ_from_itself_as_release_0_10_0_read_its_aeo_number(code, country):
+    text = FORMATS["cn-decmessage"][1](Goods("A")).replace("BIN98765432CANARY", code)
+    result = import_file(InputFile(text.encode()), ImportOptions(home="cn-gacc", partner="kz-kgd"))
+    lodged = {name: value for name, value in result.payload["content"].items() if name != "national_fields"}
+    trader = {"role": "consignee", "number": code, "country": country}
+    assert changes(result, lodged | {"trusted_traders": [trader]}) == []
+    assert "trusted_traders" in changes(result, lodged | {"trusted_traders": [trader | {"number": "SG1"}]})
 
 
 def test_a_connector_s_reason_does_not_quote_a_name_that_the_parser_took_for_a_tag():
@@ -117,7 +121,14 @@ def test_a_connector_s_reason_does_not_quote_a_name_that_the_parser_took_for_a_t
     assert "Canary" not in refusal_text(refusal.value)
 
 
-def test_only_the_payload_of_a_connector_s_message_follows_our_rule_for_money():
-    assert canonical_form(b'{"data": {"amount": 100.0}}') == canonical_form(b'{"data":{"amount":100}}')
-    with pytest.raises(UnparsableInput, match="smallest unit"):
-        _parse_message(b'{"data": {"payload": {"content": {"value": {"amount": 100.0}}}}}')
+@pytest.mark.parametrize(
+    ("paths", "message", "is_refused"),
+    [
+        ({}, '{"kind": "declaration.lodge", "payload": {"content": {"value": {"amount": 7200.00}}}}', True),
+        ({"code": "c", "content": "a/b"}, '{"c": "1", "a": {"b": {"value": {"amount": 7200.00}}}}', True),
+        ({"code": "c"}, '{"c": "1", "payload": {"duty": {"amount": 100.0}}}', False),
+    ],
+)
+def test_our_rule_for_money_holds_for_what_a_connector_takes_from_a_message(paths, message, is_refused):
+    with pytest.raises(UnparsableInput, match="smallest unit") if is_refused else nullcontext():
+        assert _json_decision(SimpleNamespace(paths=paths), message.encode()).code == "1"

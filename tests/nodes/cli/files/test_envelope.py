@@ -275,3 +275,15 @@ def test_without_a_choice_of_fields_prices_and_personal_details_are_sealed(seale
         *("--out", "default.cbor", "--envelope", "default.envelope", "--openings", "default.openings"),
     )
     assert json.loads(done.stdout)["fields"] == ["consignee", "consignor"]
+
+
+@pytest.mark.parametrize(("terms", "is_amendment"), [({}, False), ({"reason": "weighed"}, True)])
+def test_without_a_gateway_only_its_reason_tells_an_amendment(sealed, terms, is_amendment):
+    Path("bare.json").write_text(json.dumps(terms | {"content": content()}))
+    done = run_command(
+        *("envelope", "seal", "--payload", "bare.json", "--about", UCR, "--json"),
+        *("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub"),
+        *("--out", "bare.cbor", "--envelope", "bare.envelope", "--openings", "bare.openings"),
+    )
+    assert ("goods/0/description" in json.loads(done.stdout)["fields"]) == is_amendment
+    assert ("sealed as a new declaration" in done.stderr) != is_amendment
