@@ -20,14 +20,20 @@ and through the command, Python, the console or a connector. The checks change n
 | a readable field, such as the place of delivery or a reason, that has a sealed party's name or number | warning |
 
 A name is recognised without its legal form, but not if it is translated, shortened, or has fewer than four letters.
+Only the new version's parties are known, so never name a former one in a reason.
 A connector logs these warnings without their values. A spreadsheet's reader is stricter about its own cells: it reads
-`RMB` as `CNY`, and refuses an unknown country or a total row that does not add up.
+`RMB` as `CNY`, and refuses an unknown country or a total row that does not add up. A `DecMessage`'s reader checks
+countries and currencies against China's tables instead.
 
 ## What a new version seals
 
 An amendment or a correction seals the default fields, and every kind of field that the present version or a pending
-amendment seals. For example, if one description is sealed now, all descriptions are sealed in the new version. A
-reference to a document that is already readable stays so, unless it changes.
+amendment seals. If that includes a description or a specification of the goods, it seals everything that can be sealed,
+because one may repeat another. A reference to a document that is already readable stays so, unless it changes.
+
+Earlier versions do not count. So if you have sealed only references, and one version has none, seal them again yourself
+when they return. A certificate is never sealed, so where references are sealed, only the declarant can add or change
+one. An officer's correction that does so is rejected with `sealed_field_opened`.
 
 If the present version cannot be read, as when you sign without a gateway, the new one seals everything that can be
 sealed. So does any content that is read from WCO XML.
@@ -53,6 +59,7 @@ from comity._contracts.declaration.private_fields import COMMITMENTS, default_se
 
 WCO = "wco"
 LODGE = "declaration.lodge"
+_TEXTS_OF_GOODS = ("goods/description", "goods/specification")
 # A declaration's record, as `declaration_view` and a gateway give it.
 Record = Mapping[str, Any]
 
@@ -138,7 +145,9 @@ def _kept_sealed(draft: Draft, present: Record | None) -> tuple[str, ...]:
     public = [_stated(each) for version in versions for each in version["documents"]]
     documents = enumerate(content.get("documents", ()))
     left_open = {f"documents/{at}" for at, each in documents if _stated(each) in public}
-    return tuple(name for name in sealable if _kind_of(name) in sealed_kinds and name not in left_open)
+    if sealed_kinds.isdisjoint(_TEXTS_OF_GOODS):
+        sealable = [name for name in sealable if _kind_of(name) in sealed_kinds]
+    return tuple(name for name in sealable if name not in left_open)
 
 
 def _stated(document: Record) -> dict[str, Any]:

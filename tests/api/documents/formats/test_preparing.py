@@ -17,6 +17,7 @@ from comity._ledger.parsing.text import UnparsableInput
 from tests.api.lodging.files import FORMATS, Goods, content
 
 DEFAULT = {"consignor", "consignee", "value", "goods/0/value"}
+EVERYTHING = {"goods/0/description", "documents/0"}
 OPEN = {"commitments": {"value": ""}, "goods_list": None, "documents": []}
 INVOICE = {"kind": "invoice", "number": "INV-A"}
 
@@ -30,9 +31,11 @@ def amendment(present, reason="weighed", **fields):
     ("present", "pending", "also_sealed"),
     [
         ({}, None, set()),
-        ({"commitments": {"goods/7/description": ""}}, None, {"goods/0/description"}),
-        ({"goods_list": {"sealed": ["description"]}}, None, {"goods/0/description"}),
-        ({}, {"commitments": {"goods/0/description": ""}}, {"goods/0/description"}),
+        ({"commitments": {"goods/7/description": ""}}, None, EVERYTHING),
+        ({"commitments": {"goods/0/specification": ""}}, None, EVERYTHING),
+        ({"goods_list": {"sealed": ["description"]}}, None, EVERYTHING),
+        ({}, {"commitments": {"goods/0/description": ""}}, EVERYTHING),
+        ({"commitments": {"goods/0/description": ""}, "documents": [INVOICE]}, None, {"goods/0/description"}),
         ({"commitments": {"documents/0": ""}}, None, {"documents/0"}),
         ({"commitments": {"documents/0": ""}, "documents": [INVOICE | {"sha256": None}]}, None, set()),
         ({"commitments": {"documents/0": ""}, "documents": [INVOICE | {"date": "2026-01-02"}]}, None, {"documents/0"}),
@@ -44,7 +47,7 @@ def test_a_new_version_seals_each_kind_of_field_that_is_sealed_now(present, pend
 
 
 def test_without_the_record_a_new_version_seals_all_that_it_can():
-    assert set(amendment(None).sealed_fields) == DEFAULT | {"goods/0/description", "documents/0"}
+    assert set(amendment(None).sealed_fields) == DEFAULT | EVERYTHING
 
 
 @pytest.mark.parametrize(
