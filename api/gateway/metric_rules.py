@@ -134,6 +134,9 @@ RULES = {
     ),
     "connector_dead_letters": MetricRule("it has set messages aside", lambda m: m.highest("connect_dead_letters")),
     "connector_data_loss": MetricRule("its data folder was lost or restored", lambda m: m.highest("connect_data_loss")),
+    "connector_tables_incomplete": MetricRule(
+        "its tables lack records", lambda m: m.highest("connect_tables_set_aside_records")
+    ),
 }
 
 

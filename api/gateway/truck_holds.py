@@ -9,6 +9,8 @@ placed on another.
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
 
+A held truck gets no pass. Only this side's customs lanes still fetch it, because they are sent the holds too.
+
 A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
 the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 """
@@ -75,7 +77,7 @@ class TruckHolds:
     def __init__(self, notices: NoticeStore, clock_s: Callable[[], float]) -> None:
         self._notices = notices
         self._clock_s = clock_s
-        self._last_read: list[TruckHold] = []
+        self._last_read: list[TruckHold] | None = None
 
     def all(self) -> list[TruckHold]:
         """Return the holds, oldest first."""
@@ -85,9 +87,14 @@ class TruckHolds:
         return holds
 
     async def known(self) -> list[TruckHold]:
-        """Return the holds, or those last read if the storage fails or is late, so that other trucks keep crossing."""
+        """Return the holds, or those last read if the storage fails or is late, so that other trucks keep crossing.
+
+        Raises Problem if they have not been read since the gateway started.
+        """
         with suppress(Problem, StorageUnavailable):
             return await read_for_lanes(self.all)
+        if self._last_read is None:
+            raise Problem("storage_unavailable", "the gateway has not yet been able to read which trucks are held")
         return self._last_read
 
     def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0) -> None:

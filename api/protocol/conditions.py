@@ -111,6 +111,7 @@ _SEVERITIES_AND_DELAYS = {
     "connector_message_stuck": (WARNING, 0),
     "connector_dead_letters": (WARNING, 0),
     "connector_data_loss": (WARNING, 0),
+    "connector_tables_incomplete": (WARNING, 0),
     "backup_stale": (WARNING, 3600),
     "device_fault": (WARNING, 0),
     "hold_lifted_elsewhere": (WARNING, 0),

@@ -40,7 +40,7 @@ groups:
             code!~"connector_message_stuck|connector_dead_letters|connector_data_loss|backup_stale|device_fault",
             code!~"scrub_late|log_lost|attachments_full|attachments_filling|erasure_asked|device_keys_expiring",
             code!~"statements_piling_up|many_refusals|gateway_faults|participant_limited|budget_exceeded",
-            code!~"statements_late|peer_offences|answers_slow|border_slow"})
+            code!~"statements_late|peer_offences|answers_slow|border_slow|connector_tables_incomplete"})
         for: 10m
         labels: {severity: ticket}
         annotations:

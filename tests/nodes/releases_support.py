@@ -19,6 +19,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import Network, load_net
 from tests import once
 from tests.nodes.network import AUTHORITIES, ORIGIN, sources_in
 from tests.ports import free_base_port
+from tests.releases import RELEASES
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 
@@ -69,3 +70,10 @@ def _unpack(commit: str, paths: tuple[str, ...], compiled: bool, directory: Path
         take_out(tar, directory)
     if compiled:
         compileall.compile_dir(directory, quiet=1)
+
+
+def recent_program(version: str, folder: Path) -> Path:
+    """Unpack release 0.3.0 or a later one, and return its folder."""
+    program = sources(RELEASES[version], folder, "comity", compiled=True)
+    (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
+    return program

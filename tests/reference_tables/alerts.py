@@ -22,6 +22,7 @@ CONDITION_OF_ALERT = {
     "ComityConnectorMessageStuck": "connector_message_stuck",
     "ComityConnectorDeadLetters": "connector_dead_letters",
     "ComityConnectorDataLoss": "connector_data_loss",
+    "ComityConnectorTablesLackRecords": "connector_tables_incomplete",
     "ComityBackupStale": "backup_stale",
     "ComityDeviceFault": "device_fault",
     "ComityScrubLate": "scrub_late",

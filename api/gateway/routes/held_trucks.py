@@ -20,7 +20,6 @@ from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
 from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
-from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.terminal_steps import Standing, standing_of
 
 _AMOUNTS = (FindingKind.MASS, FindingKind.TARE, FindingKind.QUANTITY, FindingKind.EXCESS)
@@ -47,7 +46,9 @@ async def holds_seen_by(gateway: Gateway, caller: Principal) -> HoldOverview:
     if _is_own_officer(gateway, caller):
         with suppress(Problem, StorageUnavailable):
             return await read_for_lanes(gateway.lane_board.hold_overview)
-    return HoldOverview(await gateway.lane_board.holds.known())
+    with suppress(Problem):  # records stay readable, and the gateway's conditions tell of the outage
+        return HoldOverview(await gateway.lane_board.holds.known())
+    return HoldOverview([])
 
 
 def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, record: Movement) -> dict[str, Any]:
@@ -74,16 +75,21 @@ def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, rec
 
 async def refuse_pass_if_held(gateway: Gateway, caller: Principal, mrn: str) -> None:
     """This side's customs lanes know the hold, and need the pass in case it is lifted during an outage."""
-    holds = await gateway.lane_board.holds.known()
-    if not holds:
-        return
     is_own_terminal = TERMINAL in caller.roles and caller.authority == gateway.config.authority
 
-    def is_refused(working: WorkingSet, _: object) -> bool:
-        record = load_movement(working, mrn)
-        if record is None or not hold_on(holds, record):
+    async def is_customs_lane() -> bool:
+        if not is_own_terminal:
             return False
-        return not is_own_terminal or standing_of(working, caller.id) is Standing.YARD
+        return await evaluate(gateway, lambda working, _: standing_of(working, caller.id)) is not Standing.YARD
 
-    if await evaluate(gateway, is_refused):
+    try:
+        holds = await gateway.lane_board.holds.known()
+    except Problem:
+        if await is_customs_lane():
+            return
+        raise
+    if not holds:
+        return
+    record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
+    if record is not None and hold_on(holds, record) and not await is_customs_lane():
         raise Problem("may_not_pass", HELD_HERE)

@@ -19,7 +19,7 @@ _POLL_S = 0.5
 
 def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mapping[str, Any]) -> bool:
     """Do this side's part of a statement that holds or resumes. Return whether that leaves nothing to sign."""
-    from comity._api.client.exchange import NotFound
+    from comity._api.client.errors import NotFound, Unavailable
 
     is_hold = kind == "escort.incident" and payload.get("code") == CUSTOMS_HOLD
     if not (is_hold or kind == "escort.resume"):
@@ -41,6 +41,10 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
         session.client._set_truck_hold(mrn, held=is_hold)
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
+    except Unavailable:
+        if is_hold:
+            click.echo("warning: the truck may NOT be held: try again, or use `comity bridge stop`", err=True)
+        raise
     lanes = _await_lanes(session, mrn) if is_hold else None
     text = f"{mrn}: {'held' if is_hold else 'no longer held'} {_where(lanes)}"
     if is_hold:

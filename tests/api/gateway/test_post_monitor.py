@@ -47,6 +47,7 @@ FAULTS = {
     "connector_message_stuck": ('connect_oldest_waiting_seconds{direction="out"}', 900, 901),
     "connector_dead_letters": ("connect_dead_letters", 0, 1),
     "connector_data_loss": ("connect_data_loss", 0, 1),
+    "connector_tables_incomplete": ("connect_tables_set_aside_records", 0, 1),
     "backup_stale": ('gateway_backup_last_success_seconds{what="archive"}', NOW_S, 1),
 }
 

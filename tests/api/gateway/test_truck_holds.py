@@ -13,6 +13,7 @@ from comity._api.connect.store import Store
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.lane_board import LaneBoard
+from comity._api.gateway.truck_holds import TruckHolds
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem
@@ -200,6 +201,19 @@ def test_a_repeated_hold_is_stored_after_the_other_sides_resume_until_the_trip_e
     with mock.patch("comity._api.gateway.signed_holds.has_ended", return_value=has_ended):
         post.submit(hold)
     assert post.is_held(mrn) != has_ended
+
+
+@from_departure
+def test_a_gateway_that_has_never_read_the_holds_gives_passes_only_to_its_lanes(post, monkeypatch):
+    mrn = trip(post, "started")
+    post.set_hold(mrn, True)
+    monkeypatch.setattr(post.gateway, "crossing_pass", mock.AsyncMock(return_value=b"pass"))
+    monkeypatch.setattr(post.gateway.notices, "all", mock.Mock(side_effect=Problem("storage_unavailable")))
+    monkeypatch.setattr(post.gateway.lane_board, "holds", TruckHolds(post.gateway.notices, lambda: 0))
+    for path in ("pass", "obstacles"):
+        assert problem(post.request("GET", f"movements/{mrn}/{path}", STEPPE)) == (503, "storage_unavailable")
+    assert post.request("GET", f"movements/{mrn}/pass", post.terminal).status_code == 200
+    assert post.request("GET", f"view/escort/{mrn}").status_code == 200
 
 
 @from_departure

@@ -31,8 +31,7 @@ from tests.nodes.network import (
     until,
     wait_ready,
 )
-from tests.nodes.processes.test_upgrade import recent_release
-from tests.nodes.releases_support import network_made_by
+from tests.nodes.releases_support import network_made_by, recent_program
 from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
@@ -84,7 +83,7 @@ class OldNetwork:
 
 @pytest.fixture
 async def old(tmp_path):
-    program = recent_release("0.10.0", tmp_path / "program").program
+    program = recent_program("0.10.0", tmp_path / "program")
     network = await asyncio.to_thread(network_made_by, program, tmp_path / "net", validators_per_authority=1)
     old = OldNetwork(program, Processes(network))
     with contained_errors.expected():

@@ -28,7 +28,7 @@ from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, sources_in, until, wait_ready
-from tests.nodes.releases_support import install_old_names, network_made_by, sources
+from tests.nodes.releases_support import install_old_names, network_made_by, recent_program, sources
 from tests.nodes.slow_link_support import SlowLink
 from tests.releases import RELEASES
 from tests.waiting import PATIENCE_S, scaled
@@ -75,8 +75,7 @@ def second_release(tmp_path: Path) -> Release:
 
 def recent_release(version: str, folder: Path) -> Release:
     """Unpack release 0.3.0 or a later one."""
-    program = sources(RELEASES[version], folder, "comity", compiled=True)
-    (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
+    program = recent_program(version, folder)
     script = "import nodes.protocol_versions as m; print(m.SUPPORTED_VERSIONS.highest, m.__file__)"
     highest, file = subprocess.check_output([sys.executable, "-c", script], **sources_in(program), text=True).split(
         " ", 1

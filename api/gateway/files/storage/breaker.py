@@ -10,7 +10,8 @@ the primary again by themselves.
   reports, orders and holds on trucks get 503 after four seconds, and other requests after a minute. Such a write may
   still take effect later. Reports and holds are safe to repeat, but look at the lane before you repeat an order.
 - If the holds cannot be read within four seconds, passes follow those that the gateway last read. A lane is never sent
-  such a list. It keeps the holds that it has, as when its gateway is down.
+  such a list. It keeps the holds that it has, as when its gateway is down. A gateway that has started during the outage
+  knows no holds, so it gives passes only to this side's customs lanes.
 - A read-only database counts as down, and so does one whose bucket belongs to another database.
 - No sealed field is opened while the opening cannot be logged.
 - Without the bucket, a new legal hold takes effect, but gets 503. Repeat it.

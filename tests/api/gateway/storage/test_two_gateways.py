@@ -324,12 +324,13 @@ async def test_a_gateway_that_reaches_only_its_own_authority_is_not_able_to_copy
             assert not side.gateway.copier._can_copy()
 
 
-async def check_ledger_is_served(side):
+async def check_ledger_is_served(side, knows_holds=True):
     statement = signed_statement()
     assert (await submit(side, statement)).status_code == 200
-    paths = [f"/v1/statements/{statement.id_hex}/proof", f"/v1/movements/{MRNS[0]}/pass", "/v1/movements", "/v1/work"]
+    paths = [f"/v1/statements/{statement.id_hex}/proof", "/v1/movements", "/v1/work"]
     paths += [f"/v1/participants/{KZ_OFFICER}", f"/v1/declarations/{UCR}", "/readyz"]
     assert {path: (await side.get(KZ_OFFICER, path)).status_code for path in paths} == dict.fromkeys(paths, 200)
+    assert (await side.get(KZ_OFFICER, f"/v1/movements/{MRNS[0]}/pass")).status_code == (200 if knows_holds else 503)
 
 
 async def report(side):
@@ -435,10 +436,11 @@ async def test_an_outage_costs_only_what_needs_the_part_also_at_a_gateway_that_s
         await one.upload(waiting)
         cursor = (await one.get(KZ_OFFICER, "/v1/participants?limit=1")).json()["next"]
         next_page = f"/v1/participants?limit=1&cursor={cursor}"
+        await check_ledger_is_served(one)
         relays[part].cut()
         async with sharing(corridor, shared, 2) as two:
             for side in (one, two):
-                await check_ledger_is_served(side)
+                await check_ledger_is_served(side, knows_holds=side is one or part == "bucket")
                 assert (await submit(side, lodged.statement)).status_code == 200, "it is on the log already"
                 refused = [
                     await submit(side, waiting.statement),
