@@ -106,8 +106,11 @@ async def test_only_a_fault_of_the_payload_is_explained_to_a_party(post, tmp_pat
     wrong_type = [("declaration.lodge", FREE_UCR, {**lodging(post), "home": 1})]
     content = post.content(30, net_mass_g=40_000_000)
     wrong_sum = [("declaration.lodge", FREE_UCR, {**lodging(post), "content": content})]
-    (of_schema,), (of_guard,) = await tried(post, tmp_path, AGRO, wrong_type, wrong_sum)
+    item = post.content(30)["goods"][0] | {"containers": ["MSKU9070323"]}
+    inconsistent = [("declaration.lodge", FREE_UCR, {**lodging(post), "content": post.content(30, goods=[item])})]
+    (of_schema,), (of_mass,), (of_guard,) = await tried(post, tmp_path, AGRO, wrong_type, wrong_sum, inconsistent)
     assert of_schema["detail"].startswith("home")
+    assert of_mass["detail"].startswith("content.net_mass_g")
     assert (of_guard["result"], of_guard["detail"]) == ("rejected", None)
 
 
