@@ -3,7 +3,7 @@
 ### Records that an index lacks
 
 If the index cannot derive or store a record's share of the sums, its dwell times or its search terms, it sets that
-part aside and goes on. `comity trade`, `traffic`, `dwell` and `find` then name each record that their answer may lack:
+part aside. `comity trade`, `traffic`, `dwell` and `find` then name each record that their answer may lack:
 in a warning, and with `--json` in `set_aside`. The record itself stays in the state, and its certificate is complete.
 
 Sums and dwell times are tried again when the record changes. After an upgrade of Comity, an index that lacks anything

@@ -10,7 +10,7 @@
 // - Refusing goods, lifting a refusal and naming an import's trucks need the gateway, because each replaces a whole list
 //   of trucks. While the other side is down, you do not see a colleague's unsent decision, so leave each lot to one officer.
 // - A scale appears in the queue when other scales have repeatedly contradicted it. Have it checked, then add a note.
-// - A record that lists or figures lack stays in the queue until a correction or a new release mends it.
+// - A record that lists or figures lack stays in the queue until a correction or a new release fixes it.
 // - If a gate could not read a customs seal or a plate, sign in its place, or let it read again.
 // - If you sign several steps at once and the ledger rejects one, those before it stand.
 // - A decision names the version, amendment or load that the page showed. If that has changed when your signature
