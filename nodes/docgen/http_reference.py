@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from comity._api.gateway.config import GatewayConfig, RequestLimits
@@ -43,7 +43,23 @@ statistics and events refuse it.
 statements and {most_bytes} bytes. Each statement gets its own result, in the same order; a refused one does not stop
 the others. There is no `multipart/form-data`. Devices that send all the time use gRPC ([client](client.md)).
 
+**Access.** The table says who may call each operation: a *participant* needs a token, and *anybody* needs none.
+*Partly public* means that some of the data needs a token. The last column is the name in generated clients.
+
+**Responses.** An operation without a table of responses answers 200 with `application/json`. Each operation names its
+[problems](#problems) by their codes. *Token problems* stands for these: {token_problems}.
+
 """
+_PLAIN_RESPONSE = "| 200 | `application/json` | OK |"
+_TOKEN_PROBLEMS = (
+    "token_missing",
+    "token_malformed",
+    "token_expired",
+    "token_too_long",
+    "token_wrong_audience",
+    "token_binding_required",
+    "token_untrusted",
+)
 
 
 def description() -> dict[str, Any]:
@@ -101,10 +117,10 @@ def _describe_type(schema: Mapping[str, Any]) -> str:
 
 def _who(operation: Mapping[str, Any]) -> str:
     if {} in operation.get("security", ()):
-        return "Anybody; some data needs a participant's token. Data that the participant may not see gives 404."
+        return "partly public"
     if operation.get("security"):
-        return "A participant, with a token. Data that the participant may not see gives 404."
-    return "Anybody, without a token."
+        return "participant"
+    return "anybody"
 
 
 def _parameters(operation: Mapping[str, Any]) -> Iterator[str]:
@@ -116,8 +132,9 @@ def _parameters(operation: Mapping[str, Any]) -> Iterator[str]:
     for each in parameters:
         schema = each.get("schema", {})
         needed = "required" if each.get("required") else "optional"
-        if schema.get("default") is not None:
-            needed = f"`{schema['default']}` if not given"
+        default = schema.get("default")
+        if default not in (None, ""):
+            needed = f"`{default if isinstance(default, str) else json.dumps(default)}` if not given"
         meaning = each.get("description") or schema.get("description", "")
         yield f"| `{each['name']}` | {each['in']} | {needed} | {_describe_type(schema)} | {_one_line(meaning)} |"
     yield ""
@@ -156,20 +173,21 @@ def _responses(operation: Mapping[str, Any]) -> Iterator[str]:
         for status, answer in operation["responses"].items()
         if any(media_type != CONTENT_TYPE for media_type in answer.get("content", {}))
     }
-    yield "| response | type | meaning |"
-    yield "| --- | --- | --- |"
+    rows = []
     for status, answer in good.items():
         types = ", ".join(f"`{name}`" for name in answer["content"] if name != CONTENT_TYPE)
         meaning = "; ".join(
             part for part in answer.get("description", "").split("; ") if not part.startswith(f"`{TYPE_PREFIX}")
         )
-        yield f"| {status} | {types} | {_one_line(meaning)} |"
-    yield ""
+        rows.append(f"| {status} | {types} | {_one_line(meaning)} |")
+    is_plain = rows == [_PLAIN_RESPONSE]
+    if not is_plain:
+        yield from ("| response | type | meaning |", "| --- | --- | --- |", *rows, "")
     for status, answer in good.items():
         for media_type, content in answer["content"].items():
             examples = _examples(content) if media_type != CONTENT_TYPE else []
             if examples:
-                yield f"For example {status}, `{media_type}`:"
+                yield "For example:" if is_plain else f"For example {status}, `{media_type}`:"
                 yield ""
                 yield "```json" if "json" in media_type else "```text"
                 yield from _example_lines(examples[0])
@@ -185,15 +203,17 @@ def problem_codes(operation: Mapping[str, Any]) -> list[str]:
     return codes
 
 
+def _quoted(codes: Iterable[str]) -> list[str]:
+    return [f"`{code}`" for code in codes]
+
+
 def _problems(operation: Mapping[str, Any]) -> Iterator[str]:
-    by_status: dict[int, list[str]] = {}
-    for code in problem_codes(operation):
-        by_status.setdefault(PROBLEMS[code].status, []).append(f"`{code}`")
-    if by_status:
-        yield "[Problems](#problems):"
-        yield ""
-        for status, codes in by_status.items():
-            yield f"- {status}: {', '.join(codes)}"
+    codes = problem_codes(operation)
+    names = _quoted(codes)
+    if set(_TOKEN_PROBLEMS) <= set(codes):
+        names = [*_quoted(code for code in codes if code not in _TOKEN_PROBLEMS), "token problems"]
+    if names:
+        yield f"[Problems](#problems): {', '.join(names)}."
         yield ""
 
 
@@ -201,8 +221,6 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
     yield f"### {method} {path}"
     yield ""
     yield f"{_one_line(operation['summary'])}. {_one_line(operation.get('description', ''))}".rstrip()
-    yield ""
-    yield f"**Access.** {_who(operation)} In generated clients: `{operation['operationId']}`."
     yield ""
     yield from _parameters(operation)
     yield from _body(operation)
@@ -229,16 +247,17 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
         description=document["info"]["description"].strip(),
         most=limits.sequence_max_statements,
         most_bytes=limits.sequence_max_bytes,
+        token_problems=", ".join(_quoted(_TOKEN_PROBLEMS)),
     ).rstrip()
     yield ""
     tags: dict[str, list[tuple[str, str, dict[str, Any]]]] = {}
     for method, path, operation in operations(document):
         tags.setdefault(operation["tags"][0], []).append((method, path, operation))
-    yield "| operation | | access |"
-    yield "| --- | --- | --- |"
+    yield "| operation | | access | name |"
+    yield "| --- | --- | --- | --- |"
     for method, path, operation in operations(document):
-        who = "participant" if operation.get("security") and {} not in operation["security"] else "anybody"
-        yield f"| [`{method} {path}`](#{anchor(method, path)}) | {_one_line(operation['summary'])} | {who} |"
+        link = f"[`{method} {path}`](#{anchor(method, path)})"
+        yield f"| {link} | {_one_line(operation['summary'])} | {_who(operation)} | `{operation['operationId']}` |"
     yield ""
     for tag, of_tag in tags.items():
         yield f"## {tag.capitalize()}"

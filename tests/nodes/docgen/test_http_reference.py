@@ -37,7 +37,8 @@ def test_every_operation_has_a_section_with_its_complete_description(
     method: str, path: str, operation: dict[str, Any]
 ) -> None:
     said = section(method, path)
-    assert operation["operationId"] in said
+    listed = next(line for line in page().splitlines() if line.startswith(f"| [`{method} {path}`]"))
+    assert listed.endswith(f"| `{operation['operationId']}` |")
     for parameter in operation.get("parameters", ()):
         row = next(line for line in said.splitlines() if line.startswith(f"| `{parameter['name']}` |"))
         assert ("required" in row) == bool(parameter.get("required"))
@@ -46,9 +47,14 @@ def test_every_operation_has_a_section_with_its_complete_description(
         assert f"| `{media_type}` |" in said
     for status, answer in operation["responses"].items():
         good = [name for name in answer["content"] if name != "application/problem+json"]
-        assert (f"| {status} |" in said) == bool(good)
-    assert all(f"`{code}`" in said for code in problem_codes(operation))
-    assert ("Anybody, without a token" in said) == ("security" not in operation)
+        if "| response |" in said:
+            assert (f"| {status} |" in said) == bool(good)
+        else:
+            assert good == (["application/json"] if status == "200" else [])
+    token_problems = page().partition("stands for these: ")[2].partition("\n")[0]
+    problems = said.partition("[Problems](#problems): ")[2].replace("token problems", token_problems)
+    assert set(problems.split("`")[1::2]) == set(problem_codes(operation))
+    assert ("| anybody |" in listed) == ("security" not in operation)
     assert "```" in said, "an example of an answer"
 
 
