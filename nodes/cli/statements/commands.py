@@ -35,6 +35,10 @@ from comity._nodes.cli.subjects import NOUNS, subject_of
 _PLAN, _REQUEST, _UNDO = "escort.plan", "trip.request", "escort.undo"
 # These put a plate on record. A reading only says what was seen.
 _NAMING_PLATES = (_PLAN, _REQUEST, "escort.amend", "escort.resume", "escort.send_back", "equipment.register")
+_DRIVER_ASSUMED = (
+    "warning: without --manned, --no-manned or --truck, automatic planning assumes a driver, "
+    "and allows for the fuel that such a truck burns"
+)
 _MORE_HELP = {
     _PLAN: "Without MRN, a new one is made and printed. --request gives what the carrier asked for. The declarations "
     "give the carrier, who stays liable unless you name --receiver, and the container if they have at most one. The "
@@ -111,6 +115,8 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
     check_complete(schema_of(kind), payload)
     if kind == _PLAN and not payload.keys() & {"truck", "manned"}:
         raise click.UsageError("missing: --truck, or for a vehicle without a computer --manned or --no-manned")
+    if kind == _REQUEST and not payload.keys() & {"truck", "manned"}:
+        click.echo(_DRIVER_ASSUMED, err=True)
     if kind == _PLAN and "guarantee" in payload and not session.as_json:
         amount = money_text(payload["guarantee"])
         click.echo(f"the guarantee is {amount}: its amount is given in the currency's smallest unit", err=True)

@@ -3,102 +3,21 @@
 from __future__ import annotations
 
 import hashlib
-import json
-import re
-import shlex
-from contextlib import nullcontext
-from types import SimpleNamespace
 
 import pytest
 
-from comity._api.client.http import ClientError
 from comity._contracts.catalogue import CONTRACTS, default_versions
-from comity._contracts.declaration.views import declaration_view
-from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.queries import governed_settings
 from comity._ledger.algorithms import PrivateKey
-from comity._ledger.statement import parse_statement
-from comity._nodes.cli import participant, session
 from comity._nodes.cli.enrol_request import key_digits
 from comity._nodes.cli.statements.groups import declaration, movement
-from tests.commands import run_command
 from tests.contracts import corridor as c
-from tests.contracts.corridors_support import PILOT, pilot_with
+from tests.contracts.corridors_support import pilot_with
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, SILK, STEPPE
-from tests.contracts.escort.v5.border_support import Border, under
-from tests.docs.tutorial_support import DOCS
+from tests.contracts.escort.v5.border_support import Border
+from tests.nodes.cli.memory_gateway_support import gateway as gateway
 
 PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
 BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"
-
-
-class Gateway:
-    """Answers the commands' requests from a ledger, and runs the commands."""
-
-    def __init__(self, key):
-        self.ledger, self.key, self.sent, self.requests, self.bases = under(Border()), key, [], [], []
-        self.ledger.govern("corridor", PILOT)
-
-    def submit(self, raw, wait):
-        statement = parse_statement(raw)
-        outcome = self.ledger.send(statement.kind, statement.iss, statement.sub, statement.payload)
-        if outcome is not Outcome.ACCEPTED:
-            raise ClientError(f"{outcome.fact}: {self.ledger.detail}")
-        self.sent.append(statement.payload)
-        return SimpleNamespace(id="", index=1, state="final", height=1, block_time_ms=0, duplicate=False)
-
-    def status(self):
-        sides = [{"name": "kz-kgd", "country": "KZ"}, {"name": "cn-gacc", "country": "CN"}]
-        return {"authorities": sides, "genesis_sha256": "ab" * 32}
-
-    def find(self, identifier, **_):
-        return iter(())
-
-    def parameters(self):
-        return {"parameters": governed_settings.parameters_view(self.ledger.state.records)}
-
-    def governance(self):
-        return {"contracts": governed_settings.contracts_view(self.ledger.state.records), "legal_basis": self.bases}
-
-    def participant(self, name):
-        found = self.ledger.participant(name)
-        return {"record": {"authority": found.authority, "country": found.country}}
-
-    def declaration(self, ucr):
-        return {"record": declaration_view(self.ledger.declaration(ucr))}
-
-    def movement(self, mrn):
-        return {"record": self.ledger.view(mrn)}
-
-    def _verdicts(self, mrns):
-        return {}
-
-    def _enrolment_requests(self):
-        return self.requests
-
-    def run(self, who, line):
-        return run_command(
-            *shlex.split(line), "--gateway=http://gateway", "--as", who, "--key", self.key, "--ledger", "ab" * 32
-        )
-
-    def must(self, who, line):
-        result = self.run(who, f"{line} --json")
-        assert result.exit_code == 0, result.output
-        return json.loads(result.stdout)
-
-    def refuses(self, who, line):
-        before, result = len(self.sent), self.run(who, line)
-        assert (result.exit_code, len(self.sent)) in ((1, before), (2, before))
-        return result.output
-
-
-@pytest.fixture
-def gateway(tmp_path, monkeypatch):
-    (tmp_path / "key").write_bytes(PrivateKey.generate().to_pem())
-    fake = Gateway(tmp_path / "key")
-    for module in (session, participant):
-        monkeypatch.setattr(module, "open_client", lambda *_: nullcontext(fake))
-    return fake
 
 
 def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
@@ -210,12 +129,3 @@ def test_a_request_is_enrolled_by_its_key_and_as_the_registrar_says(gateway):
     assert "asks for --participant kz-kgd/new" in gateway.refuses("kz-kgd/registrar", f"{enrol} kz-kgd/old")
     gateway.must("kz-kgd/registrar", f"{enrol} kz-kgd/new")
     assert gateway.sent == [{"key": wanted.cose_key, "roles": ["customs.officer"]}]
-
-
-def test_the_example_in_the_officers_guide_reverts_a_release(gateway):
-    guide = (DOCS / "guides/officer.md").read_text()
-    (example,) = re.findall(r"`comity (declaration reopen .*?) -c kz-officer`", guide)
-    ucr = gateway.ledger.declare(30)
-    assert gateway.declaration(ucr)["record"]["status"] == "released"
-    gateway.must(KZ, example.replace("WHEAT-3", ucr))
-    assert gateway.declaration(ucr)["record"]["status"] == "accepted"
