@@ -135,5 +135,6 @@ nav:
       - contribute/writing-a-contract.md
       - model/README.md
       - contribute/test-results.md
+      - contribute/benchmarks.md
       - contribute/bounds.md
       - reference/earlier-contracts.md

@@ -11,6 +11,7 @@ from mkdocs.structure.files import File
 from tests.contract_pages import SITE_ONLY
 
 _LINK = re.compile(r"(?<!!)\[([^\]]+)\]\(([^)\s#:]+)(#[^)\s]*)?\)")
+_HEADING = re.compile(r'<h[2-6] id="([^"]+)"')
 # A server never sees the part after `#`, and the site also works from the file system, so a script redirects.
 _REDIRECT = """<!doctype html>
 <html lang="en">
@@ -19,6 +20,11 @@ _REDIRECT = """<!doctype html>
 <script>location.replace(new Map({sections}).get(location.hash) ?? "{page}");</script>
 <p>This page has <a href="{page}">moved</a>.</p>
 </html>
+"""
+_MOVED_SECTIONS = """<script>{{
+const moved = new Map({sections}).get(location.hash);
+if (moved) location.replace(moved);
+}}</script>
 """
 
 
@@ -51,12 +57,23 @@ def on_post_build(config, **_):
             continue
         sections = {}
         for page in pages:
-            for anchor in re.findall(r'<h[2-6] id="([^"]+)"', (site / _html(page)).read_text(encoding="utf-8")):
+            for anchor in _HEADING.findall((site / _html(page)).read_text(encoding="utf-8")):
                 sections.setdefault(f"#{anchor}", f"{page}#{anchor}")
         sections |= {key.removeprefix(old): new[0] for key, new in moved.items() if key.startswith(f"{old}#")}
         entries = [[anchor, _address(old, new)] for anchor, new in sections.items()]
-        redirect = _REDIRECT.format(sections=json.dumps(entries), page=_address(old, pages[0]))
-        (site / _html(old)).write_text(redirect, encoding="utf-8")
+        target = site / _html(old)
+        if (Path(config.docs_dir) / old).exists():
+            text = _with_moved_sections(target.read_text(encoding="utf-8"), entries)
+        else:
+            text = _REDIRECT.format(sections=json.dumps(entries), page=_address(old, pages[0]))
+        target.write_text(text, encoding="utf-8")
+
+
+def _with_moved_sections(html, entries):
+    """Return a page that redirects the links to those of the sections that it no longer has."""
+    present = {f"#{anchor}" for anchor in _HEADING.findall(html)}
+    moved = [entry for entry in entries if entry[0] not in present]
+    return html.replace("</head>", _MOVED_SECTIONS.format(sections=json.dumps(moved)) + "</head>", 1)
 
 
 def _html(page):

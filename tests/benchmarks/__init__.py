@@ -2,5 +2,5 @@
 
 It uses real processes and sockets on loopback, the load generator included. Statements are signed in advance, from a
 seed. No time is asserted: each figure is reported with the bare cost of the signature checks that it needs, measured in
-the same run. docs/explanations/performance.md explains the figures.
+the same run. docs/contribute/benchmarks.md explains the figures.
 """

@@ -71,9 +71,10 @@ def test_every_chapter_is_part_of_a_reference_page() -> None:
     assert sorted(listed) == sorted(path.name for path in (ROOT / "docs/reference/chapters").iterdir())
 
 
-def test_every_redirect_leads_from_a_page_that_is_gone_to_one_that_exists() -> None:
+def test_every_redirect_leads_from_a_page_or_section_that_is_gone_to_one_that_exists() -> None:
     docs = ROOT / "docs"
     for old, targets in tomllib.loads((docs / "redirects.toml").read_text()).items():
-        assert not (docs / old.partition("#")[0]).exists(), "the redirect would overwrite this page"
+        source, _, section = old.partition("#")
+        assert not (docs / source).exists() or section not in anchors(docs / source), old
         for page, _, anchor in (target.partition("#") for target in targets):
             assert docs / page in BUILT or anchor in {"", *anchors(docs / page)}, old
