@@ -40,7 +40,8 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 | length of a seal's number | {contracts.kernel.identifiers:MAX_SEAL_CHARS} |
 | length of a number plate | {contracts.kernel.identifiers:MAX_PLATE_CHARS} |
 | places on a route | {contracts.escort.base.fields:MAX_ROUTE_PLACES} |
-| time allowed to reach the border, or the destination | {contracts.escort.base.fields:MAX_LEG_LIMIT_S} |
+| time allowed to reach the border or the destination | {contracts.kernel.parameters:PARAMETERS.leg_limit_s} |
+| the same, once both sides raise `leg_limit_s` | {contracts.escort.base.fields:MAX_LEG_LIMIT_S} |
 | positions in one track | {contracts.escort.base.fields:MAX_BATCH_FIXES} |
 | removals of goods from one movement | {contracts.escort.rules.payloads:MAX_REMOVALS} |
 | declarations taken off one movement | {contracts.escort.rules.guards:MAX_PARTED} |
@@ -130,7 +131,10 @@ def _value(match):
     module = importlib.import_module(f"comity._{match[1]}")
     name, _, setting = match[2].partition(".")
     found = getattr(module, name)
-    return amount_of(setting.upper() or name, found.__dataclass_fields__[setting].default if setting else found)
+    if not setting:
+        return amount_of(name, found)
+    fields = getattr(found, "__dataclass_fields__", found)
+    return amount_of(setting.upper(), fields[setting].default)
 
 
 def render():

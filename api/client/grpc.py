@@ -9,8 +9,8 @@ statement is rejected as too early while an older one is still unsent, the clien
 The queue is lost when the program ends. Either save the statements in `unanswered` and send them after the restart, or
 use `connect(..., outbox=FOLDER)` instead, which queues on disk.
 
-A device with a wrong clock can still read. If a gateway of 0.6.0 or later refuses a read token for its date, it sends
-its own time as `comity-time-ms` in gRPC's trailing metadata, and the client dates its next tokens by that.
+A device with a wrong clock can still read. If a gateway refuses a read token for its date, it sends its own time as
+`comity-time-ms` in gRPC's trailing metadata, and the client dates its next tokens by that.
 """
 
 from __future__ import annotations

@@ -103,7 +103,12 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         5, 0, 1000, "allowed difference between two weighings, relative to the greater"
     ),
     "mass_tolerance_g": IntegerParameter(50_000, 0, 10_000_000, "two weighings may always differ by this much"),
-    "offer_lapse_s": IntegerParameter(1_800, 10, 7 * DAY_S, "an offer that is not answered within this time expires"),
+    "offer_lapse_s": IntegerParameter(
+        1_800,
+        10,
+        7 * DAY_S,
+        "how long a lane may take to ask for its clearance; an offer lasts this or `gate_wait_s`, whichever is longer",
+    ),
     "leg_limit_s": IntegerParameter(3 * DAY_S, 60, 30 * DAY_S, "the longest time limit that a plan may set for a leg"),
     "corridor_m": IntegerParameter(2_000, 10, 100_000, "the widest corridor that a plan may set for a route"),
     "posts": TextParameter("CNBKT KZ/BAKHTY", _check_posts, "posts that a movement may leave and enter by"),

@@ -35,9 +35,11 @@ A crossing certificate has a movement's signed statements under one cosigned che
 movement, its declarations and its documents. It has no positions or attachments. Sealed fields stay hidden, but plates,
 places and times are readable.
 
-A gateway includes only what you may see, so trucks and terminals get no declarations or documents. If you may not see
-one of the movement's documents, you get only your own (`visible_documents` in `--json`). The records of declarations
-and documents also name the other movements that use them; `--without-declarations` leaves them out.
+A gateway includes what you may see, so trucks and terminals get no declarations or documents. With
+`certificate_evidence`, the firms of a truck that has been handed over also get
+[other firms' records on which its verdict rests](docs/explanations/privacy.md#what-a-certificate-shows). If one of the
+movement's documents stays hidden, you get only the others (`visible_documents` in `--json`). The records of
+declarations and documents also name the other movements that use them; `--without-declarations` leaves them out.
 
 Officers can decide on many movements in one joint ruling. Its statements would reveal other firms' trips, so they are
 **withheld** from the certificate. The movement's own record still proves the ruling's result, time and signers.

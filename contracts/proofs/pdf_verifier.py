@@ -9,7 +9,7 @@ verdict and boxes instead, and those count. In Python, `comity.verify.proven_box
 | `assessment.pdf` | meaning | exit status |
 | --- | --- | --- |
 | `attached` | the attached proof answers; a false disclosure makes it not authentic | as for that proof |
-| `no_proof` | a scan, a copy from "print to PDF", or a PDF from before release 0.8.0 | 1 |
+| `no_proof` | no proof is attached, as in a scan or a copy from "print to PDF" | 1 |
 | `unreadable` | it is damaged, needs a password, has two proofs, or has over 24 MiB or 256 attachments | 1 |
 
 Send certificates as separate PDFs. Merging them usually keeps only the first one's attached proof, and the verdict and

@@ -51,7 +51,7 @@ _MINUTES: Final = {
 # The history ends so long before the present that its last trip has ended too.
 _LONGEST_TRIP_S: Final = 4 * 3_600
 _PROPOSALS: Final = {
-    "offer_lapse_s": "More time to answer an offer on the night shift",
+    "offer_lapse_s": "More time for a lane's clearance on the night shift",
     "mass_tolerance_g": "A wider mass tolerance in winter, for snow and ice",
 }
 _INCIDENTS: Final = (BROKEN, DIFFERS, *(0,) * 22)

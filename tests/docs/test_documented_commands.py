@@ -65,6 +65,8 @@ def _decide_together(operator):
                 file.write(route)
     operator.wait_until_in_force()
     assert operator.get("/v1/corridor")["routes"][0]["corridor_m"] == 300
+    assert re.search(r"(?m)^leg_limit_s +432000 ", operator.run("comity governance parameters"))
+    assert "Smart Customs pilot" in operator.run("comity governance list --json")
 
 
 def _repair_a_disk(operator):

@@ -13,11 +13,23 @@ GUIDES = DOCS / "guides"
 pytestmark = pytest.mark.processes
 
 
+def cheats_are_stopped(reader):
+    """Check what the guide promises of the yard that it enrols, and of the tare that it attests."""
+    plan = "comity movement plan --vehicle KZ/640TAR18 --manned --empty --carrier kz/zhetysu-trans -c kz-officer"
+    trials = [reader.run(f"{plan} --tare {mass} --dry-run\n") for mass in ("8700kg", "8701kg")]
+    assert ["would be planned" in each for each in trials] == [True, False], trials
+    reader.run(f"MRN=$({plan} --tare 8200kg --json | jq -r .subject)\ncomity movement start $MRN -c kz-officer\n")
+    yard = "--gateway $GATEWAY --as kz/elevator/scale-1 --key yard.key --ledger $TRUST"
+    assert "not_enrolled_for_step" in reader.run(f"! comity movement offer $MRN --no-seals --mass 8200kg {yard}\n")
+
+
 def test_a_carrier_an_officer_and_an_agency_follow_their_guides(tmp_path, full_size):
     with practice_network(tmp_path, full_size) as reader:
         # The last guide requires a document, which would stop the wheat of the others.
         for name in ("carrier", "officer", "exceptions", "cheating", "permits"):
             reader.follow(GUIDES / f"{name}.md")
+            if name == "cheating":
+                cheats_are_stopped(reader)
 
 
 @pytest.mark.skipif(not shutil.which("sqlite3"), reason="the guide queries the tables with sqlite3")

@@ -41,8 +41,7 @@ halves the size, and after a proxy's `413` it stays near what passes. One statem
 ten seconds for it. One proof and one tile of the log verify up to 256 statements.
 
 Photos and telemetry are uploaded in parts whose size adapts to the link in the same way, and give way to a backlog of
-statements. The gateway keeps the parts, so an upload resumes after a failure or a restart. A gateway of 0.6.0 or
-earlier cannot take parts, and gets each file whole.
+statements. The gateway keeps the parts, so an upload resumes after a failure or a restart.
 
 ### A full disk
 

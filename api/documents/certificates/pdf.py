@@ -11,8 +11,7 @@ Needs reportlab, segno and fontTools, and the two fonts as packages (the extra `
 
 The first page has the verdict, and every kind of remark that is not resolved. Long lists and names are cut with a mark,
 and stand in full in the annex. A carrier or terminal has the name under which it was enrolled when the file was made.
-If the file lacks that record, as those before release 0.7.0 do, its id is printed. A customs service is named after
-its country in the genesis record.
+If the file lacks that record, its id is printed. A customs service is named after its country in the genesis record.
 
 The PDF has its proof as an attachment. If you disclose sealed fields in it, only those that it prints are attached, so
 a PDF without the annex reveals no sealed price. If a disclosed name comes from a version of the declaration that is not

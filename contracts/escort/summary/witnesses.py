@@ -10,7 +10,7 @@ says who saw the mass, the vehicle, the trailer, and each container and seal.
 | `both`, `departure`, `destination` | a customs lane, an officer or a customs system of these sides |
 | `trade` | only a yard: a terminal that loaded, sealed or received the truck, and took no step at the border |
 | `nobody` | nobody, or only a scale whose weighing was dismissed |
-| `not_shown` | somebody whose role the record does not show, such as a check scale, or a gate before `escort` 8 |
+| `not_shown` | somebody whose role the record does not show, such as a check scale |
 
 A movement's record has its signers' ids, but not their roles. So the summary infers who belongs to customs:
 

@@ -36,8 +36,7 @@ customs does record it. Excess goods are resolved if they were declared before t
 stays adverse.
 
 An officer may correct the loaded mass as a `data_error`, which could also hide a theft. So that is resolved only when
-somebody else has weighed the same. From `escort` 8 on, a second officer must also agree. The audit lists the correction
-either way.
+somebody else has weighed the same, and a second officer has agreed. The audit lists the correction either way.
 
 **An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. One that is out of
 date does so too, unless you add `--against` and `--require current`. A journey with bad news, and a pass that may not

@@ -7,7 +7,7 @@ A crossing is **unaided** unless one of these causes is on its record, from the 
 | cause | meaning |
 | --- | --- |
 | a kind of finding | It is open, or an officer answered it. One that closed by itself needed nobody. |
-| `manual_step` | An officer signed a lane's step, or named the lane. Before `escort` 7, only `reach_border` counts. |
+| `manual_step` | An officer signed a lane's step, or named the lane. |
 | `called` | A lane called a person, and has no other cause to show for it. |
 | `not_routine` | An officer planned, started or unloaded it, although a connector takes that step. |
 | `hold` | An incident stopped the truck. |
@@ -17,8 +17,7 @@ A crossing still counts as unaided if officers did only their routine work. A ra
 [the officers' share](docs/reference/connect.md#the-officers-share) is listed apart, as `officers_share`. On a side
 without a connector, officers always plan, start and unload, so those steps are ignored.
 
-The figure leaves out trucks that never crossed, and calls for a vehicle that the lane never identified. The causes
-`officers_share`, `called` and `not_routine` are recorded only from `escort` 8 on.
+The figure leaves out trucks that never crossed, and calls for a vehicle that the lane never identified.
 
 To show where the trouble is, each cause is listed under the lane, or other sender, that reported it. So are the poor
 readings, as `poor_vehicle`, `poor_trailer`, `poor_container`, `poor_seal` and `poor_mass`. They show a dirty camera

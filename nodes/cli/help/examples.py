@@ -45,7 +45,7 @@ EXAMPLES: Final = {
     "participant revoke": Example("revoke all keys of an officer who has left", "kz-kgd/officer-2 --all --reason left"),
     "governance propose": Example(
         "propose another value for a parameter",
-        'kz-kgd/2026-014\n--title "an hour to answer an offer" --parameter offer_lapse_s=3600',
+        'kz-kgd/2026-014\n--title "five days for a leg" --parameter leg_limit_s=432000',
     ),
     "export": Example("download the ledger into the folder archive", "archive"),
     "audit": Example("audit the folder that `comity export` has written", "archive --policy kz-kgd.trust"),

@@ -30,7 +30,7 @@ CN="--gateway $GATEWAY_CN --key border/authorities/cn-gacc/registrar.key --as cn
 GENESIS="--genesis border/genesis.cbor"
 """
 DECISIONS = """\
-comity governance propose kz-kgd/2026-014 $KZ --title "an hour to answer an offer" --parameter offer_lapse_s=3600
+comity governance propose kz-kgd/2026-014 $KZ --title "an hour for a clearance" --parameter offer_lapse_s=3600
 comity governance approve kz-kgd/2026-014 $CN
 comity governance propose cn-gacc/31 $CN --title "a wider corridor" --parameter corridor_m=5000
 comity governance reject cn-gacc/31 $KZ --reason "the road has a fence"

@@ -27,9 +27,9 @@ that passed.
 An offline lane's statement says whether its barrier opened. If the barrier refuses its command, the lane records that
 it stayed shut. If the answer is lost or the power fails, the truck may have passed, so the lane records an opening.
 
-A lane that signs neither `offer` nor `accept`, such as a yard's, collects no passes. Neither does any lane before
-`escort` 7. In an outage, the truck must then show its own pass, on which the movement is in the state that this lane
-expects. The lane compares only the plate, containers and seals.
+A lane that signs neither `offer` nor `accept`, such as a yard's, collects no passes. In an outage, the truck must
+then show its own pass, on which the movement is in the state that this lane expects. The lane compares
+only the plate, containers and seals.
 """
 
 from __future__ import annotations

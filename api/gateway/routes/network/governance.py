@@ -47,7 +47,7 @@ router = APIRouter(tags=["governance"])
 _EXAMPLE_PROPOSAL: dict[str, Any] = {
     "id": "kz-kgd/2026-014",
     "state": "approved",
-    "title": "longer time to answer an offer",
+    "title": "more time for a lane's clearance",
     "authority": "kz-kgd",
     "proposal": EXAMPLE_ID,
     "changes": [{"parameter": {"name": "offer_lapse_s", "from": 1800, "to": 3600}}],
