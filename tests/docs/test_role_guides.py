@@ -17,7 +17,7 @@ def cheats_are_stopped(reader):
     """Check what the guide promises of the yard that it enrols, and of the tare that it attests."""
     plan = "comity movement plan --vehicle KZ/640TAR18 --manned --empty --carrier kz/zhetysu-trans -c kz-officer"
     trials = [reader.run(f"{plan} --tare {mass} --dry-run\n") for mass in ("8700kg", "8701kg")]
-    assert ["would be planned" in each for each in trials] == [True, False], trials
+    assert ["stopped by" in each for each in trials] == [False, True], trials
     reader.run(f"MRN=$({plan} --tare 8200kg --json | jq -r .subject)\ncomity movement start $MRN -c kz-officer\n")
     yard = "--gateway $GATEWAY --as kz/elevator/scale-1 --key yard.key --ledger $TRUST"
     assert "not_enrolled_for_step" in reader.run(f"! comity movement offer $MRN --no-seals --mass 8200kg {yard}\n")
