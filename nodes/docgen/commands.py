@@ -56,7 +56,7 @@ def _options(context: click.Context) -> list[HelpRecord]:
     """Return the spelling and the description of each visible option, except `--help`."""
     options = [each for each in context.command.get_params(context) if isinstance(each, click.Option)]
     records = [each.get_help_record(context) for each in options]
-    return [record for record in records if record is not None and record[0] != _HELP]
+    return [record for record in records if record is not None and _long_name(record) != _HELP]
 
 
 def _long_name(option: HelpRecord) -> str:

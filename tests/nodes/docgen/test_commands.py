@@ -31,6 +31,6 @@ def test_a_section_and_the_shared_options_that_it_names_make_up_the_help_of_its_
     commands = {each.command_path: each for each in contexts(click.Context(comity, None, "comity", terminal_width=100))}
     assert sorted(path for path, _, _ in sections) == sorted(commands)
     for path, shown, also in sections:
-        whole = shown + "".join(shared[name] for name in also.split("`")[1::2]) + "--help Show this message and exit."
-        expected = commands[path].get_help()
+        whole = shown + "".join(shared[name] for name in also.split("`")[1::2])
+        expected = re.sub(r"(-h, )?--help +Show this message and exit.", "", commands[path].get_help())
         assert characters(whole.replace("Options:", "")) == characters(expected.replace("Options:", "")), path
