@@ -86,6 +86,9 @@ def test_a_light_truck_is_sent_aside_its_carrier_hears_of_it_and_rows_stay_still
         page.set_viewport_size(PHONE)
         speak(page, "kk")
         assert not overflows(page)
+        page.evaluate("scrollTo(0, 0)")
+        expect(case_of(page, dirty).locator("h2")).to_be_in_viewport()
+        assert case_of(page, dirty).bounding_box()["y"] < page.locator(".lane-tiles").bounding_box()["y"]
         page.route("**/v1/lanes/status", lambda route: route.abort())
         expect(page.locator(".lane-tile:not(.silent), .lane-case")).to_have_count(0)
         visit.cancel()

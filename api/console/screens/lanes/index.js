@@ -129,13 +129,15 @@ function Board({ lanes, alarms, caller }) {
   const calm = html`<${Card}><${Empty} icon=${isComplete ? "circle-check" : "wifi-off"} title=${t(isComplete ? "lanes.calm" : "lanes.incomplete")} /><//>`;
   const dismiss = html`<${Button} small onClick=${() => setFailure("")}>${t("close")}<//>`;
   return html`
-    <ul class="lane-tiles">${lanes.map((lane) => html`<${Tile} key=${laneKey(lane)} lane=${lane} hasAlarm=${alarmed.includes(laneKey(lane))} onOpen=${open} />`)}</ul>
-    <div class="lane-work">
-      <div class="stack" ...${cases.handlers}>
-        ${cases.rows.map((truck, at) => html`<${Case} position=${at} key=${visitKey(truck)} truck=${truck} isOver=${cases.isGone(truck)} onSign=${setStep} onResult=${setFailure} />`)}
-        ${!cases.rows.length && !alarms.length && calm}
+    <div class="lane-board stack">
+      <ul class="lane-tiles">${lanes.map((lane) => html`<${Tile} key=${laneKey(lane)} lane=${lane} hasAlarm=${alarmed.includes(laneKey(lane))} onOpen=${open} />`)}</ul>
+      <div class="lane-work">
+        <div class=${classes("stack", cases.rows.length > 0 && "lane-cases")} ...${cases.handlers}>
+          ${cases.rows.map((truck, at) => html`<${Case} position=${at} key=${visitKey(truck)} truck=${truck} isOver=${cases.isGone(truck)} onSign=${setStep} onResult=${setFailure} />`)}
+          ${!cases.rows.length && !alarms.length && calm}
+        </div>
+        <${Aside} trucks=${trucks.filter(({ in_lane }) => !in_lane)} isComplete=${isComplete} onOpen=${open} />
       </div>
-      <${Aside} trucks=${trucks.filter(({ in_lane }) => !in_lane)} isComplete=${isComplete} onOpen=${open} />
     </div>
     ${failure && html`<div class="lane-failure"><${Notice} tone="danger" role="alert" action=${dismiss}>${failure}<//></div>`}
     ${step && html`<${SigningDialog} step=${step} caller=${caller} onClose=${() => setStep(null)} />`}
