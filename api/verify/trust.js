@@ -36,14 +36,32 @@ const encoder = new TextEncoder();
 // period.
 export async function parseAnyPolicy(bytes) {
   checkUnaltered(bytes);
-  if (new TextDecoder().decode(bytes.subarray(0, 13)) !== "comity trust ") return parsePolicy(bytes);
+  if (!/^[ \t-\r]*comity trust /.test(new TextDecoder().decode(bytes))) return parsePolicy(bytes);
   try {
     const trust = await parseTrust(bytes);
     const logs = trust.logKeys.filter(({ end }) => !end);
     return { ...(await policyOfPeriod(trust, trust.periods[0], logs, null)), trust };
   } catch (error) {
+    if (await differsOnlyInSpacing(bytes))
+      throw new Malformed(
+        "an editor or a mail program has changed the file: it has added or removed blank lines or spaces; use the original file",
+      );
     throw error instanceof Untrue ? new Malformed(`the trust file is invalid: ${error.message}`) : error;
   }
+}
+
+// Return whether an invalid file would be valid with its original spacing. This only chooses the message.
+async function differsOnlyInSpacing(bytes) {
+  if (bytes.length > MAX_TRUST_BYTES) return false;
+  const lines = new TextDecoder().decode(bytes).split("\n");
+  const text = lines.map((line) => line.trim() && `${line.trim()}\n`).join("");
+  // The only blank lines of a trust file are those before the signatures of each note.
+  const restored = encoder.encode(text.replace(/(?:^\u2014 .*\n)+/gm, "\n$&"));
+  if (equal(restored, bytes)) return false;
+  return parseTrust(restored).then(
+    () => true,
+    () => false,
+  );
 }
 
 async function keyOf(name, algorithm, publicKey) {

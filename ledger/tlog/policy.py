@@ -72,7 +72,7 @@ def parse_policy(data: bytes) -> Policy:
     Raises:
         Malformed: The file is neither a valid trust file nor a valid policy.
     """
-    if not is_trust_file(data):
+    if not is_trust_file(data.lstrip()):  # its parser explains a blank line at the start
         return parse_plain_policy(data)
     from comity._ledger.tlog.trust import trust_policy
 

@@ -14,7 +14,7 @@ from comity._ledger.tlog.membership import Step, StepAction, add_step, appoint_s
 from comity._ledger.tlog.note import COSIGNATURE_V1, format_vkey
 from comity._ledger.tlog.signed_changes import signer_key
 from tests.browser.cases import Case, flipped, under_trust
-from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, invented_pass, three_periods
+from tests.ledger.periods import CN, DAY_MS, KZ, SPACING_EDITS, Periods, invented, invented_pass, three_periods
 from tests.ledger.trust_updates import updates
 from tests.waiting import PATIENCE_S
 
@@ -120,3 +120,12 @@ def test_a_validators_cosignature_is_no_further_one(node, tmp_path):
     ledger.decide("further_cosigners", lines.encode())
     (report,) = compared(node, tmp_path, under_trust(ledger.documents()[:1], replace(ledger.trust(), further=True)))
     assert not report["holds"]
+
+
+def test_both_verifiers_say_that_an_editor_has_changed_the_spacing(node, tmp_path):
+    ledger, periods = three_periods()
+    for edit in SPACING_EDITS.values():
+        document = periods[0].documents[0]
+        case = Case(document.name, document.file, document.statement, edit(ledger.trust().encode()), document.at_s)
+        (report,) = compared(node, tmp_path, [case])
+        assert "an editor or a mail program has changed the file" in json.dumps(report)

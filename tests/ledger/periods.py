@@ -222,3 +222,13 @@ def invented_pass() -> Document:
     facts = replace(parse_pass(real.file).facts, vehicle="KZ/999ZZZ02", size=pin.size, root=pin.root)
     signatures = tuple(sign_pass(key, facts) for key in first.keys.validators.values())
     return replace(real, file=CrossingPass(facts, signatures).encode())
+
+
+# What editors and mail programs do to a trust file.
+SPACING_EDITS = {
+    "blank line at the end": lambda data: data + b"\n",
+    "blank line at the start": lambda data: b"\n" + data,
+    "blank second line": lambda data: data.replace(b"\n", b"\n\n", 1),
+    "space after each line": lambda data: data.replace(b"\n", b" \n"),
+    "no last line break": lambda data: data[:-1],
+}

@@ -40,6 +40,7 @@ _match_head = re.compile(
     re.escape(HEADER) + rb"\nauthority ([a-z0-9._-]{1,64})\nquorum (any|majority)\nfurther (yes|no)\n"
     rb"genesis ([A-Za-z0-9+/=]+)\nsteps ([0-9]{1,9})\n"
 ).match
+_SIGNATURE_LINES = re.compile("(?m)(?:^\N{EM DASH} .*\n)+".encode())
 
 
 @dataclass(frozen=True)
@@ -166,6 +167,30 @@ def parse_trust_file(data: bytes) -> TrustFile:
     if len(data) > MAX_TRUST_BYTES:
         raise Malformed("too_large", f"trust file is too large: expected at most {MAX_TRUST_BYTES} bytes")
     check_unaltered("bad_trust_file", data)
+    try:
+        return _parse(data)
+    except (Malformed, Untrue) as error:
+        if _differs_only_in_spacing(data):
+            altered = "it has added or removed blank lines or spaces; use the original file"
+            raise _bad(f"an editor or a mail program has changed the file: {altered}") from error
+        raise
+
+
+def _differs_only_in_spacing(data: bytes) -> bool:
+    """Return whether an invalid file would be valid with its original spacing. This only chooses the message."""
+    text = b"".join(line + b"\n" for line in map(bytes.strip, data.split(b"\n")) if line)
+    # The only blank lines of a trust file are those before the signatures of each note.
+    restored = _SIGNATURE_LINES.sub(rb"\n\g<0>", text)
+    if restored == data:
+        return False
+    try:
+        _parse(restored)
+    except (Malformed, Untrue):
+        return False
+    return True
+
+
+def _parse(data: bytes) -> TrustFile:
     first = data[:80].partition(b"\n")[0]
     if first != HEADER:
         advice = ": upgrade comity to read this version" if first.startswith(TRUST_MAGIC) else ""
