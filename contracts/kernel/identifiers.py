@@ -459,7 +459,7 @@ def parse_participant_id(text: str) -> ParticipantId:
 
 def parse_country(text: str) -> str:
     """Validate the format of an ISO 3166-1 alpha-2 country code."""
-    _expect_chars("country", text, 0, min(len(text), 2), UPPER, "a letter")
+    _expect_chars("country", text, 0, min(len(text), 2), UPPER, "a capital letter")
     _expect_length("country", text, 2)
     return text
 

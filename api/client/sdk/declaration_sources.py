@@ -47,6 +47,8 @@ def _import_json(file: InputFile, options: ImportOptions) -> ImportResult:
         content = payload_from_json(parse_json_text(file.data))
         if not isinstance(content, dict):
             raise Misuse(f"expected a map with a declaration's content, got {type(content).__name__}")
+        if not options.ucr:
+            raise Misuse("a content in JSON does not name its declaration: give the UCR with --ucr")
         return _result_of(_prepared(content, options))
     except (ValueError, PayloadError, LedgerError) as error:
         raise FormatError("malformed", message_of(error), found="JSON") from error

@@ -247,6 +247,14 @@ def test_json_that_is_no_readable_content_is_refused(tmp_path: Path, text: str) 
     assert "REFUSED" in run_command("import", str(path), *SIDES, "--ucr", "A-1", status=EXIT_FAILED).stdout
 
 
+def test_json_is_asked_for_the_option_ucr_and_for_capital_letters(tmp_path: Path) -> None:
+    path = tmp_path / "content.json"
+    path.write_text('{"origin": "kz"}')
+    sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
+    assert "give the UCR with --ucr" in run_command("import", str(path), *sides, status=EXIT_FAILED).stdout
+    assert "a capital letter" in run_command("import", str(path), *sides, "--ucr", "A-1", status=EXIT_FAILED).stdout
+
+
 def test_json_with_a_wrong_content_gets_every_problem_and_no_advice_that_it_cannot_follow(tmp_path: Path) -> None:
     path = tmp_path / "content.json"
     path.write_text('{"goods": 7}')
