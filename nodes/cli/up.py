@@ -48,7 +48,7 @@ from comity._nodes.cli.units import Duration
     help="Whether simulated officers decide on what you lodge and request. Without them, your own systems can.",
 )
 @click.option("--bridge", is_flag=True, help="Trucks use VDA 5050, and `comity bridge` signs for them.")
-@click.option("--quiet", is_flag=True, help="Print only the addresses.")
+@click.option("--quiet", is_flag=True, help="Print only the addresses, and servers that end.")
 def up(
     keep: Path | None,
     trucks: int,
@@ -61,8 +61,11 @@ def up(
 ) -> None:
     """Run two authorities with live traffic, and a console for each, until Ctrl-C.
 
-    Prints the addresses of both consoles. In a console, one click creates a key, which is enrolled automatically. Only
-    this demonstration does that; in a real network a registrar decides.
+    Prints the addresses of each side's console, HTTP API and gRPC service, and names any server that ends. In a
+    console, one click creates a key, which is enrolled automatically. Only this demonstration does that; in a real
+    network a registrar decides.
+
+    The servers end with this command, also when its terminal is closed.
     """
     require_extras("up")
     from comity._nodes.demo.traffic import TrafficTiming

@@ -16,8 +16,8 @@ The demo runs the same programs as a real network, checks every result, and list
 5. With all servers stopped, the proofs, crossing certificates and archive verify offline. Forged copies fail.
 6. The certificate that the wheat's carrier fetched with its own key is in order, and names those documents.
 
-The demo exits with 1 if a step fails, and names the step and its logs. It always stops its processes. `--bridge` needs
-mosquitto, and `--connect` the extra `connect`.
+The demo exits with 1 if a step fails, and names the step and its logs. Its processes end with it, however it ends.
+`--bridge` needs mosquitto, and `--connect` the extra `connect`.
 
 In the timelines of `--verbose`, *device* is the signer's clock and *block* the ledger's time, both in UTC. Each
 authority's column is its first cosignature, and *final after* is the time from the first sending to finality.

@@ -7,6 +7,7 @@ from pathlib import Path
 from comity._nodes.config.contexts import Context, ContextFolder
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.network import RunningNetwork
+from comity._nodes.demo.traffic import spare_trucks
 
 _NAME_OF_ROLE = {"declarant": "declarant", "carrier": "carrier", "terminal": "gate", "auditor": "auditor"}
 
@@ -23,6 +24,9 @@ def write_contexts(root: Path, scenario: Scenario, running: RunningNetwork) -> P
         for each in scenario.participants.values():
             for role in _NAME_OF_ROLE.keys() & each.roles if each.authority == side.name else ():
                 signers.setdefault(_NAME_OF_ROLE[role], (each.id, key_file(root, each.id)))
+        for truck in spare_trucks(scenario):
+            if scenario.participants[truck.id].authority == side.name:
+                signers["truck"] = (truck.id, key_file(root, truck.id))
         trust = running.network.directory / "policy" / f"{side.name}.trust"
         policy = str(trust) if trust.exists() else ""  # the first releases wrote none
         for role, (participant, key) in signers.items():

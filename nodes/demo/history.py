@@ -7,6 +7,7 @@ and executes the history like any other block, and an audit of the archive passe
 
 from __future__ import annotations
 
+import asyncio
 import random
 from collections.abc import Mapping
 from typing import Any, Final
@@ -123,6 +124,7 @@ class RecordedTraffic(TrafficGenerator):
             await carry_lot(self, lot)
         while self.now_s() < until_s - _LONGEST_TRIP_S:
             await self._new_trip(self._random.choice(trucks), self._random.choice(_INCIDENTS)).take()
+            await asyncio.sleep(0)  # nothing else here waits, and Ctrl-C takes effect only at a wait
             share_left = (until_s - self.now_s()) / (until_s - began_s)
             pause_s = self._random.uniform(0.2, 2.2 + 5 * share_left) * 3_600
             self._time_ms = round(min(self.now_s() + pause_s, until_s - 60) * 1000)

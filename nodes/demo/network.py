@@ -66,10 +66,10 @@ class RunningNetwork:
         return self
 
     async def __aexit__(self, *exception: object) -> None:
-        for client in (*self.submitters.values(), *self.readers.values()):
-            await client.close()
-        await self._http.aclose()
-        self.processes.__exit__(None, None, None)
+        with self.processes:  # also if we are cancelled while the clients close
+            for client in (*self.submitters.values(), *self.readers.values()):
+                await client.close()
+            await self._http.aclose()
 
     def url(self, authority: str) -> str:
         """Return the URL of an authority's first gateway."""

@@ -1,7 +1,7 @@
 """Starts, monitors and stops the server processes of a run. It signals only processes that it started.
 
 Each node has its own process group and log file. Ctrl-C therefore reaches only the demo, which shuts its nodes down
-cleanly, together with their workers.
+cleanly, together with their workers. If the demo dies without doing so, a guard in each group kills that group.
 """
 
 from __future__ import annotations
@@ -21,6 +21,10 @@ from comity._nodes.demo.steps import CheckFailed
 
 STOP_GRACE_S = 15.0
 LOG_TAIL_BYTES = 2000
+# The shell leaves a guard behind, and then becomes the node. The guard reads a pipe to which nobody writes, and which
+# the system closes when we end in any way. It kills only its own group, so a reused process id cannot mislead it.
+_GUARD = "/bin/sh -c 'read -r _; kill -s KILL 0' comity-guard"
+_GUARDED = ("/bin/sh", "-c", f'exec 3<&0 </dev/null; ({_GUARD} <&3 &); exec "$@" 3<&-', "sh")
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +49,11 @@ class NodeProcess:
     def start(self) -> None:
         if self.running:
             raise CheckFailed(f"{self.name} runs already")
+        self._release_guard()
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(
-                list(self.command),
-                stdin=subprocess.DEVNULL,
+                [*_GUARDED, *self.command],
+                stdin=subprocess.PIPE,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
@@ -66,6 +71,12 @@ class NodeProcess:
     @property
     def exit_status(self) -> int | None:
         return self._process.poll() if self._process is not None else None
+
+    @property
+    def ending(self) -> str:
+        """How the process has ended, to follow its name in a sentence."""
+        status = self.exit_status or 0
+        return f"was ended by signal {-status}" if status < 0 else f"has ended with status {status}"
 
     def log_tail(self) -> str:
         """Return the end of its log, for an error message."""
@@ -88,6 +99,12 @@ class NodeProcess:
         self._signal(signal.SIGKILL)
         if self._process is not None:
             self._process.wait()
+        self._release_guard()
+
+    def _release_guard(self) -> None:
+        """End the guard of a node that has exited, and with it any worker that the node has left behind."""
+        if self._process is not None and self._process.stdin is not None:
+            self._process.stdin.close()
 
     def terminate(self) -> None:
         self._signal(signal.SIGTERM)
@@ -97,9 +114,11 @@ class NodeProcess:
         if self._process is None:
             return None
         try:
-            return self._process.wait(max(0.0, deadline_s - time.monotonic()))
+            status = self._process.wait(max(0.0, deadline_s - time.monotonic()))
         except subprocess.TimeoutExpired:
             return None
+        self._release_guard()
+        return status
 
 
 class NodeProcesses:

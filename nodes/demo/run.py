@@ -39,6 +39,13 @@ from comity._nodes.demo.context import DemoRun, RunDirectories
 from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.delivery import StatementDelivery, latency
 from comity._nodes.demo.display import choose_display
+from comity._nodes.demo.endings import (
+    PipeConsole,
+    ending_signals,
+    handle_ending_signals,
+    interrupting_signals,
+    on_closed_output,
+)
 from comity._nodes.demo.farm_goods.run import FARM_GOODS, check_farm_goods, farm_goods_scenario, run_farm_goods
 from comity._nodes.demo.lanes.run import LANES, check_lanes, lanes_scenario, run_lanes
 from comity._nodes.demo.middle_corridor.run import (
@@ -105,14 +112,14 @@ class _InvalidOptions(Exception):
 def run_demo(options: DemoOptions) -> int:
     """Run the demo. Return 0 if every step passed, 1 if one failed, 2 for a usage error, 130 if interrupted."""
     # With --json, only the report goes to standard output; messages go to standard error.
-    complaints = Console(file=unfiltered(sys.stderr), soft_wrap=True, highlight=False, markup=False)
+    complaints = PipeConsole(file=unfiltered(sys.stderr), soft_wrap=True, highlight=False, markup=False)
     try:
         scenario = with_second_officers(_scenario(options))
         root, temporary = _root(options)
     except (_InvalidOptions, ScenarioError) as error:
         complaints.print(f"error: {error}")
         return EXIT_MISUSE
-    console = Console(file=unfiltered(sys.stdout), soft_wrap=True, highlight=False)
+    console = PipeConsole(file=unfiltered(sys.stdout), soft_wrap=True, highlight=False)
     if not console.is_terminal:
         console.width = PIPE_WIDTH_COLUMNS  # not a terminal: do not truncate timelines
     places = RunDirectories(root, Path(tempfile.mkdtemp(prefix="comity-demo-work-")))
@@ -201,19 +208,15 @@ def _run_to_the_end(
     online, offline = (program.online, program.offline) if program else (run_online, run_offline)
     status, why = EXIT_FAILED, ""
     try:
-        # On SIGTERM, stop the child processes as on Ctrl-C.
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
-        with display:
+        with interrupting_signals(), display:
             network = asyncio.run(_online_until_told_to_end(online(run)))
-            signal.signal(signal.SIGTERM, signal.default_int_handler)  # closing the loop removed its handler
+            handle_ending_signals(signal.default_int_handler)  # closing the loop removed its handlers
             offline(run, network)
         status = EXIT_PASSED if run.steps.held else EXIT_FAILED
     except StepFailed as error:
         why = f"step {error.step.name} failed: {error.step.detail}"
     except (KeyboardInterrupt, asyncio.CancelledError):
         status, why = EXIT_INTERRUPTED, "interrupted; every process that the demo started was stopped"
-    finally:
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
     document = _document(run, seed, status, why, time.monotonic() - begin_s)
     text = json.dumps(document, indent=2, ensure_ascii=False) + "\n"
     places.report.write_text(text, encoding="utf-8")
@@ -233,10 +236,11 @@ def _run_to_the_end(
 
 
 async def _online_until_told_to_end(online: Awaitable[Network]) -> Network:
-    task = asyncio.current_task()
-    if task is not None:
-        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
-    return await online
+    task = asyncio.ensure_future(online)
+    for number in ending_signals():
+        asyncio.get_running_loop().add_signal_handler(number, task.cancel)
+    with on_closed_output(task.cancel):
+        return await task
 
 
 def _document(run: DemoRun, seed: int, status: int, why: str, seconds: float) -> dict[str, Any]:

@@ -88,6 +88,19 @@ class TripEnded(Exception):
     """A visitor's decision ended the trip early."""
 
 
+def _trucks_in_turn(scenario: Scenario) -> list[Truck]:
+    """Return the trucks that the traffic may use. The sides alternate, so that trucks travel in both directions."""
+    trucks = list(scenario.trucks.values())
+    sides = [[each for each in trucks if each.id.startswith(prefix)] for prefix in ("kz/", "cn/")]
+    return [each for pair in zip(*sides, strict=False) for each in pair] or trucks
+
+
+def spare_trucks(scenario: Scenario) -> list[Truck]:
+    """Return the trucks that the live traffic leaves to visitors."""
+    used = _trucks_in_turn(scenario)
+    return [each for each in scenario.trucks.values() if each not in used]
+
+
 class TrafficGenerator:
     """Generates trips until `run` is cancelled. `keys` has every signer's key; `clients` has one client per
     authority.
@@ -150,10 +163,7 @@ class TrafficGenerator:
         return authority not in self._officers
 
     async def run(self) -> None:
-        trucks = list(self.scenario.trucks.values())
-        # Alternate between the sides, so that trucks travel in both directions.
-        sides = [[each for each in trucks if each.id.startswith(prefix)] for prefix in ("kz/", "cn/")]
-        mixed = [each for pair in zip(*sides, strict=False) for each in pair] or trucks
+        mixed = _trucks_in_turn(self.scenario)
         left = await self._left_on_the_road()
         out = {trip.truck.id for trip in left}
         self._fleet |= out | {truck.id for truck in mixed[: self._pace.trucks]}

@@ -8,13 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import shlex
 import shutil
-import signal
 import tempfile
 import time
-from collections.abc import AsyncIterator, Callable
-from contextlib import AsyncExitStack, asynccontextmanager
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -38,16 +36,19 @@ from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.clerks import Clerks, is_left_to_routine
 from comity._nodes.demo.contexts import key_file, write_contexts
 from comity._nodes.demo.dashboard import Dashboard
+from comity._nodes.demo.endings import ending_signals, on_closed_output
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
 from comity._nodes.demo.mixed_fleet import with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity._nodes.demo.pictures import copy_from, picture, upload_photo
 from comity._nodes.demo.practice_lot import without_agencies
+from comity._nodes.demo.processes import NodeProcess, is_listening
 from comity._nodes.demo.routine import routine_steps
 from comity._nodes.demo.script_player import COSE_ALGORITHMS
 from comity._nodes.demo.steps import CheckFailed
@@ -101,6 +102,7 @@ class DemoNetwork:
     keys: dict[str, PrivateKey]
     clients: dict[str, AsyncClient]  # an officer's client for each authority
     traffic: TrafficGenerator  # not running yet
+    _bridge_processes: tuple[NodeProcess, ...] = ()
 
     def console(self, authority: str) -> str:
         return f"{self.running.url(authority)}/console/"
@@ -144,16 +146,17 @@ async def demonstration(
     if not history_days:
         scenario = without_agencies(scenario)
     keys = _keys(root, network, scenario)
-    try:
-        history = await _record_history(scenario, keys, network) if history_days else None
-    except BaseException:
-        # Nothing has run yet, and the next start would take the new network for one that has its history.
-        shutil.rmtree(root / "network")
-        raise
     (root / "logs").mkdir(exist_ok=True)
     async with AsyncExitStack() as ending:
+        unfinished = ending.enter_context(ExitStack())
+        history = None
+        if history_days:
+            # Nobody has used it yet, and the next start would take the new network for one that has its whole history.
+            unfinished.callback(shutil.rmtree, root / "network")
+            history = await _record_history(scenario, keys, network)
         board = Dashboard(title="comity up")
         running = await ending.enter_async_context(RunningNetwork(network, root / "logs", board, lambda: None))
+        _require_free_ports(running)
         running.processes.start()
         # A validator is not ready until it has executed the history.
         await running.until_ready(running.processes.processes, _HISTORY_TIMEOUT_S if history else READY_TIMEOUT_S)
@@ -182,18 +185,22 @@ async def demonstration(
         else:
             await _until_executed(running, history.size)
             await _upload_envelopes(history, running, keys)
+        unfinished.pop_all()
         if _routine is not None and corridor_of(genesis.parameters).agreed:
             ending.enter_context(routine_steps(root, scenario, running, partial(_routine, traffic)))
             traffic._has_routine = True
+        bridge_processes: tuple[NodeProcess, ...] = ()
         if bridged:
             from comity._nodes.demo.bridged_trucks import bridge
 
             home = network.authorities[0].name
             trucks = {name: keys[name] for name in scenario.trucks}
             url = running.url(home)
-            traffic.speaking = ending.enter_context(
+            fleet = ending.enter_context(
                 bridge(root / "bridge", trucks, gateway=url, authority=home, log=network.origin)
-            ).trucks
+            )
+            traffic.speaking = fleet.trucks
+            bridge_processes = tuple(fleet._processes.processes.values())
         # In a folder from an earlier release, the gateways do not copy attachments by themselves.
         copying = any(document_statements(network))
         helpers = [
@@ -204,11 +211,18 @@ async def demonstration(
         if history is not None:
             helpers.append(asyncio.create_task(_upload_photos(history, clients)))
         try:
-            yield DemoNetwork(scenario, running, keys, clients, traffic)
+            yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes)
         finally:
-            for task in helpers:
-                task.cancel()
-            await asyncio.gather(*helpers, return_exceptions=True)
+            await _cancel(helpers)
+
+
+def _require_free_ports(running: RunningNetwork) -> None:
+    for process in running.processes.processes.values():
+        for port in filter(is_listening, process.ports):
+            raise CheckFailed(
+                f"{process.name} cannot start, because {port.host}:{port.port} is in use. If `comity up` already runs "
+                "with this folder, use that network, or end it with Ctrl-C in its terminal"
+            )
 
 
 async def _record_history(scenario: Scenario, keys: dict[str, PrivateKey], network: Network) -> RecordedTraffic:
@@ -248,47 +262,69 @@ async def _upload_photos(history: RecordedTraffic, clients: dict[str, AsyncClien
 
 
 async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.Event) -> None:
-    """Start the network, print the consoles' URLs, run traffic until `stop` is set, and shut down.
+    """Start the network, print its addresses, and run traffic. Shut down as soon as `stop` is set, even while starting.
 
     Raises CheckFailed if it cannot start.
     """
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
+    root.mkdir(parents=True, exist_ok=True)
+    serving = asyncio.create_task(_serve(root, options, say))
+    stopped = asyncio.create_task(stop.wait())
     try:
-        root.mkdir(parents=True, exist_ok=True)
-        say("Two authorities start, each with its validators and a gateway.")
-        changed = (lambda _: None) if options.quiet else _teller(say)
-        if options.history_days and not (root / "network").exists():
-            say(f"They first verify and execute {options.history_days} days of simulated traffic.")
-        starting = demonstration(
-            root,
-            options.pace,
-            changed,
-            bridged=options.bridge,
-            history_days=options.history_days,
-            validators=options.validators,
-            _routine=partial(is_left_to_routine, has_clerks=options.clerks),
-        )
-        async with starting as started:
-            for name in started.clients:
-                say(f"\n{started.scenario.authority(name).title}")
-                for role, title in ROLES:
-                    say(f"  {title:<13} {started.entrance(name, role)}")
-            contexts = shlex.quote(str(write_contexts(root, started.scenario, started.running)))
-            say("\nOpen one in a browser and press the button. Two browsers show both sides.")
-            say(f"For commands, take a role in another terminal:\n  export COMITY_CONTEXTS={contexts}")
-            say("  comity context list\nCtrl-C ends all of it.")
-            traffic, stopped = asyncio.create_task(_run_traffic(root, started)), asyncio.create_task(stop.wait())
-            clerks = [asyncio.create_task(Clerks(started.traffic, started.clients).run())] if options.clerks else []
-            done, _ = await asyncio.wait([stopped, traffic], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([serving, stopped], return_when=asyncio.FIRST_COMPLETED)
+        if not serving.done():
             say("Ending.")
-            for task in (traffic, stopped, *clerks):
-                task.cancel()
-            await asyncio.gather(traffic, stopped, *clerks, return_exceptions=True)
-            if traffic in done:
-                traffic.result()
     finally:
+        await _cancel([serving, stopped])
         if options.keep is None:
             shutil.rmtree(root, ignore_errors=True)
+    if not serving.cancelled():
+        serving.result()
+
+
+async def _cancel(tasks: Sequence[asyncio.Task[Any]]) -> None:
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def _serve(root: Path, options: UpOptions, say: Callable[[str], None]) -> None:
+    """Run the network and its traffic until cancelled."""
+    say("Two authorities start, each with its validators and a gateway.")
+    changed = (lambda _: None) if options.quiet else _teller(say)
+    if options.history_days and not (root / "network").exists():
+        say(f"They first verify and execute {options.history_days} days of simulated traffic.")
+    starting = demonstration(
+        root,
+        options.pace,
+        changed,
+        bridged=options.bridge,
+        history_days=options.history_days,
+        validators=options.validators,
+        _routine=partial(is_left_to_routine, has_clerks=options.clerks),
+    )
+    async with starting as started:
+        _announce(root, started, say)
+        helpers = [asyncio.create_task(report_ended_servers(started.running, started._bridge_processes, say))]
+        if options.clerks:
+            helpers.append(asyncio.create_task(Clerks(started.traffic, started.clients).run()))
+        try:
+            await _run_traffic(root, started)
+        finally:
+            await _cancel(helpers)
+
+
+def _announce(root: Path, started: DemoNetwork, say: Callable[[str], None]) -> None:
+    contexts = write_contexts(root, started.scenario, started.running)
+    for name in started.clients:
+        say(f"\n{started.scenario.authority(name).title}")
+        entrances = [(title, started.entrance(name, role)) for role, title in ROLES]
+        for title, address in (*entrances, *interfaces(started.running, name)):
+            say(f"  {title:<13} {address}")
+    say("\nOpen a role's address in a browser and press the button. Two browsers show both sides.")
+    for line in advice_on_commands(contexts):
+        say(line)
+    say("Ctrl-C ends all of it.")
 
 
 async def _run_traffic(root: Path, started: DemoNetwork) -> None:
@@ -450,14 +486,22 @@ def _make_room(participant: dict[str, Any]) -> dict[str, Any]:
 
 
 def run_up(options: UpOptions) -> int:
-    """Run `comity up` until Ctrl-C. Return 0 after a clean stop, or 3 if it could not start."""
+    """Run `comity up` until the user ends it. Return 0 after a clean stop, or 3 if it could not start."""
     console = Console(soft_wrap=True, highlight=False, markup=False)
 
+    stop = asyncio.Event()
+
+    def say(line: str) -> None:
+        try:
+            console.print(line)
+        except (OSError, SystemExit):  # in a task, either would skip the orderly shutdown
+            stop.set()
+
     async def run() -> None:
-        stop = asyncio.Event()
-        for number in (signal.SIGINT, signal.SIGTERM):
+        for number in ending_signals():
             asyncio.get_running_loop().add_signal_handler(number, stop.set)
-        await stay_up(options, console.print, stop)
+        with on_closed_output(stop.set):
+            await stay_up(options, say, stop)
 
     try:
         asyncio.run(run())

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import socket
+import subprocess
 import sys
 import time
 from pathlib import Path
 
+import psutil
 import pytest
 
 from comity._nodes.demo import processes as processes_module
@@ -120,3 +122,28 @@ def test_a_process_or_port_that_is_still_there_is_found(tmp_path: Path) -> None:
                 nodes.check_gone()
     assert not is_listening(port)
     assert nodes.check_gone() == (1, 1)
+
+
+def _is_running(pid: int) -> bool:
+    """An orphan stays a zombie where no process collects it."""
+    try:
+        return psutil.Process(pid).status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
+def test_a_node_and_its_workers_end_even_if_their_starter_is_killed(tmp_path: Path) -> None:
+    log = tmp_path / "node.log"
+    starts = (
+        "import pathlib, sys; from comity._nodes.demo.processes import NodeProcess; "
+        "node = NodeProcess('node', [sys.executable, '-c', sys.argv[1]], pathlib.Path(sys.argv[2])); "
+        "node.start(); print(node.pid, flush=True); input()"
+    )
+    command = [sys.executable, "-c", starts, HAS_CHILD.replace("sleep(60)", "sleep(3600)"), str(log)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as starter:
+        node = int(starter.stdout.readline())
+        wait_until(lambda: log.read_text().endswith("\n"))
+        worker = int(log.read_text())
+        assert _is_running(node)
+        starter.kill()
+    wait_until(lambda: not _is_running(node) and not _is_running(worker))

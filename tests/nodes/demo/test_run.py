@@ -154,18 +154,23 @@ def test_live_and_plain_displays_draw_a_run_in_full(capsys: pytest.CaptureFixtur
 
 
 @pytest.mark.processes
-def test_a_terminated_run_stops_every_process_and_says_where_the_logs_are(tmp_path: Path) -> None:
+@pytest.mark.parametrize("ending", ["SIGTERM", "SIGHUP", "SIGINT", "SIGQUIT", "closed output"])
+def test_a_terminated_run_stops_every_process_and_says_where_the_logs_are(tmp_path: Path, ending: str) -> None:
     out = tmp_path / "out"
     demo = subprocess.Popen(
         comity_command("demo", "--short", "--out", str(out)),
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         env={**os.environ, "TMPDIR": str(tmp_path)},
+        preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL),  # the tests may run under nohup
     )
     try:
-        wait_until(lambda: len(list(out.glob("logs/*.log"))) >= 6)
+        wait_until(lambda: len(list(out.glob("logs/*.log"))) >= 6 and len(_children(demo.pid)) >= 6)
         nodes = _children(demo.pid)
-        demo.send_signal(signal.SIGTERM)
+        if ending == "closed output":
+            demo.stdout.close()
+        else:
+            demo.send_signal(signal.Signals[ending])
         _, errors = demo.communicate(timeout=PATIENCE_S)
     finally:
         demo.kill()

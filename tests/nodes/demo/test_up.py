@@ -59,16 +59,20 @@ def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options
     def task(name):
         async def run():
             started.append(name)
+            await asyncio.sleep(0)  # the other tasks start meanwhile
 
         return SimpleNamespace(run=run, pace=SimpleNamespace(trucks=8))
 
     @asynccontextmanager
     async def demonstration(*_, validators, **__):
         started.append(validators)
-        yield SimpleNamespace(clients={}, traffic=task("traffic"), scenario=without_lanes, running=None)
+        yield SimpleNamespace(
+            clients={}, traffic=task("traffic"), scenario=without_lanes, running=None, _bridge_processes=()
+        )
 
     monkeypatch.setattr(up, "demonstration", demonstration)
     monkeypatch.setattr(up, "write_contexts", lambda *_: "contexts")
+    monkeypatch.setattr(up, "report_ended_servers", lambda *_: asyncio.sleep(0))
     monkeypatch.setattr(up, "Clerks", lambda *_: task("clerks"))
     result = run_command("up", *options)
     assert (result.exit_code, started) == (0, expected), result.output
