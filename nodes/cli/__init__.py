@@ -130,6 +130,8 @@ class _LazyGroup(OrderedGroup):
             except click.MissingParameter as error:
                 if error.ctx and error.param and error.param.opts[0] in VARIABLES and error.ctx.default_map is not None:
                     advice = "A context can supply it: see `comity context --help`."
+                    if error.param.opts[0] == "--policy":
+                        advice = f"Name the trust file that you got from a customs authority. {advice}"
                     raise click.MissingParameter(advice, error.ctx, error.param) from None
                 if error.param and error.param.metavar == "ARCHIVE":
                     advice = "`comity export` downloads one. For live figures, open the address from `comity console`."

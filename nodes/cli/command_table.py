@@ -16,6 +16,7 @@ class CommandEntry(NamedTuple):
 
 # What `comity --help` begins with.
 FIRST_COMMANDS: Final = {
+    "newcomer": ("demo", "up"),
     "everybody": ("context add", "context use", "queue", "find"),
     "carrier": ("movement request", "movement list", "movement certificate"),
     "declarant": ("import", "declaration list", "declaration show"),

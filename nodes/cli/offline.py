@@ -163,6 +163,7 @@ def policy_option(command: F) -> F:
     """Add the required option `--policy`."""
     return click.option(
         "--policy",
+        "--trust",
         "policy_path",
         required=True,
         type=click.Path(path_type=Path, dir_okay=False),

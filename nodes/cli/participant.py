@@ -271,6 +271,7 @@ def _result(result: Any, raw: bytes) -> dict[str, Any]:
 )
 @click.option(
     "--policy",
+    "--trust",
     "policy_path",
     type=click.Path(path_type=Path, dir_okay=False),
     help="Policy file: the keys that you trust.",

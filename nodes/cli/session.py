@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 policy_option = click.option(
-    "--policy", "policy_path", type=FILE, help="Policy file, to verify the keys that files are sealed to."
+    "--policy", "--trust", "policy_path", type=FILE, help="Policy file, to verify the keys that files are sealed to."
 )
 
 

@@ -26,7 +26,7 @@ def proof(tmp_path: Path) -> Path:
 
 
 def test_a_valid_proof_exits_with_0_and_says_what_was_not_checked(proof: Path) -> None:
-    result = run_command("verify", proof, "--policy", proof.with_suffix(".policy"))
+    result = run_command("verify", proof, "--policy", proof.with_suffix(".policy"), "--verbose")
     assert result.exit_code == EXIT_OK
     assert "holds" in result.output
     assert "not checked:" in result.output

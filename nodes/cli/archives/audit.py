@@ -87,7 +87,9 @@ class _Result:
 
 @click.command()
 @click.argument("directory", metavar="ARCHIVE", type=_folder)
-@click.option("--policy", "policy_path", required=True, type=_file, help="Policy file: the keys that you trust.")
+@click.option(
+    "--policy", "--trust", "policy_path", required=True, type=_file, help="Policy file: the keys that you trust."
+)
 @genesis_option
 @click.option(
     "--jobs",

@@ -49,6 +49,7 @@ MAX_RESULTS = 100_000
 )
 @click.option(
     "--policy",
+    "--trust",
     "policy_path",
     type=click.Path(path_type=Path, dir_okay=False),
     help="With --archive: the policy file with the keys that you trust.",

@@ -58,7 +58,11 @@ class _DraftOptions:
 @click.argument("directory", required=False, type=click.Path(path_type=Path, file_okay=False))
 @gateway_option(required=False)
 @click.option(
-    "--policy", "policy_path", type=_path, help="Your trust file, or a plain policy. Required with DIRECTORY."
+    "--policy",
+    "--trust",
+    "policy_path",
+    type=_path,
+    help="Your trust file, or a plain policy. Required with DIRECTORY.",
 )
 @click.option(
     "--format",

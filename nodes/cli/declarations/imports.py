@@ -224,7 +224,11 @@ class _Arguments:
 @click.option("--key", type=KEY, help="Private key: sign the payloads that are ready; with --as and --out.")
 @click.option("--as", "iss", metavar="ID", help="Participant that signs: the declarant.")
 @click.option(
-    "--policy", "policy_path", type=_path, help="Policy file: seal to the keys that --submit's gateway proves."
+    "--policy",
+    "--trust",
+    "policy_path",
+    type=_path,
+    help="Policy file: seal to the keys that --submit's gateway proves.",
 )
 @click.option(
     "--seal-to",

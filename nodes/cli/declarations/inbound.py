@@ -69,6 +69,7 @@ def _finish(recorder: Recorder, as_json: bool) -> None:
 @click.option("--number", help="The customs number of the declaration, if neither it nor a receipt has one.")
 @click.option(
     "--policy",
+    "--trust",
     "policy_path",
     type=click.Path(path_type=Path, dir_okay=False),
     help="Policy or trust file, to verify the keys that values are sealed to. Needed for a declaration with values.",

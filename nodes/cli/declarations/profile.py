@@ -35,7 +35,7 @@ _path = click.Path(path_type=Path, dir_okay=False)
 )
 @gateway_option(required=False)
 @click.option("--archive", type=click.Path(path_type=Path, file_okay=False), help="Read the export from this archive.")
-@click.option("--policy", "policy_path", type=_path, help="Your trust file. Required with --archive.")
+@click.option("--policy", "--trust", "policy_path", type=_path, help="Your trust file. Required with --archive.")
 @click.option("--envelope-key", "envelope_keys", multiple=True, type=_path, help="Opens the sealed parties locally.")
 @click.option("--attachment", "attachments", multiple=True, type=_path, help="With --archive: envelope or goods list.")
 @tables_option

@@ -299,7 +299,9 @@ def _show_summary(shown: dict[str, Any], as_json: bool) -> None:
     help="The escort.position statement that names the batch.",
 )
 @click.option("--proof", "proof_path", type=FILE, help="That statement's proof, to check that it is on the ledger.")
-@click.option("--policy", "policy_path", type=FILE, help="Policy file: the keys that you trust; with --proof.")
+@click.option(
+    "--policy", "--trust", "policy_path", type=FILE, help="Policy file: the keys that you trust; with --proof."
+)
 @click.option(
     "--plan",
     "plan_path",

@@ -42,7 +42,12 @@ _T = TypeVar("_T")
 
 _about = click.option("--about", "ucr", required=True, metavar="UCR", help="The declaration that it belongs to.")
 _policy = click.option(
-    "--policy", "policy_path", required=True, type=_FILE, help="Policy file, to verify the authorities' keys."
+    "--policy",
+    "--trust",
+    "policy_path",
+    required=True,
+    type=_FILE,
+    help="Policy file, to verify the authorities' keys.",
 )
 _declarant_key = click.option(
     "--declarant-key",

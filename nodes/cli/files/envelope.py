@@ -104,7 +104,9 @@ def envelope_publish_key(
 @envelope.command("keys")
 @gateway_option()
 @signer_options
-@click.option("--policy", "policy_path", type=FILE, help="Policy file: verify each key with it; needs --as and --key.")
+@click.option(
+    "--policy", "--trust", "policy_path", type=FILE, help="Policy file: verify each key with it; needs --as and --key."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the keys as JSON.")
 def envelope_keys(
     gateway: str, participant_id: str | None, key: KeyLocation | None, policy_path: Path | None, as_json: bool
@@ -141,7 +143,9 @@ def envelope_keys(
 )
 @click.option("--gateway", metavar="URL", help="Gateway to fetch the authorities' keys from.")
 @ledger_option
-@click.option("--policy", "policy_path", type=FILE, help="Policy file, to check those keys against the ledger.")
+@click.option(
+    "--policy", "--trust", "policy_path", type=FILE, help="Policy file, to check those keys against the ledger."
+)
 @signer_options
 @click.option(
     "--seal-to",
@@ -465,7 +469,9 @@ def disclosure_new(
 
 @disclosure.command("verify")
 @click.argument("file", type=FILE)
-@click.option("--policy", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust.")
+@click.option(
+    "--policy", "--trust", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the checks and the fields as JSON.")
 def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
     """Verify disclosed fields offline: the statement's proof, and that each field is the one that was signed.

@@ -13,6 +13,8 @@ class Example(NamedTuple):
 
 
 EXAMPLES: Final = {
+    "demo": Example("run a short corridor once, and keep its proofs in the folder out", "--short --out out"),
+    "up": Example("start a practice network that you can resume later", "--keep practice --history 2"),
     "context add": Example(
         "save a carrier's settings under the name work",
         "work --gateway https://gateway.example\n--as kz/your-firm --key carrier.key --policy kz-kgd.trust",

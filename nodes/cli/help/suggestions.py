@@ -78,6 +78,8 @@ def advice(ctx: click.Context, args: list[str]) -> str:
     """Return the text that follows the error about the unknown command `args[0]`."""
     if args[0] == "version":
         return " Did you mean --version?"
+    if args[0] == "down" and ctx.parent is None:
+        return " To end `comity up` and its servers, press Ctrl-C in its terminal, or close that terminal."
     root = ctx.find_root()
     unknown = _words(args[0][:40])
     following = takewhile(re.compile(r"[a-z][a-z_-]{1,30}").fullmatch, args[1:3])

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 import click
 
 from comity._api.documents.assessment_text import Answer
-from comity._api.messages.formatting import translate
+from comity._api.messages.formatting import labelled, translate
+from comity._contracts.proofs.retired_keys import NOT_CHECKED, PASS_NOT_CHECKED
 from comity._contracts.proofs.verifier_types import Verification
 from comity._ledger.safe_text import escape_controls
 
@@ -27,27 +28,38 @@ def echo_answer(answer: Answer) -> None:
         click.echo(f"    - {plain(line)}")
 
 
+def echo_backdating_risk(found: Verification, language: str) -> None:
+    """Warn if retired keys signed the file. Unlike the other limits of a proof, this one is particular to the file."""
+    for limit, code in ((NOT_CHECKED, "check.not.backdated"), (PASS_NOT_CHECKED, "check.not.backdated_pass")):
+        if found.assessment.authentic and any(limit in line for line in found.not_checked):
+            warning = labelled(language, translate(language, "verify.notChecked"), translate(language, code))
+            click.secho(f"\n  {warning}", fg="yellow")
+
+
 def echo_proven_boxes(found: Verification, language: str) -> None:
     """Print what the pages of a PDF must say."""
     from comity._api.documents.certificates.boxes import proven_boxes
     from comity._api.documents.certificates.field_text import field_text
 
-    click.secho(f"\n  {translate(language, 'verify.pageNotChecked')}", fg="yellow", bold=True)
     proven = proven_boxes(found, language)
-    scope = translate(language, "verify.onlyMovements", mrns=", ".join(proven))
-    click.secho(f"  {scope}", fg="yellow", bold=True)
-    click.secho(f"\n  {translate(language, f'box.verdict.{found.assessment.in_order}')}", bold=True)
+    click.secho(f"\n  {translate(language, 'answer.boxes', mrns=', '.join(proven))}", bold=True)
     for mrn, boxes in proven.items():
-        click.echo(f"  {translate(language, 'box.number')} {mrn}")
+        if len(proven) > 1:
+            click.echo(f"  {translate(language, 'box.number')} {mrn}")
         for box in boxes:
-            click.echo(f"  {box.number:>2} {box.label}")
-            for row in filter(None, (box.headings, *box.rows)):
-                cells = (plain(cell.replace("\n", ", ")) for cell in row if cell)
-                click.echo(f"       {' | '.join(cells)}")
+            rows = [_row_text(row) for row in (box.headings, *box.rows) if row]
+            if len(rows) == 1:
+                click.echo(f"  {box.number:>2} {plain(labelled(language, box.label, rows[0]))}")
+            else:
+                click.echo("\n       ".join((f"  {box.number:>2} {box.label}", *rows)))
     for field in found.facts["disclosed"]:
         if field["in_force"]:
             text = field_text(field["name"], field["value"], language)
             click.echo(plain(f"  {translate(language, 'paper.disclosed')}, {field['ucr']}, {text}"))
+
+
+def _row_text(cells: Iterable[str]) -> str:
+    return " | ".join(plain(cell.replace("\n", ", ")) for cell in cells if cell)
 
 
 def echo_fields(fields: Mapping[str, Any], language: str = "en") -> None:

@@ -42,7 +42,9 @@ def crossing() -> None:
 @click.argument("archive", required=False, type=click.Path(path_type=Path, file_okay=False))
 @gateway_option(required=False)
 @click.option("--movement", "mrn", required=True, metavar="MRN", help="The movement's number.")
-@click.option("--policy", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust.")
+@click.option(
+    "--policy", "--trust", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust."
+)
 @click.option("--out", required=True, type=FILE, help="File to write the certificate to; NAME.pdf prints it.")
 @click.option(
     "--without-declarations",
@@ -152,7 +154,9 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
 
 @crossing.command("pdf")
 @click.argument("file", type=FILE)
-@click.option("--policy", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust.")
+@click.option(
+    "--policy", "--trust", "policy_path", required=True, type=FILE, help="Policy file: the keys that you trust."
+)
 @click.option("--out", required=True, type=FILE, help="File to write the PDF to.")
 @printing.disclosure_option
 @printing.language_option

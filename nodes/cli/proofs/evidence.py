@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 _file = click.Path(path_type=Path, dir_okay=False)
 _policies = click.option(
     "--policy",
+    "--trust",
     "policy_paths",
     required=True,
     multiple=True,

@@ -23,6 +23,7 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 _FILE_MODE = 0o600
 _policies_option = click.option(
     "--policy",
+    "--trust",
     "policy_paths",
     required=True,
     multiple=True,

@@ -6,7 +6,6 @@ The light install is enough.
 from __future__ import annotations
 
 import json
-import sys
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
@@ -32,18 +31,21 @@ from comity._nodes.cli.offline import (
 )
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity._nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity._contracts.proofs.file_verifier import FileKind
     from comity._contracts.proofs.verifier_types import Context, Source, Verification
 
 _START_BYTES = 64
+_ZIP_START = b"PK\x03\x04"
 
 
 @click.command()
-@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path, dir_okay=False))
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path))
 @click.option(
     "--policy",
+    "--trust",
     "policy_path",
     required=True,
     multiple=True,
@@ -79,8 +81,8 @@ _START_BYTES = 64
 )
 @click.option(
     "--verbose/--brief",
-    default=None,
-    help="Also print the checks that passed, and what such a file cannot prove. Default: brief only in a terminal.",
+    default=False,
+    help="Also print the checks that passed, and what such a file cannot prove.",
 )
 @click.option(
     "--language",
@@ -103,8 +105,8 @@ def verify(
 ) -> None:
     """Say whether files are authentic, in order and current.
 
-    A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints what
-    it is about, the three answers, and each check that fails. Only --against uses a network.
+    A FILE may be a crossing certificate, journey, proof, receipt, pass, disclosure or evidence. The command prints the
+    three answers with their remarks, what the file is about, and each check that fails. Only --against uses a network.
 
     Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
@@ -116,6 +118,9 @@ def verify(
     """
     from comity._contracts.proofs.verifier_types import Context, SourceUnavailable
 
+    for folder in filter(Path.is_dir, files):
+        audit = command("audit", folder, "--policy", "TRUST_FILE")
+        stop(f"{folder}: is a folder. Name the files in it, or check an archive with: {audit}", EXIT_USAGE)
     if statement_path is not None and len(files) > 1:
         stop("--statement can be used with only one FILE", EXIT_USAGE)
     locations = (against,) if isinstance(against, str) else against or ()
@@ -135,8 +140,7 @@ def verify(
     if max_age_s is not None:
         for _, each in found:
             _refuse_old_answers(each, at_s - max_age_s)
-    # Scripts may search the lines of the checks, so piped output keeps them.
-    report(found, as_json, required, verbose=not sys.stdout.isatty() if verbose is None else verbose, language=language)
+    report(found, as_json, required, verbose=bool(verbose), language=language)
 
 
 def _verify_one(file: Path, statement_path: Path | None, context: Context) -> Verification:
@@ -158,6 +162,8 @@ def _read(file: Path) -> bytes:
         if file.is_file():
             with file.open("rb") as opened:
                 start = opened.read(_START_BYTES)
+                if start.startswith(_ZIP_START):  # a gateway serves its archive as one
+                    click.echo(f"note: if {file} is a ledger's archive, unpack it and run `comity audit`", err=True)
                 for kind in KINDS:
                     if kind.name == "pdf" and kind.sniff(start):  # a large scan is no usage error
                         return start + opened.read(kind.max_bytes)
@@ -190,6 +196,7 @@ def report(
     language: str = "en",
 ) -> None:
     """Print the verification results. Exit with 0 only if all checks pass and each `required` answer is yes."""
+    from comity._api.messages.formatting import translate
     from comity._contracts.proofs.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
@@ -207,7 +214,7 @@ def report(
             lines = map(escape_controls, limits or ["whatever depends on a check that fails"])
             click.echo("\n  ".join(("not checked:", *lines)))
         else:
-            click.echo("Add --verbose for every check, and for what such a file cannot prove.")
+            click.echo(translate(language, "answer.add_verbose"))
         failed = [check for _, each in found for check in each.checks if check.code in _MISSING_SIGNER_CODES]
         if failed and not any(_has_advice(check.detail) for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
@@ -228,24 +235,37 @@ def report(
 
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
     from comity._api.documents.assessment_text import answers, lead
-    from comity._nodes.cli.proofs.answers import echo_answer, echo_fields, echo_proven_boxes, plain
+    from comity._api.messages.formatting import translate
+    from comity._nodes.cli.proofs.answers import (
+        echo_answer,
+        echo_backdating_risk,
+        echo_fields,
+        echo_proven_boxes,
+        plain,
+    )
 
     # At a gate, the only question is whether the truck may pass now.
     at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
     click.echo(f"{escape_controls(str(file))}: {found.kind}{at_gate}")
-    for line in lead(found.assessment, language):
-        click.echo(f"  {plain(line)}")
-    click.echo()
     for answer in answers(found.assessment, language, is_known_kind=found.kind != "unknown"):
         echo_answer(answer)
     for each in found.assessment.comparisons:
         age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
-        click.echo(f"    age of the last entry at {escape_controls(each.source)}: {age}")
-    if found.assessment.pdf and found.assessment.authentic:
+        click.echo(f"    {plain(translate(language, 'answer.source_age', source=each.source, age=str(age)))}")
+    has_boxes = bool(found.assessment.pdf) and found.assessment.authentic
+    # The boxes say the same as these sentences.
+    sentences = lead(found.assessment, language) if verbose or not has_boxes else []
+    if sentences:
+        click.echo()
+    for line in sentences:
+        click.echo(f"  {plain(line)}")
+    if has_boxes:
         echo_proven_boxes(found, language)
+    if not verbose:
+        echo_backdating_risk(found, language)
     checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
     if checks:
-        click.echo("\n  checks:")
+        click.echo(f"\n  {translate(language, 'answer.checks')}")
     for check in checks:
         click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")
     if found.kind == "disclosure":  # its summary has the values as they are stored

@@ -194,7 +194,9 @@ def _unconfirmed(place: Path | SharedState) -> str | None:
 @backup.command("archive")
 @_directory_argument
 @_config_option
-@click.option("--policy", "policy_path", type=_FILE, help="Your trust file. Default: `policy` in gateway.toml.")
+@click.option(
+    "--policy", "--trust", "policy_path", type=_FILE, help="Your trust file. Default: `policy` in gateway.toml."
+)
 @gateway_option(required=False)
 @click.option("--fallback-gateway", "fallbacks", multiple=True, metavar="URL", help="Read here if it is not ready.")
 @signer_options

@@ -176,3 +176,8 @@ def test_the_help_of_every_option_says_more_than_its_name():
                 if repeats_name or len(text.split()) < 3:
                     empty.append(f"{path} {option.opts[0]}: {text}")
     assert empty == []
+
+
+def test_the_help_begins_with_the_demo_and_down_says_how_to_end_it():
+    assert run_command("--help").stdout.partition("Start here:\n")[2].splitlines()[0].endswith("demo, up")
+    assert "Ctrl-C" in run_command("down", status=2).stderr

@@ -43,12 +43,16 @@ def command(tmp_path):
     return verify
 
 
-@pytest.mark.parametrize("language", ["en", "ru", "zh"])
+@pytest.mark.parametrize("language", ["en", "ru", "kk", "zh"])
 def test_a_forged_page_gets_the_true_buyer_mass_and_verdict(command, language):
-    shown = command(forged(), "--language", language, "--brief").output
-    _, boxes = shown.split(translate(language, "verify.pageNotChecked"))
-    for text in (SELLER, BUYER, mass(30_000_000, language).replace("\xa0", " "), translate(language, "box.verdict.no")):
+    shown = command(forged(), "--language", language).output
+    answers, boxes = shown.split(translate(language, "answer.boxes", mrns=sale().mrn))
+    for text in (SELLER, BUYER, mass(30_000_000, language).replace("\xa0", " ")):
         assert text in boxes
+    assert translate(language, "answer.in_order.no") in answers
+    assert translate(language, "answer.authentic.attached") in answers.splitlines()[1]
+    assert translate(language, "box.verdict.no") not in boxes
+    assert boxes.endswith(f"{translate(language, 'answer.add_verbose')}\n")
     assert translate(language, "answer.authentic.yes") not in shown
 
 
@@ -56,7 +60,13 @@ def test_a_merged_pdf_names_the_only_movement_that_it_proves(command, tmp_path):
     post = WitnessedPost()
     (tmp_path / "other.pdf").write_bytes(certificate_pdf(POLICY, post.certificate(post.crossing()), annex=False))
     merged = rewritten(tmp_path, ("--pages", "in.pdf", "other.pdf", "--"))
-    assert translate("en", "verify.onlyMovements", mrns=sale().mrn) in command(merged, "--brief").output
+    assert translate("en", "answer.boxes", mrns=sale().mrn) in command(merged).output
+
+
+def test_the_visible_page_gets_one_warning_and_no_passed_check_is_listed(command):
+    shown = command(true_pdf()).output
+    assert (shown.count("visible page"), " holds " in shown) == (1, False)
+    assert " holds " in command(true_pdf(), "--verbose").output
 
 
 def test_padding_is_no_damage():

@@ -1,6 +1,7 @@
 """`comity verify` prints the three answers, and stops a program on bad news only if asked to."""
 
 import json
+import zipfile
 
 import pytest
 
@@ -50,6 +51,28 @@ def test_a_withdrawal_is_printed_above_the_checks(verify):
 def test_a_brief_verdict_fits_on_half_a_screen_and_keeps_the_bad_news(verify):
     assert len(verify("yes", "--brief").stdout.splitlines()) <= 14 < len(verify("yes", "--verbose").stdout.splitlines())
     assert "Recognition withdrawn" in verify("no", "--brief").stdout
+
+
+def test_the_answers_come_first_also_in_a_pipe(verify):
+    shown = verify("yes").stdout
+    assert shown.splitlines()[1].startswith("  Authentic: Yes.")
+    assert shown == verify("yes", "--brief").stdout
+
+
+def test_a_reader_without_a_context_is_asked_for_the_trust_file_and_may_call_it_so(verify, tmp_path):
+    assert "Name the trust file" in run_command("verify", tmp_path / "yes", status=2).stderr
+    named = run_command("verify", tmp_path / "yes", "--trust", tmp_path / "border.policy", status=0)
+    assert named.stdout == verify("yes").stdout
+
+
+def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
+    (tmp_path / "archive").mkdir()
+    folder = verify("archive")
+    assert (folder.exit_code, f"comity audit {tmp_path / 'archive'}" in folder.stderr) == (2, True)
+    with zipfile.ZipFile(tmp_path / "archive.zip", "w") as packed:
+        packed.writestr("checkpoint", "")
+    zipped = verify("archive.zip")
+    assert (zipped.exit_code, "comity audit" in zipped.stderr) == (1, True)
 
 
 def test_current_cannot_be_required_without_a_source(verify):

@@ -42,7 +42,7 @@ def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install
     assert "is discharged; custody has been with cn-gacc" in done.stdout
     assert "In order:  NOT SHOWN." in done.stdout
     assert out.stat().st_mode & 0o077 == 0
-    verified = run_light("verify", out, *policy_of(archive))
+    verified = run_light("verify", out, *policy_of(archive), "--verbose")
     assert verified.returncode == EXIT_OK, verified.stdout
     for line in (
         "Authentic: Yes.",
@@ -72,7 +72,7 @@ def test_without_declarations_none_of_their_content_is_in_the_file(archive: Path
     arguments = ("--movement", c.MRN, *policy_of(archive), "--out", out, "--without-declarations")
     assert run_command("crossing", "make", archive, *arguments).exit_code == EXIT_OK
     assert b"Tacheng" not in out.read_bytes()
-    result = run_command("verify", out, *policy_of(archive))
+    result = run_command("verify", out, *policy_of(archive), "--verbose")
     assert result.exit_code == EXIT_OK
     assert f"declarations {c.UCR}" in result.output
 
