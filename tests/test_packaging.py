@@ -177,3 +177,17 @@ def install(folder: Path, *extras: str) -> Path:
     programs = installed.empty_environment(folder / "env", *extras)
     installed.pip(programs, "install", f"comity[{','.join(extras)}] @ {wheel.as_uri()}")
     return programs
+
+
+def test_the_installed_wheel_has_the_api_page_with_its_viewer_and_licences(tmp_path: Path) -> None:
+    install(tmp_path)
+    (installed,) = tmp_path.glob("env/lib/*/site-packages/comity/_api/docs")
+    for name in (
+        "index.html",
+        "page.js",
+        "style.css",
+        "vendor/swagger-ui.js",
+        "vendor/swagger-ui.css",
+        "vendor/LICENSES.txt",
+    ):
+        assert (installed / name).read_bytes() == (ROOT / "api/docs" / name).read_bytes()

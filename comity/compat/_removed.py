@@ -37,6 +37,20 @@ def mass_in(line: bytes, value: str = "Gross") -> int | None:
     return found.mass_g if found is not None and found.which in ("", {"Gross": "GS", "Net": "NT"}[value]) else None
 
 
+def render_api_docs(document: dict[str, Any]) -> str:
+    """Return an HTML page that lists the operations of an OpenAPI description."""
+    from html import escape
+
+    sections = (
+        f"<h2>{method.upper()} {escape(path)}</h2>"
+        f"<p>{escape(each.get('summary', ''))}. {escape(each.get('description', ''))}</p>"
+        for path, operations in document["paths"].items()
+        for method, each in operations.items()
+    )
+    title = escape(document["info"]["title"])
+    return f"<!doctype html><meta charset=utf-8><title>{title}</title><h1>{title}</h1>{''.join(sections)}"
+
+
 class ReportWords:
     """The texts of the audit's report in one language, by their English wording."""
 

@@ -745,7 +745,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "identified": "validate_identifier",
     },
     "_api.gateway.routes.pages.console": {
-        "described": "render_api_docs",
+        "described": "compat._removed:render_api_docs",
+        "get_docs": "_api.gateway.routes.pages.api_page:get_docs",
+        "render_api_docs": "compat._removed:render_api_docs",
     },
     "_api.gateway.routes.network.enrolments": {
         "ask_to_be_enrolled": "request_enrolment",

@@ -68,7 +68,18 @@ const ofVerifier = {
   "pdf-lib.d.ts": `export * from "${PDF_LIB}";\n`,
 };
 
+const SWAGGER = "swagger-ui-dist";
+const ofApiPage = {
+  // The last file has the notices of the libraries in its bundle.
+  "LICENSES.txt": ["LICENSE", "NOTICE", "swagger-ui-bundle.js.LICENSE.txt"]
+    .map((file) => licence(SWAGGER, file))
+    .join("\n"),
+  "swagger-ui.js": text(`${SWAGGER}/swagger-ui-bundle.js`),
+  "swagger-ui.css": text(`${SWAGGER}/swagger-ui.css`).replace(/\/\*# sourceMappingURL=.*/, ""),
+};
+
 copy("api/console/vendor", files);
+copy("api/docs/vendor", ofApiPage);
 copy("api/verify/vendor", ofVerifier);
 
 function copy(path, files) {

@@ -35,7 +35,7 @@ from comity._api.gateway.routes.log import browser as _log_browser
 from comity._api.gateway.routes.log import events, evidence, log, statements
 from comity._api.gateway.routes.network import enrolment_lists as _enrolment_lists
 from comity._api.gateway.routes.network import enrolments, governance, membership, reference, status
-from comity._api.gateway.routes.pages import console, verify
+from comity._api.gateway.routes.pages import api_page, console, verify
 from comity._api.gateway.routes.proofs import bundles as _bundles
 from comity._api.gateway.routes.proofs import certificates, lanes, proofs
 from comity._api.gateway.routes.proofs import freshness as _freshness
@@ -116,6 +116,7 @@ ROUTES = (
     gates,
     lanes,
     verify,
+    api_page,
     console,
 )
 ALL_ROUTES = [route for module in ROUTES for route in module.router.routes if isinstance(route, Route)]
@@ -235,7 +236,7 @@ def create_app(gateway: Gateway) -> FastAPI:
         title="Comity gateway",
         version=API_VERSION,
         description=DESCRIPTION,
-        # FastAPI's pages load scripts from a public CDN; `/docs` is our own (`api.gateway.routes.pages.console`).
+        # FastAPI's pages load scripts from a public CDN; `/docs` is our own (`api.gateway.routes.pages.api_page`).
         docs_url=None,
         redoc_url=None,
         openapi_url="/openapi.json",

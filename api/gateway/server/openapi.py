@@ -16,12 +16,34 @@ from comity._contracts.reference.view_schemas import REFERENCE, view_schemas
 _BYTES = "(Hex only in JSON: in the CBOR that you sign, it is a byte string.)"
 # Generators read a bound as a double, which rounds 2^63 - 1 up to a number that does not fit 64 bits.
 _LARGEST_BOUND = 2**53
+# The tags of the operations, in the order in which a viewer shows them. Generators name their classes after them.
+_GROUPS = {
+    "statements": "Send signed statements, try them first, and read them back.",
+    "records": "Declarations, movements, official documents and participants, and what waits for the caller.",
+    "events": "Follow the ledger as statements become final.",
+    "proofs": "Files that prove a statement or a record's state to somebody who has only the trust file.",
+    "formats": "Crossing certificates, national declarations, EPCIS and WCO messages.",
+    "attachments": "Photos, documents and sealed fields. The ledger has only their hashes.",
+    "gates": "What lanes report and ask, and the orders of officers.",
+    "contracts": "Payload schemas, outcomes, and the records of any contract.",
+    "reference": "Places and goods codes.",
+    "statistics": "Crossing times, traffic and trade.",
+    "enrolments": "Ask for a key to be enrolled, and review such requests.",
+    "governance": "The parameters and the corridor that both authorities have agreed on.",
+    "log": "Checkpoints, tiles, archives and the trust file, for auditors and mirrors.",
+    "evidence": "Signatures that contradict each other.",
+    "membership": "The validators of the network.",
+    "status": "The health of this gateway and of the network.",
+    "verify": "The verifier that runs in a browser.",
+    "console": "The web console.",
+}
 
 
 def complete(description: dict[str, Any], routes: Iterable[BaseRoute]) -> dict[str, Any]:
     """Return the description with its security scheme, and with the schemas of problems, records and payloads."""
     components = description["components"]
     components["securitySchemes"] = {"participant": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}}
+    description["tags"] = [{"name": name, "description": text} for name, text in _GROUPS.items()]
     declared = {route.operation_id: route.responses for route in routes if isinstance(route, APIRoute)}
     for path in description["paths"].values():
         for operation in path.values():

@@ -105,6 +105,7 @@ def _of_everybody() -> Iterator[Question]:
         "/readyz",
         "/openapi.json",
         "/docs",
+        "/docs/page.js",
         "/verify",
         "/verify/",
         "/",

@@ -140,7 +140,7 @@ async def test_the_description_is_served(running: Running) -> None:
 async def test_no_page_is_served_that_would_load_scripts_from_elsewhere(running: Running) -> None:
     for path in ("/redoc", "/docs/oauth2-redirect"):
         assert (await running.http.get(path)).status_code == 404, path
-    assert "<script" not in (await running.http.get("/docs")).text
+    assert re.findall(r"<script[^>]*>", (await running.http.get("/docs")).text) == ['<script defer src="docs/page.js">']
 
 
 async def test_metrics_are_served_only_at_their_own_address(running: Running) -> None:

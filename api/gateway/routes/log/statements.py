@@ -61,6 +61,10 @@ _BODY: dict[str, Any] = {
         },
     }
 }
+_WAIT = (
+    "When to answer. `committed`: the statement is on the disks of both authorities. `final`: both have also executed "
+    "and cosigned it, so that its proof can be fetched."
+)
 _SUBMIT_PROBLEMS = (
     "malformed_cbor",
     "non_canonical_cbor",
@@ -170,7 +174,7 @@ def statement_id_of(text: str) -> bytes:
 async def submit_statements(
     request: Request,
     gateway: GatewayDep,
-    wait: Annotated[Literal["committed", "final"], Query(description="What to wait for.")] = "committed",
+    wait: Annotated[Literal["committed", "final"], Query(description=_WAIT)] = "committed",
     timeout_ms: Annotated[int | None, Query(ge=1, le=TIMEOUT_MAX_MS, description="How long to wait at most.")] = None,
 ) -> Response:
     limits = gateway.config.limits

@@ -7,12 +7,10 @@ The page calls the same API as any program, with a token signed by the user's ke
 from __future__ import annotations
 
 import json
-from html import escape
-from typing import Annotated, Any
+from typing import Annotated
 
 from fastapi import APIRouter, Path, Request
-from fastapi.responses import HTMLResponse, RedirectResponse, Response
-from markdown_it import MarkdownIt
+from fastapi.responses import RedirectResponse, Response
 
 from comity._api.gateway.routes.common import GatewayDep, problems
 from comity._api.gateway.routes.pages.static import (
@@ -36,11 +34,6 @@ HEADERS = {
     "Cache-Control": "no-cache",
 }
 _COUNTRY_NAMES = "country-names.js"
-_DOCS_POLICY = (
-    "default-src 'none'; style-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-)
-# OpenAPI descriptions are CommonMark. HTML in them stays text.
-_MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
 
 router = APIRouter(tags=["console"])
 
@@ -81,34 +74,3 @@ async def get_console(
     if name == SPELLINGS_FILE:
         pages = {name: spellings_module(gateway.code_tables)}
     return page_response(request, pages, name, {**HEADERS, "Content-Security-Policy": policy})
-
-
-@router.get("/docs", include_in_schema=False)
-async def get_docs(request: Request) -> Response:
-    """Return the API description as an HTML page that loads nothing from other sites."""
-    headers = {**HEADERS, "Content-Security-Policy": _DOCS_POLICY}
-    return HTMLResponse(render_api_docs(request.app.openapi()), headers=headers)
-
-
-def render_api_docs(document: dict[str, Any]) -> str:
-    """Render the operations of an OpenAPI description as an HTML page."""
-    sections = []
-    for path, operations in document["paths"].items():
-        for method, operation in operations.items():
-            parameters = "".join(
-                f"<dt><code>{escape(each['name'])}</code></dt><dd>{_MARKDOWN.render(each.get('description', ''))}</dd>"
-                for each in operation.get("parameters", ())
-            )
-            sections.append(
-                f"<h2>{method.upper()} {escape(path)}</h2>"
-                f"<p>{_MARKDOWN.renderInline(operation.get('summary', ''))}.</p>"
-                f"{_MARKDOWN.render(operation.get('description', ''))}<dl>{parameters}</dl>"
-            )
-    title = escape(document["info"]["title"])
-    about = _MARKDOWN.render(document["info"]["description"])
-    return (
-        f'<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width">'
-        f"<title>{title}</title><link rel=stylesheet href=console/styles/base.css>"
-        f"<main class=prose><h1>{title}</h1>{about}"
-        f"<p>For programs: <a href=openapi.json>openapi.json</a></p>{''.join(sections)}</main></html>"
-    )

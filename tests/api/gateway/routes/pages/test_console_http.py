@@ -56,12 +56,6 @@ async def test_the_root_path_redirects_a_browser_to_the_console(running: Running
     assert (answer.status_code, answer.headers["location"]) == (307, "console/")
     program = await running.http.get("/")
     assert (program.status_code, "/openapi.json" in program.json()["detail"]) == (404, True)
-    described = await running.http.get("/docs")
-    assert described.headers["content-type"].startswith("text/html")
-    assert "GET /v1/work" in described.text
-    assert "<strong>Send.</strong>" in described.text
-    assert not re.search(r"`|\*\*", described.text)
-    assert not re.search(r'(?:src|href)="?https?://', described.text)
 
 
 async def test_the_console_gets_the_authoritys_own_names_of_countries(running: Running) -> None:
