@@ -100,7 +100,7 @@ def test_a_valid_identifier_is_its_own_canonical_text(parse: Callable[[str], obj
         (i.parse_vehicle, "fleet/", 7, "a fleet id"),
         (i.parse_participant_id, "-kz", 1, "a-z or 0-9"),
         (i.parse_participant_id, "kz/Truck", 4, "a-z"),
-        (i.parse_country, "kz", 1, "a letter"),
+        (i.parse_country, "kz", 1, "a capital letter"),
         (i.parse_date, "2025-02-30", 1, "a date that exists"),
         (i.parse_date, "2025-2-30", 7, "a digit"),
         (i.parse_seal_class, "X", 1, "I (indicative), S (security) or H (high security)"),
