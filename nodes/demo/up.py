@@ -268,7 +268,12 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
     """
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
     root.mkdir(parents=True, exist_ok=True)
-    serving = asyncio.create_task(_serve(root, options, say))
+
+    def say_until_stopped(line: str) -> None:
+        if not stop.is_set():  # cancelled trips would report that they no longer wait
+            say(line)
+
+    serving = asyncio.create_task(_serve(root, options, say_until_stopped))
     stopped = asyncio.create_task(stop.wait())
     try:
         await asyncio.wait([serving, stopped], return_when=asyncio.FIRST_COMPLETED)
