@@ -23,7 +23,7 @@ class ChainedLedger(Ledger):
         self.book = IndexedLedger(contracts=default_versions())
         self.state, self.now_ms = _State(self.book.chain), self.book.time_ms + 1000
         self._numbers, self._keys, self._steps = itertools.count(1), {}, {}
-        self.index, self.is_down, self._decoded = defaultdict(dict), False, {}
+        self.mentions, self.is_down, self._decoded = defaultdict(dict), False, {}
 
     height = property(lambda self: self.book.chain.height)
 
@@ -38,7 +38,7 @@ class ChainedLedger(Ledger):
         if outcome is Outcome.ACCEPTED:
             book.block([self.last_statement], step_ms=0)
             for each in (*mentions(kind, subject, payload), OPEN) if kind.startswith("escort.") else ():
-                self.index[each][subject] = None
+                self.mentions[each][subject] = None
         return outcome
 
     def view(self, mrn):

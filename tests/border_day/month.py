@@ -93,14 +93,14 @@ class MonthLedger(ChainedBorder):
 
 
 class _LedgerForLanes:
-    """A lane's link means another `index` than the validator does."""
+    """The ledger as a lane's link reads it."""
 
     open_movements = Ledger.open_movements
     is_down = False
 
     def __init__(self, ledger):
         self._ledger = ledger
-        self.index = ledger.mentioned
+        self.mentions = ledger.mentioned
 
     def __getattr__(self, name):
         return getattr(self._ledger, name)

@@ -91,10 +91,11 @@ class PassGate(Gate):
     """`handed` has what an exit lane has given each truck to take along."""
 
     device = None
+    link_type = PassLink
 
     def start(self):
         if self.device is None:
-            self.link, self.handed = PassLink(self.ledger, self.who), {}
+            self.link, self.handed = self.link_type(self.ledger, self.who), {}
             key = PrivateKey.from_pem(c._pem(self.who))
             self.device = OnboardDevice(self.who, key, self.folder, clock_s=lambda: self.ledger.now_ms / 1000)
         parts = self.device, self.link, self.barrier, self.folder, POLICY

@@ -49,18 +49,18 @@ class Ledger(Border):
 
     def __init__(self, escort=None):
         super().__init__(escort or newest_versions()["escort"])
-        self.index, self.is_down, self._decoded = defaultdict(dict), False, {}
+        self.mentions, self.is_down, self._decoded = defaultdict(dict), False, {}
 
     def send(self, kind, who, subject, payload, **more):
         now_ms, outcome = self.now_ms, super().send(kind, who, subject, payload, **more)
         self.now_ms = now_ms + 10
         if outcome is Outcome.ACCEPTED and kind.startswith("escort."):
             for each in (*mentions(kind, subject, payload), OPEN):
-                self.index[each][subject] = None
+                self.mentions[each][subject] = None
         return outcome
 
     def open_movements(self):
-        planned = self.index[OPEN]
+        planned = self.mentions[OPEN]
         for mrn in [each for each in planned if self.movement(each).state in ("discharged", "refused")]:
             del planned[mrn]
         return [*map(self.movement, planned)]
@@ -139,7 +139,7 @@ class Link:
             yield row
 
     async def find(self, text, *, kind):
-        for mrn in filter(self._sees, reversed(self.ledger.index[kind, text])):
+        for mrn in filter(self._sees, reversed(self.ledger.mentions[kind, text])):
             yield {"contract": "escort", "subject": mrn, "state": self.ledger.movement(mrn).state}
 
 

@@ -44,7 +44,7 @@ class Queue:
         ledger, mrns, marks = _waiting_trucks(post, tuple(fleet.items()))
         self.is_offline = post == "offline"
         self.ledger = fork(ledger)
-        self.ledger.index = deepcopy(ledger.index)
+        self.ledger.mentions = deepcopy(ledger.mentions)
         self.ledger.recorded = set()
         self.mrns = dict(mrns)
         self.marks = deepcopy(marks)

@@ -22,8 +22,8 @@ from tests.ledger.corridor import ORIGIN
 
 
 class LocalPost:
-    def __init__(self, authority, portal):
-        self.border = ChainedBorder(8)
+    def __init__(self, authority, portal, border=None):
+        self.border = border or ChainedBorder(8)
         self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
         config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
@@ -92,8 +92,8 @@ class LocalPost:
 
 
 @contextmanager
-def local_post(authority="kz-kgd"):
+def local_post(authority="kz-kgd", border=None):
     with start_blocking_portal() as portal:
-        post = LocalPost(authority, portal)
+        post = LocalPost(authority, portal, border)
         yield post
         post.gateway.notices.close()

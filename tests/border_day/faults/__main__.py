@@ -4,6 +4,8 @@ import argparse
 import sys
 from collections import Counter
 
+from tests.border_day.faults.alarm_simulation import play_alarm
+from tests.border_day.faults.alarm_story import around_an_alarm
 from tests.border_day.faults.planted import BUGS, planted
 from tests.border_day.faults.simulation import play
 from tests.border_day.faults.story import DRAWS, shrink
@@ -29,12 +31,40 @@ def find_bugs(draw, seeds):
     return status
 
 
+def play_alarms(seeds, stories):
+    failures = 0
+    counts = Counter()
+    for seed in seeds:
+        played = play_alarm(around_an_alarm(seed))
+        counts["innocent trucks"] += len(played.stopped_needlessly)
+        counts["needless stops"] += sum(played.stopped_needlessly)
+        if played.violation and played.limit:
+            counts[f"times {played.limit}"] += 1
+        elif played.violation:
+            failures += 1
+            counts[f"times {played.violation.args[0]}"] += 1
+            played = shortest(played) if failures <= stories else played
+            log = played.log if failures <= stories else ()
+            print(f"{played.story}: {': '.join(played.violation.args)}", *log, sep="\n  ", flush=True)  # noqa: T201
+    print(*(f"{count} {what}" for what, count in counts.items()), sep="\n")  # noqa: T201
+    print(f"{failures} of {len(seeds)} seeds have failed")  # noqa: T201
+    return int(bool(failures))
+
+
+def shortest(played):
+    for simpler in map(play_alarm, played.story.simpler()):
+        if simpler.violation and not simpler.limit and simpler.violation.args[0] == played.violation.args[0]:
+            return shortest(simpler)
+    return played
+
+
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.border_day.faults", description=__doc__)
     parser.add_argument("--first", type=int, default=0, help="the first seed")
     parser.add_argument("--seeds", type=int, default=500)
     parser.add_argument("--stories", type=int, default=3, help="how many failures to shorten and tell")
     parser.add_argument("--bugs", action="store_true", help="plant each bug, and print the first seed that finds it")
+    parser.add_argument("--alarms", action="store_true", help="play the stories about closing an alarm instead")
     parser.add_argument(
         "--lanes",
         choices=DRAWS,
@@ -44,6 +74,8 @@ def main():
     given = parser.parse_args()
     seeds = range(given.first, given.first + given.seeds)
     draw = DRAWS[given.lanes]
+    if given.alarms:
+        return play_alarms(seeds, given.stories)
     if given.bugs:
         return find_bugs(draw, seeds)
     failures = 0

@@ -1,0 +1,197 @@
+"""Two real lanes of one side, their real gateway and the officer's commands, in one process and on the ledger's clock."""
+
+import asyncio
+import json
+import shutil
+from collections import defaultdict
+from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
+from types import SimpleNamespace
+from unittest import mock
+from urllib.parse import quote
+
+from structlog.testing import capture_logs
+
+from comity._api.bridge.health import DeviceHealth
+from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.client.exchange import ClientError, Unreachable
+from comity._nodes.cli.bridges import alarms
+from comity._nodes.cli.session import Session
+from tests.api.gateway.local_post_support import local_post
+from tests.border_day.outage import PassGate, PassLedger, PassLink
+from tests.border_day.post import ENTRY, EXIT
+from tests.commands import run_command
+from tests.contracts.escort.v4.post_support import CN, KZ, WHY, grams
+from tests.figures.ledger_support import ChainedBorder
+from tests.nodes.config.lane_config_support import written
+
+GATEWAY = ("--gateway", "http://127.0.0.1")  # never dialled
+
+
+class SharedLedger(PassLedger, ChainedBorder):
+    """The lanes read it directly, and the gateway through a validator's indexes."""
+
+    def __init__(self):
+        self.is_cut = self.is_down = False
+        self.recorded = set()
+        self.mentions = defaultdict(dict)
+        self._decoded = {}
+        ChainedBorder.__init__(self, 8)
+        self.govern("pass_minutes", 180)
+
+
+class SiteLink(PassLink):
+    is_down = False  # for this lane alone
+
+    @property
+    def ledger(self):
+        if self.is_down:
+            raise Unreachable("no answer")
+        return self._ledger
+
+    def ask(self, path, method, **body):
+        return self.ledger.gateway.ask(path, self.participant, method, **body)
+
+    async def _report_lane(self, status):
+        return self.ask("lanes/status", "PUT", json=status) | {"wanted_photos": []}
+
+
+class SiteLane(PassGate):
+    link_type = SiteLink
+
+    def start(self):
+        super().start()
+        self.reporter = StatusReporter(self.lane, self.link, DeviceHealth(), [], id)
+        self.file = written(self.folder.parent)
+        self.file.write_text(self.file.read_text().replace('data = "lane"', f'data = "{self.folder.name}"'))
+
+    def replace_machine(self):
+        was_down = self.link.is_down
+        self.device.close()
+        self.device = None
+        shutil.rmtree(self.folder)
+        self.folder.mkdir()
+        self.start()
+        self.link.is_down = was_down
+
+    async def _tell(self, name, alert):
+        body = {"json": alert.document()} if alert else {}
+        self.link.ask(f"gates/{quote(name)}", "PUT" if alert else "DELETE", **body)
+
+    async def run_once(self):
+        with suppress(ClientError):
+            await self.reporter.report(self.reporter.status())
+            await self.renew()
+        has_opened = await self.work()
+        await self.finish_background_work()
+        return has_opened
+
+
+class Site:
+    """The portal stands at `first`."""
+
+    def __init__(self, gateway, loop, folder, signs, rules):
+        self.gateway = gateway
+        self.ledger = gateway.border
+        self.ledger.gateway = gateway
+        self._loop = loop
+        self.lanes = []
+        for name in ("first", "second"):
+            (folder / name).mkdir()
+            self.lanes.append(SiteLane(self.ledger, folder / name, signs, name, **rules))
+        self.first, self.second = self.lanes
+
+    def run(self, lane):
+        return self._loop.run_until_complete(lane.run_once())
+
+    def wait(self, *pauses_s):
+        for pause_s in pauses_s or (1, 1, 6, 6):
+            self.ledger.now_ms += pause_s * 1000
+            for lane in self.lanes:
+                self.run(lane)
+
+    def raise_alarm(self, plate=""):
+        self.first.hear("portal", answer="alarm", **({"plate": plate} if plate else {}))
+
+    def expire_alerts(self):
+        """The gateway keeps an alert for two minutes of real time."""
+        for alert in self.gateway.ask("gates")["gates"]:
+            self.gateway.ask(f"gates/{quote(alert['lane'])}", alert["terminal"], "DELETE")
+
+    def drive_in(self, lane, mrn):
+        view = self.ledger.view(mrn)
+        seals = [*self.ledger.movement(mrn).seals_in_force()]
+        trailers = view["trailer"] and [view["trailer"]]
+        lane.leave()
+        self.ledger.now_ms += 11_000
+        lane.enter(grams(45), plate=[view["vehicle"]], trailer=trailers, seals=seals, containers=view["containers"])
+
+    def opens(self, lane):
+        for pause_s in (0, 6, 6):
+            self.ledger.now_ms += pause_s * 1000
+            if self.run(lane):
+                return True
+        return False
+
+    def passes(self, lane, mrn):
+        """Return whether the barrier opens for a trip's truck. If it does not, the truck backs out."""
+        self.drive_in(lane, mrn)
+        has_opened = self.opens(lane)
+        lane.leave()
+        return has_opened
+
+    # ---- the officer
+
+    def command(self, *words, status=None):
+        """Run `comity bridge`. The lanes work while it waits for them."""
+        officer = self.gateway.officer
+        with ExitStack() as stack:
+            session = Session(stack.enter_context(self.gateway.client()), officer, None, as_json=False)
+            clock = SimpleNamespace(sleep=lambda _: self.wait(1), time=self._now_s, time_ns=self._now_ns)
+            stack.enter_context(mock.patch.object(alarms, "open_session", lambda *_, **__: nullcontext(session)))
+            stack.enter_context(mock.patch.object(alarms, "time", clock))
+            stack.enter_context(mock.patch.object(Session, "send", self._sign))
+            return run_command("bridge", *words, status=status)
+
+    def _now_s(self):
+        return self.ledger.now_ms / 1000
+
+    def _now_ns(self):
+        return self.ledger.now_ms * 1_000_000
+
+    def _sign(self, kind, subject, payload, _):
+        self.ledger.must(kind, self.gateway.officer, subject, payload)
+
+    def open_alarms(self, *place):
+        """Return the numbers of the alarms that the command lists, by default through the gateway."""
+        listed = self.command("alarms", *(place or GATEWAY), "--json", status=0).stdout
+        return [row["alarm"] for row in json.loads(listed)["alarms"]]
+
+    def answer_findings(self, mrn, verdict="confirmed"):
+        for finding in self.ledger.movement(mrn).timeline.open_findings():
+            officer = KZ if finding.authority.startswith("kz") else CN
+            self.ledger.do("answer", officer, mrn, {"findings": [finding.number], "verdict": verdict, **WHY})
+
+    def press(self, lane, order):
+        """Press a button on the card of the truck in a lane, if the card has it."""
+        self.run(lane)
+        (shown,) = (each for each in self.gateway.ask("lanes/status")["lanes"] if each["terminal"] == lane.who)
+        for truck in (truck for truck in shown["trucks"] if truck["in_lane"] and order in truck["orders"]):
+            visit = {"terminal": lane.who, "lane": shown["lane"], "visit": truck["visit"]}
+            self.gateway.ask(
+                "lanes/orders", method="POST", json=visit | {"movement": truck["movement"], "order": order}
+            )
+
+    def held_names(self):
+        return {name for hold in self.gateway.gateway.lane_board.holds.all() for name in hold.names}
+
+
+@contextmanager
+def gateway_site(folder, side="kz", **rules):
+    authority, signs = ("kz-kgd", EXIT) if side == "kz" else ("cn-gacc", ENTRY)
+    with ExitStack() as stack:
+        stack.enter_context(capture_logs())
+        gateway = stack.enter_context(local_post(authority, SharedLedger()))
+        site = Site(gateway, stack.enter_context(closing(asyncio.new_event_loop())), folder, signs, rules)
+        for lane in site.lanes:
+            stack.callback(lambda lane=lane: lane.device.close())
+        yield site
