@@ -9,7 +9,7 @@ over a day. If one still has not after 30 seconds, the gateway reports the condi
 If your gateways do not share their storage, a hold is stored only at the one where it was placed. Officers at another
 gateway still see it, because the lanes report it, and can lift it at the lanes. But the first gateway keeps refusing
 crossing passes and routine steps for that truck. It reports `hold_lifted_elsewhere` until an officer lifts the hold
-there too.
+there too. The hold of an alarm that was closed on a lane's machine is stored at each gateway of that lane.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class LaneHolds:
 
 @dataclass(frozen=True, slots=True)
 class HoldOverview:
-    """`others` are the holds that only lanes report. They are shown to officers, and never passed on to other lanes."""
+    """`others` are the holds that only lanes report. They are shown to officers, and not passed on to other lanes."""
 
     own: Sequence[TruckHold]
     others: Sequence[TruckHold] = ()

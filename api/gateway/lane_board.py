@@ -11,6 +11,7 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 - The gateway keeps a truck's photo, of at most 2 MiB, for the screen only while the truck is stopped or stands aside.
   It neither accepts nor shows a photo that has been erased. A photo that the lane names in a signed statement is stored
   separately, for as long as other attachments.
+- For a year, it remembers when each lane's data began, so that it notices [a replaced lane](#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
 """
 
@@ -19,7 +20,8 @@ from __future__ import annotations
 import base64
 import secrets
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from hashlib import sha256
 from typing import Any, Final
 
@@ -28,7 +30,7 @@ from comity._api.gateway.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
 from comity._api.gateway.hold_delivery import HoldOverview, LaneHolds
 from comity._api.gateway.truck_holds import TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
-from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S
+from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.lane_steps import LANE_STEPS
 
@@ -37,6 +39,7 @@ MAX_PHOTOS, MAX_PHOTOS_PER_LANE = 512, 48
 _ALERT_AFTER_MS: Final = 30_000
 _STATES: Final = NoticeRules("lane", 86_400.0, MAX_LANES, MAX_LANES_PER_TERMINAL, "too many lanes report their state")
 _PHOTOS: Final = NoticeRules("lane_photo", 3600.0, MAX_PHOTOS, MAX_PHOTOS_PER_LANE, "too many photos of stopped trucks")
+_ORIGINS: Final = NoticeRules("lane_origin", 366 * 86_400.0, 10 * MAX_LANES, MAX_LANES, "too many lanes were named")
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
 
 
@@ -80,7 +83,8 @@ class LaneBoard:
         for name in [name for name, sender in kept.items() if sender == key and name not in shown]:
             self._notices.remove_notice(_PHOTOS, name)
         wanted = [each for each in shown if each not in kept and not self._is_erased(bytes.fromhex(each))]
-        orders = (each for each in self._notices.all(_ORDERS, now_s) if each.sender == key)
+        # The holds are read after the orders, so that no lane closes an alarm before it has the hold.
+        orders = [each for each in self._notices.all(_ORDERS, now_s) if each.sender == key]
         holds = self.holds.all()
         return {
             "holds": [
@@ -98,7 +102,21 @@ class LaneBoard:
             ),
             "orders": [{"id": each.name, **each.content} for each in orders if each.name not in status["results"]],
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
+            **({"replaced": True} if self._is_replaced(report) else {}),
         }
+
+    def _is_replaced(self, report: Notice) -> bool:
+        """Return whether a lane has reported here with other data. The answer stays the same, in case it is lost."""
+        created_ms = report.content.get("created_ms", 0)
+        known = self._notices.one(_ORIGINS, report.name, report.at_s)
+        if known is not None and known.content["created_ms"] == created_ms:
+            origin = known.content
+        else:
+            origin = {"created_ms": created_ms, "is_replaced": known is not None and created_ms > 0}
+        if known is None or known.content != origin or abs(report.at_s - known.at_s) >= _STATES.kept_s:
+            with suppress(Problem):  # a lane must get its holds even if there is no room for this
+                self._notices.put(_ORIGINS, report._replace(content=origin))
+        return bool(origin["is_replaced"])
 
     def lanes(self) -> list[dict[str, Any]]:
         """Return every lane. Durations are as of now, so that neither a lane's clock nor a browser's matters."""
@@ -110,7 +128,7 @@ class LaneBoard:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
                 if truck.get("orders") is None:
                     truck["orders"] = _assumed_orders(truck)
-            for name in ("holds", "lifted_holds", "other_holds"):
+            for name in ("holds", "lifted_holds", "other_holds", "alarms", "created_ms"):
                 status.pop(name, None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
@@ -147,20 +165,36 @@ class LaneBoard:
             if abs(now_s - notice.at_s) * 1000 >= _ALERT_AFTER_MS
         ]
 
-    def order(self, terminal: str, lane: str, order: dict[str, Any]) -> str:
-        """Leave an order for a lane, and return its id. A hold or its lifting counts for every lane."""
+    def open_alarm(self, terminal: str, lane: str, since_ms: int) -> dict[str, Any] | None:
+        """Return an alarm as its lane has last reported it, with the `milestones` of the trucks that may be there."""
+        report = self._notices.one(_STATES, _key(terminal, lane), self._clock_s())
+        status = report.content if report else {}
+        for alarm in status.get("alarms", ()):
+            if alarm["since_ms"] == since_ms:
+                return {**alarm, "milestones": _milestones_at(status["step"])}
+        return None
+
+    def order(self, terminal: str, lane: str, order: dict[str, Any], names: Sequence[str] = ()) -> str:
+        """Leave an order for a lane, and return its id. A hold or its lifting counts for every lane.
+
+        `names` are those that the ledger has for the order's truck. `close_alarm` holds them all.
+        """
         status = next((row for row in self.lanes() if (row["terminal"], row["lane"]) == (terminal, lane)), None)
         if status is None or status["silent"]:
             raise Problem("bad_request", "lane: it does not report to this gateway now, so the order was not sent")
         name = secrets.token_hex(8)
         truck = next((truck for truck in status["trucks"] if truck["visit"] == order.get("visit")), None)
         with self._notices._transaction("notices"):
-            if truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
-                self._change_holds(name, order, truck)
+            if order["order"] == "close_alarm":
+                self.holds.place_for_alarm(name, names, order["by"])
+            elif truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
+                self._change_holds(name, order, truck, names)
             self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
         return name
 
-    def _change_holds(self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any]) -> None:
+    def _change_holds(
+        self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any], on_record: Sequence[str] = ()
+    ) -> None:
         known_as = [truck["movement"], truck["vehicle"]]  # all that a lane of 0.7.0 tells
         if order["order"] == "hold":
             for number, names in enumerate(truck.get("hold_names") or [known_as]):
@@ -172,10 +206,13 @@ class LaneBoard:
             listed = truck.get("holds")
             if listed is None:
                 listed = [hold.id for hold in holds_naming(holds, known_as)]
-            # The terminal chose those ids, so a hold on a movement is lifted only if the officer saw that truck.
-            shown = holds_naming(holds, [*known_as, truck["read"]["vehicle"]])
+            # The terminal chose those ids, so the hold of a movement or an alarm is lifted only if the officer saw it.
+            read = truck["read"]
+            seen = [read["vehicle"], read.get("trailer", ""), *read.get("containers", ())]
+            shown = holds_naming(holds, [*known_as, *on_record, *seen])
+            shown += [hold for hold in holds if not hold.movement and not is_alarm_hold(hold.id)]
             known = {hold.id for hold in holds}
-            hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and (hold in shown or not hold.movement)]
+            hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and hold in shown]
             hold_ids += [hold_id for hold_id in listed if hold_id not in known]
             self.holds.lift(hold_ids, order["by"])
 

@@ -16,7 +16,7 @@ from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
-from comity._api.protocol.lanes import CUSTOMS_HOLD
+from comity._api.protocol.lanes import CUSTOMS_HOLD, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.queries.endings import has_ended
@@ -86,6 +86,8 @@ class SignedHolds:
         holds = holds_naming(self._board.hold_overview().holds, names_of(record))
         # The vehicle's other trip may be held for a reason of its own.
         holds = [hold for hold in holds if hold.movement in ("", statement.sub)]
+        # `resume` also confirms findings, which must never release the truck of an alarm.
+        holds = [hold for hold in holds if not is_alarm_hold(hold.id)]
         signed = [hold for hold in holds if 0 < hold.entry < answer.index]
         if statement.kind == _UNDO:
             target = statement.payload.get("statement")

@@ -4,7 +4,7 @@
 
 A hold is kept by this side's gateway, so it works without the link to the other side. It lasts until an officer of this
 side lifts it, and also stops that vehicle's next trip. Signing `resume` for one trip does not lift a hold that was
-placed on another.
+placed on another, or [that of an alarm](#an-open-alarm).
 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
@@ -27,10 +27,12 @@ from typing import Final, NamedTuple
 from comity._api.gateway.files.notices import LASTING_KINDS, LIFTING_KEPT_S, Notice, NoticeRules, NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
-from comity._api.protocol.lanes import MAX_HOLDS
+from comity._api.protocol.lanes import MAX_HOLDS, alarm_hold_id
 from comity._api.protocol.problems import Problem
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.typed_plates import without_chinese
 
 _HELD_KIND, _LIFTED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
@@ -67,8 +69,15 @@ def names_of(record: Movement) -> list[str]:
     return [record.plan.mrn, record.vehicle]
 
 
+def identifiers_of(record: Movement) -> list[str]:
+    """Return a trip's MRN, plates and containers. A hold on any of them stops it."""
+    return [name for name in (*names_of(record), timeline_of(record).trailer, *record.plan.containers) if name]
+
+
 def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[TruckHold]:
-    return [hold for hold in holds if any(name in hold.names for name in names)]
+    # A Chinese plate may have been typed without its Chinese characters.
+    spellings = {*names, *(without_chinese(name) for name in names if name.startswith("CN/"))}
+    return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
 
 
 class TruckHolds:
@@ -105,6 +114,12 @@ class TruckHolds:
             if content["names"] and not any(self._notices.one(rules, hold_id, now_s) for rules in (_HELD, _LIFTED)):
                 self._notices.put(_HELD, Notice(hold_id, by, now_s, content))
             self.all()  # for `known`
+
+    def place_for_alarm(self, closure_id: str, names: Iterable[str], by: str) -> None:
+        """Store all the holds of an alarm, or none. Each name has its own, so freeing a tractor frees no trailer."""
+        with self._notices._transaction("notices"):
+            for name in names:
+                self.place(alarm_hold_id(closure_id, name), [name], by)
 
     def lift(self, hold_ids: Iterable[str], by: str) -> None:
         """Lift holds. `known` learns of it from a later read, because this transaction may never commit."""

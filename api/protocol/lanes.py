@@ -1,5 +1,7 @@
 """What lanes, gateways and consoles call a truck's instruction and an officer's order."""
 
+import hashlib
+import json
 from typing import Final, Literal
 
 Action = Literal["go", "wait", "aside", "back_out", "return"]
@@ -11,13 +13,32 @@ OrderResult = Literal["done", "gone", "not_now"]
 HoldDelivery = Literal["confirmed", "waiting", "silent", "lifted"]
 # The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.
 CUSTOMS_HOLD: Final = "customs_hold"
+_ALARM_HOLD: Final = "alarm-"
 
 MAX_TRUCKS_ASIDE: Final = 20
 MAX_PHOTOS_PER_VISIT: Final = 6
 MAX_LIVE_PHOTO_BYTES: Final = 2 * 1024 * 1024
 MAX_ORDERS_PER_LANE: Final = 32
+MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
 MAX_OTHER_HOLDS: Final = 200
 MAX_HOLDS_PER_ORDER: Final = 4
+# A gateway takes 32 alerts of a terminal, and the trucks that stand aside need 20 of them.
+MAX_ALARMS_SHOWN: Final = 8
 # A lane that has not reported for this long is silent, and its instructions are withdrawn.
 SILENT_AFTER_S: Final = 8.0
+
+
+def alarm_hold_id(closure_id: str, name: str) -> str:
+    """Return the id of the hold that an alarm's closure places on one plate, container or MRN."""
+    # Lanes and gateways derive the same id, and no lane can pass one name off under the id of another.
+    return _ALARM_HOLD + hashlib.sha256(json.dumps([closure_id, name]).encode()).hexdigest()[:32]
+
+
+def is_alarm_hold(hold_id: str) -> bool:
+    return hold_id.startswith(_ALARM_HOLD)
+
+
+def alarm_finding(source: str) -> str:
+    """Return how a lane words the finding for an alarm of this system."""
+    return f"alarm of {source}"

@@ -43,7 +43,7 @@ async def plan_truck(cast, scenario, number, plate=""):
     return trucks.Truck(mrn, marks)
 
 
-async def _started(cast, number, plate=""):
+async def started_truck(cast, number, plate=""):
     truck = await plan_truck(cast, lanes_scenario(), number, plate)
     load = {"containers": truck.marks["containers"], "mass_g": GROSS_KG * 1000}
     seals = {"seals": [{"id": each, "class": "H"} for each in truck.marks["seals"]], "photo_sha256": bytes(32)}
@@ -79,7 +79,7 @@ async def start_corridor(stack, folder, shape=REHEARSAL):
 
 
 async def start_trucks(cast, count):
-    return await asyncio.gather(*(_started(cast, n + 1) for n in range(count)))
+    return await asyncio.gather(*(started_truck(cast, n + 1) for n in range(count)))
 
 
 async def measure(count, folder):
@@ -145,7 +145,7 @@ async def measure_shuttle(count, past_trips, folder):
         }
         waits_ms = {name: [] for name in lanes}
         for number, plate in enumerate(["", SHUTTLE] * count, 1):
-            truck = await _started(cast, number, plate)
+            truck = await started_truck(cast, number, plate)
             for name, lane in lanes.items():
                 waits_ms[name].append(await at_barrier_ms(lane, truck))
             await _deliver(cast, truck)

@@ -1,4 +1,4 @@
-"""Two real lanes of one side, their real gateway and the officer's commands, in one process and on the ledger's clock."""
+"""Two real lanes of one side, their real gateway and the officer's commands, in one process and in virtual time."""
 
 import asyncio
 import json
@@ -14,6 +14,8 @@ from structlog.testing import capture_logs
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.exchange import ClientError, Unreachable
+from comity._api.gateway.files.storage import threads
+from comity._api.gateway.routes.records import alarm_holds
 from comity._nodes.cli.bridges import alarms
 from comity._nodes.cli.session import Session
 from tests.api.gateway.local_post_support import local_post
@@ -147,7 +149,7 @@ class Site:
         with ExitStack() as stack:
             session = Session(stack.enter_context(self.gateway.client()), officer, None, as_json=False)
             clock = SimpleNamespace(sleep=lambda _: self.wait(1), time=self._now_s, time_ns=self._now_ns)
-            stack.enter_context(mock.patch.object(alarms, "open_session", lambda *_, **__: nullcontext(session)))
+            stack.enter_context(mock.patch.object(alarms, "open_session", return_value=nullcontext(session)))
             stack.enter_context(mock.patch.object(alarms, "time", clock))
             stack.enter_context(mock.patch.object(Session, "send", self._sign))
             return run_command("bridge", *words, status=status)
@@ -169,7 +171,8 @@ class Site:
     def answer_findings(self, mrn, verdict="confirmed"):
         for finding in self.ledger.movement(mrn).timeline.open_findings():
             officer = KZ if finding.authority.startswith("kz") else CN
-            self.ledger.do("answer", officer, mrn, {"findings": [finding.number], "verdict": verdict, **WHY})
+            for each in (verdict, "misread"):  # some findings cannot be confirmed without an amendment
+                self.ledger.say("answer", officer, mrn, {"findings": [finding.number], "verdict": each, **WHY})
 
     def press(self, lane, order):
         """Press a button on the card of the truck in a lane, if the card has it."""
@@ -190,6 +193,9 @@ def gateway_site(folder, side="kz", **rules):
     authority, signs = ("kz-kgd", EXIT) if side == "kz" else ("cn-gacc", ENTRY)
     with ExitStack() as stack:
         stack.enter_context(capture_logs())
+        # These limits are in real time, which a busy machine must not bring into a story.
+        stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", None))
+        stack.enter_context(mock.patch.object(alarm_holds, "_TAKE_OVER_TIMEOUT_S", None))
         gateway = stack.enter_context(local_post(authority, SharedLedger()))
         site = Site(gateway, stack.enter_context(closing(asyncio.new_event_loop())), folder, signs, rules)
         for lane in site.lanes:

@@ -11,11 +11,12 @@ import httpx
 import pytest
 
 from comity._contracts.catalogue import default_versions
+from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config import load_gateway_config
 from comity._nodes.demo.lanes.devices import running_lane
-from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, enrol
+from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, Truck, enrol
 from comity._nodes.demo.participants import Participants, eventually
-from tests.benchmarks.barrier import GROSS_KG, lanes_scenario, plan_truck
+from tests.benchmarks.barrier import GROSS_KG, lanes_scenario, plan_truck, started_truck
 from tests.commands import run_command
 from tests.nodes.network import Processes, Signer, start_gateway, wait_ready
 from tests.nodes.releases_support import network_made_by
@@ -23,6 +24,7 @@ from tests.ports import free_base_port
 from tests.waiting import PATIENCE_S, until
 
 OFFICER = f"{KZ}/officer"
+SECOND_EXIT = "kz/bakhty/second-exit"
 
 
 class GatewayProcess:
@@ -93,9 +95,9 @@ class Site:
         assert made.exit_code == 0, made.output
         return GatewayProcess(folder / "gateway.toml", f"127.0.0.1:{port}", key)
 
-    def lane(self, who, name):
-        urls = [gateway.url for gateway in self.gateways]
-        return running_lane(self.casts[0], who, SIGNS[who], self._folder / name, gateway=urls)
+    def lane(self, who, name, gateways=None, **more):
+        urls = [gateway.url for gateway in gateways or self.gateways]
+        return running_lane(self.casts[0], who, SIGNS.get(who, SIGNS[EXIT]), self._folder / name, gateway=urls, **more)
 
     async def until_lanes(self, at, truck, *states):
         async def shown():
@@ -161,3 +163,58 @@ async def test_a_hold_and_its_lifting_reach_the_lanes_whichever_gateway_dies_and
             await site.drive_until_stopped(yard, "new", last)
             await first.command("resume", last.mrn)
             await asyncio.wait_for(yard.opened.wait(), PATIENCE_S)
+
+
+async def close_alarm_on_machine(file, plate):
+    async def listed():
+        return json.loads((await asyncio.to_thread(run_command, "bridge", "alarms", file, "--json")).stdout)["alarms"]
+
+    (alarm,) = await eventually("an open alarm", listed)
+    words = ("close-alarm", alarm["alarm"], file, "--truck", plate, "--unexpected", "--reason", "A source was found")
+    await asyncio.to_thread(run_command, "bridge", *words, status=0)
+
+
+@pytest.mark.processes
+async def test_the_trailer_of_an_alarm_that_was_closed_in_an_outage_is_stopped_elsewhere_behind_another_tractor(
+    tmp_path,
+):
+    async with AsyncExitStack() as stack:
+        site = Site(stack, tmp_path)
+        await site.start()
+        cast = site.casts[0]
+        key = cast.keys[SECOND_EXIT] = PrivateKey.generate()
+        enrolment = {"roles": ["terminal"], "key": key.public.cose_key, "steps": [*SIGNS[EXIT]]}
+        await cast.say(f"{KZ}/registrar", "registry.enrol", SECOND_EXIT, enrolment)
+        loaded = await started_truck(cast, 1)
+        # The other lane uses only the second gateway. The alarm's lane keeps no passes, so it knows of no trailer.
+        other = await stack.enter_async_context(site.lane(SECOND_EXIT, "other", site.gateways[1:]))
+        async with site.lane(EXIT, "exit", portal="optional", opens_offline=False) as lane:
+            for gateway in site.gateways:
+                gateway.kill()
+            await lane.raise_alarm("KZ/060WWW02")
+            await close_alarm_on_machine(tmp_path / "exit/lane.toml", loaded.marks["plate"])
+            await asyncio.gather(*(gateway.start() for gateway in site.gateways))
+
+            async def findings():
+                return (await cast.client(OFFICER).movement(loaded.mrn))["record"]["finding_details"]
+
+            (finding,) = await eventually("the alarm's finding", findings)
+            for at in (0, 1):
+                await site.until_lanes(at, loaded, *["confirmed"] * (at + 1))
+
+        # Nothing but the trailer's hold is left to stop it: its finding is answered, and it moves to a new trip.
+        answer = {"findings": [finding["number"]], "verdict": "confirmed", "reason_code": "inspection"}
+        await cast.say(OFFICER, "escort.answer", loaded.mrn, answer)
+        await cast.say(OFFICER, "escort.amend", loaded.mrn, {"trailer": "KZ/77NEW02", "reason_code": "data_error"})
+        site.gateways[0].kill()
+        moved = await start_with_trailer(site.casts[1], 2, loaded.marks["trailer"])
+        assert moved.marks["plate"] != loaded.marks["plate"]
+        await site.drive_until_stopped(other, "other", moved)
+        await site.gateways[1].command("resume", moved.mrn)
+        await asyncio.wait_for(other.opened.wait(), PATIENCE_S)
+
+
+async def start_with_trailer(cast, number, trailer):
+    truck = await started_truck(cast, number)
+    await cast.say(OFFICER, "escort.amend", truck.mrn, {"trailer": trailer, "reason_code": "data_error"})
+    return Truck(truck.mrn, truck.marks | {"trailer": trailer})

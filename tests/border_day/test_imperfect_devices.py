@@ -66,7 +66,7 @@ async def test_a_named_no_in_an_earlier_state_file_yields_only_to_a_named_yes(la
     lane.hear("portal", answer="no", plate=PLATE)
     document = json.loads((lane.folder / "state.json").read_text())
     (notice,) = document["state"]["notices"]
-    del notice["had_plate"], notice["alarm_ms"], document["state"]["alarms"], document["state"]["loaded_by"]
+    del notice["had_plate"], document["state"]["alarms"], document["state"]["loaded_by"]
     notice["gaps_ended"] = None
     (lane.folder / "state.json").write_text(json.dumps(document))
     lane.start()
@@ -137,7 +137,7 @@ async def test_two_trucks_alarms_with_one_plate_are_two_tasks(lane):
     assert len(lane.lane.core.state.alarms) == 2
 
 
-async def test_an_alarm_that_an_officer_has_attributed_spares_the_next_truck(tmp_path):
+async def test_the_truck_after_an_unread_one_stays_suspected_whichever_an_officer_names(tmp_path):
     lane = Gate(Ledger(), tmp_path, EXIT)
     unread, following = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
     lane.lane.weighed(0)
@@ -146,7 +146,7 @@ async def test_an_alarm_that_an_officer_has_attributed_spares_the_next_truck(tmp
     await after(lane, 10)
     await close_alarm(lane, unread)
     await drives_in(lane, following, 15)
-    assert (lane.ledger.open(unread), lane.ledger.open(following)) == (["reported"], [])
+    assert (lane.ledger.open(unread), lane.ledger.open(following)) == (["reported"], ["reported"])
 
 
 @pytest.mark.parametrize("stop", [("incident", {"code": "customs_hold"}), ("read", {"found": ["alarm of portal"]})])
@@ -240,7 +240,7 @@ async def test_naming_an_alarms_truck_renews_only_a_finding_that_was_dismissed(l
     await after(lane, 10)
     assert [finding["open"] for finding in lane.ledger.view(mrn)["finding_details"]] == is_open
     lane.hear("portal", answer="yes", plate=PLATE)
-    assert await drives_in(lane, mrn, 15) != any(is_open)
+    assert not await drives_in(lane, mrn, 15)
 
 
 @pytest.mark.parametrize("named", [{}, {"plate": PLATE}])
@@ -328,10 +328,10 @@ async def test_repeating_an_older_no_does_not_revive_the_stand_in_for_it(lane):
         assert not await opens(lane)
 
 
-async def test_a_garbled_alarm_whose_truck_an_officer_has_named_spares_the_next(lane):
+async def test_a_garbled_alarm_stops_the_next_truck_although_an_officer_has_named_another(lane):
     named, following = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
     lane.hear("portal", answer="alarm", plate="KZ/713A8C10")
     await after(lane, 10)
     await close_alarm(lane, named)
     lane.hear("portal", answer="yes", plate=BEHIND)
-    assert await drives_in(lane, following, 15)
+    assert not await drives_in(lane, following, 15)

@@ -207,11 +207,11 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         post.report(status)
         post.ask("gates/1: alarm 77", GATE, method="PUT", json={"since_ms": 77, "why": "alarm", "detail": "portal"})
         assert [(row["alarm"], row["lane"]) for row in listed(*gateway)] == [(77, "1")]
-        assert "found none" in run_command("bridge", "close-alarm", "77", *gateway, "--truck", NEAR, status=1).output
+        assert "no open trip" in run_command("bridge", "close-alarm", "77", *gateway, "--truck", NEAR, status=1).output
         with_unknown_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", "26KZ000009000900J4", "--unexpected")
         assert "stays open" in run_command(*with_unknown_trip, status=1).output
         with_earlier_trip = ("bridge", "close-alarm", "77", *gateway, "--truck", earlier)
-        assert "has ended" in run_command(*with_earlier_trip, status=1).output
+        assert "--unexpected" in run_command(*with_earlier_trip, status=1).output
         run_command("bridge", "close-alarm", "77", *gateway, "--truck", PLATE, status=exit_status)
     assert {(order["visit"], order["movement"], order["by"]) for order in orders} == {(77, mrn, KZ)}
 
@@ -234,7 +234,7 @@ def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_t
             {"terminal": GATE, "lane": "1", "visit": 77, "movement": trips[named], "order": "close_alarm"}
         )
         (order,) = post.report(status)["orders"]
-    assert {order["movement"], *order["other_movements"]} == {trips[named], trips["present"], trips["next"]}
+    assert {order["movement"], *order["other_movements"]} == {trips["present"], trips["next"]}
 
 
 async def test_an_alarm_reaches_a_trip_that_has_not_started_although_the_next_is_planned(tmp_path):

@@ -15,7 +15,7 @@ from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.lanes.trucks import CARRIER, CN_SYSTEM, ENTRY, EXIT, SIGNS, YARD, enrol
 from comity._nodes.demo.participants import Participants
 from tests.benchmarks import line
-from tests.benchmarks.barrier import GROSS_KG, _started
+from tests.benchmarks.barrier import GROSS_KG, started_truck
 from tests.commands import run_command
 from tests.nodes.network import Signer
 from tests.nodes.slow_link_support import SlowLink
@@ -64,7 +64,7 @@ async def test_a_truck_crosses_a_cut_link_and_a_light_one_does_not(tmp_path):
         keys = {f"{side}/registrar": Signer(ledger.network, side).key for side in ledger.gateways}
         cast = await enter(aclosing(Participants(running, keys, tmp_path)))
         await enrol(cast)
-        honest, light = await asyncio.gather(_started(cast, 1), _started(cast, 2))
+        honest, light = await asyncio.gather(started_truck(cast, 1), started_truck(cast, 2))
         await check_access(cast, honest.mrn)
         direct, files = f"127.0.0.1:{free_port()}", [tmp_path / each / "lane.toml" for each in ("exit", "entry")]
         out = await enter(running_lane(cast, EXIT, SIGNS[EXIT], files[0].parent, offers_to=f"http://{direct}"))

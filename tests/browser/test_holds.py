@@ -120,10 +120,7 @@ def test_an_officer_closes_an_alarm_by_plate_after_a_confirmation(offline, post)
     post.ask("gates/1: alarm 77", GATE, method="PUT", json=alarm)
     enter(offline, post, KZ, "#/decide")
     expect(offline.locator("#gates")).to_contain_text("may be on the wrong truck")
-    go(offline, "#/lanes")
-    post.report(status)
-    expect(offline.locator("#gates ~ .lane-tiles .tone-danger")).to_contain_text("Alarm")
-    dialog = offline.locator("#gates dialog")
+    dialog = offline.locator("dialog[open]")
 
     def review(truck):
         offline.fill("[name=alarm-truck]", truck)
@@ -132,27 +129,29 @@ def test_an_officer_closes_an_alarm_by_plate_after_a_confirmation(offline, post)
     review("")
     expect(dialog).to_contain_text("You have named no truck")
     dialog.locator("[data-close]").click()
-    review("999ZZZ18")
-    expect(offline.locator("#gates [role=status]")).to_contain_text("No open movement")
+    go(offline, "#/lanes")
+    post.report(status)
+    expect(offline.locator("#gates ~ .lane-tiles .tone-danger")).to_contain_text("Alarm")
     review("17BKA18")
-    expect(offline.locator("#gates [role=status]")).to_contain_text(f"match only in part: KZ 417BKA18 · {mrn}")
-    expect(dialog).to_have_count(0)
-    review("26KZ000009000900J4")
-    offline.click("[data-order=close_alarm]")
-    expect(dialog.locator("[role=alert]")).to_be_visible()
+    expect(dialog.locator("[role=alert]")).to_contain_text("No open movement")
     dialog.locator("[data-close]").click()
+    for unknown in ("BKA18", "26KZ000009000900J4"):
+        with offline.expect_response("**/orders"):
+            review(unknown)
+        expect(offline.locator("#gates [role=status]")).to_contain_text("Enter a whole plate")
     review("417 вка 18")
     expect(dialog).to_contain_text(mrn)
-    assert post.report(status)["orders"] == []
+    assert (post.report(status)["orders"], post.is_held(mrn)) == ([], False)
     with offline.expect_response("**/orders"):
         offline.click("[data-order=close_alarm]")
     (order,) = post.report(status)["orders"]
     assert (order["order"], order["visit"], order["movement"]) == ("close_alarm", 77, mrn)
     post.report(status | {"results": {order["id"]: "done"}})
-    expect(dialog.locator("[role=status]")).to_contain_text("done")
+    expect(dialog.locator("[role=status]")).to_contain_text("The alarm is closed. KZ 417BKA18 is held.")
     post.border.do("read", GATE, mrn, {"found": ["alarm of portal"]})
     go(offline, f"#/movement/{mrn}")
     expect(offline.locator("main")).to_contain_text("Alarm: portal")
+    expect(offline.locator("#held")).to_contain_text("held after an alarm")
 
 
 def test_a_hold_names_the_lane_that_has_not_confirmed_it(offline, post):

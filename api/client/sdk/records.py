@@ -1302,6 +1302,7 @@ class SideHold(Record):
 
     - `lanes`: For its officers: the lanes that report to this gateway.
     - `elsewhere`: Whether only lanes have it, because it was placed at another gateway.
+    - `alarm`: For its officers: whether an alarm was closed with this truck.
     """
 
     authority: str
@@ -1309,6 +1310,7 @@ class SideHold(Record):
     since_ms: int
     lanes: list[HoldAtLane] | None
     elsewhere: bool | None
+    alarm: bool | None
 
 
 class NotPlanned(Record):

@@ -1152,6 +1152,8 @@ export interface SideHold {
   lanes?: Array<HoldAtLane> | null;
   /** Whether only lanes have it, because it was placed at another gateway. */
   elsewhere?: boolean;
+  /** For its officers: whether an alarm was closed with this truck. */
+  alarm?: boolean;
 }
 
 /** Why the connector has not planned a request, and who can act. It is not on the ledger. */

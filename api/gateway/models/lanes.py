@@ -8,11 +8,13 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from comity._api.gateway.models.records import Model
 from comity._api.protocol.lanes import (
+    MAX_ALARMS_SHOWN,
     MAX_HOLDS,
     MAX_HOLDS_PER_ORDER,
     MAX_ORDERS_PER_LANE,
     MAX_OTHER_HOLDS,
     MAX_PHOTOS_PER_VISIT,
+    MAX_REASON_CHARS,
     MAX_TRUCKS_ASIDE,
     Action,
     Order,
@@ -96,13 +98,32 @@ class LaneHold(BaseModel):
     entry: Number = Field(0, description="The log index of its statement, or 0 without one.")
 
 
+class LaneClosure(BaseModel):
+    """An alarm that was closed on the lane's machine."""
+
+    id: Name
+    since_ms: Number = Field(description="When the alarm came.")
+
+
+class ReportedHold(LaneHold):
+    closure: LaneClosure | None = Field(None, description="Asks the gateway to hold this truck at every lane.")
+
+
+class LaneAlarm(BaseModel):
+    since_ms: Number
+    source: Text
+    required: bool = Field(description="Whether the lane needs that system's approval.")
+
+
 class LaneStatus(_LaneState):
     now_ms: Number
+    created_ms: Number = Field(0, description="When the lane began without data, or 0.")
+    alarms: list[LaneAlarm] = Field([], max_length=MAX_ALARMS_SHOWN, description="The newest open ones.")
     holds: list[Name] = Field([], max_length=MAX_HOLDS, description="The ids of the holds that the lane keeps.")
     lifted_holds: list[Name] = Field(
         [], max_length=MAX_HOLDS, description="The ids of this gateway's holds that were lifted elsewhere."
     )
-    other_holds: list[LaneHold] = Field(
+    other_holds: list[ReportedHold] = Field(
         [], max_length=MAX_OTHER_HOLDS, description="The lane's holds that this gateway has not listed."
     )
     trucks: Annotated[list[LaneTruck], Field(max_length=MAX_TRUCKS_ASIDE + 1)]
@@ -134,10 +155,38 @@ class OrderRequest(BaseModel):
     visit: Number
     movement: Mrn = ""
     order: Order
+    truck: Text = Field("", description="With `close_alarm`: the plate or MRN of the truck to hold, as it was typed.")
+    unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
+    harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
+    reason: Annotated[str, Field(max_length=MAX_REASON_CHARS)] = Field("", description="For the lane's log.")
+    dry_run: bool = Field(False, description="With `close_alarm`: only say what it would do.")
+
+
+class AlarmTrip(Model):
+    mrn: str
+    vehicle: str
+    trailer: str
+    held: bool = Field(description="Whether this side holds it already.")
+
+
+class ClosedTruck(Model):
+    """What closing an alarm does to the truck that was named."""
+
+    name: str = Field(description="Its plate or MRN, as the ledger writes it.")
+    expected: bool = Field(description="Whether that name belongs to an open trip.")
+    trips: list[AlarmTrip] = Field(description="Those that get the finding.")
+    held: list[str] = Field(description="The plates, containers and MRNs that are held.")
+    finding: str = Field(
+        "", description="With `harmless`: the `seen` of the lane's finding, for the officer to answer."
+    )
+    stands_in_for: list[str] = Field(
+        [], description="With `harmless`: the systems in whose place the officer approves."
+    )
 
 
 class OrderReceipt(Model):
-    id: str
+    id: str = Field(description="Empty after a dry run.")
+    truck: ClosedTruck | None = None
 
 
 class LaneOrder(Model):
@@ -147,6 +196,8 @@ class LaneOrder(Model):
     movement: str
     by: str
     other_movements: list[str] = Field(default=[], description="With `close_alarm`: the vehicle's other open trips.")
+    decided: bool = Field(False, description="With `close_alarm`: the gateway has seen to the holds.")
+    reason: str = ""
 
 
 class HoldState(Model):
@@ -156,6 +207,7 @@ class HoldState(Model):
 class LaneAnswer(Model):
     holds: list[LaneHold] = Field([], description="All holds of this gateway.")
     lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
+    replaced: bool = Field(False, description="Whether the gateway has known this lane with other data.")
     orders: list[LaneOrder]
     wanted_photos: list[str]
 

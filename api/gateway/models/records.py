@@ -557,6 +557,7 @@ class SideHold(Model):
     since_ms: int
     lanes: list[HoldAtLane] | None = Field(None, description="For its officers: the lanes that report to this gateway.")
     elsewhere: bool = Field(False, description="Whether only lanes have it, because it was placed at another gateway.")
+    alarm: bool = Field(False, description="For its officers: whether an alarm was closed with this truck.")
 
 
 class NotPlanned(CodedMessage):

@@ -72,7 +72,7 @@ async def scan_trips(
         async for listed in planned_within(gateway, caller, wanted.period, after):
             yield listed.position, listed
         return
-    plates = await _plates_meant(gateway, wanted.vehicle) if wanted.vehicle else []
+    plates = await plates_meant(gateway, wanted.vehicle) if wanted.vehicle else []
     terms = [(_VEHICLE, plate) for plate in plates] if wanted.vehicle else [("ucr", wanted.ucr)]
     source = PeriodSource(gateway.pool, wanted.period)
     more = True
@@ -112,7 +112,7 @@ async def trip_page(
     return found, None
 
 
-async def _plates_meant(gateway: Gateway, typed: str) -> list[str]:
+async def plates_meant(gateway: Gateway, typed: str) -> list[str]:
     """Return the ids of the vehicles that have this plate. They may be other firms', so the caller is never told."""
     with suppress(IdentifierError):
         if typed_vehicle(typed) == typed:

@@ -12,7 +12,8 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.gateway.hold_delivery import HoldOverview
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.truck_holds import TruckHold, holds_naming, names_of
+from comity._api.gateway.truck_holds import TruckHold, holds_naming, identifiers_of
+from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
@@ -30,7 +31,7 @@ def holds_on(holds: Sequence[TruckHold], record: Movement) -> list[TruckHold]:
     """Return the holds on a movement. A vehicle's hold does not show on the trips that it has finished."""
     if not holds:
         return []
-    return holds_naming(holds, [record.plan.mrn] if timeline_of(record).phase == CLOSED else names_of(record))
+    return holds_naming(holds, [record.plan.mrn] if timeline_of(record).phase == CLOSED else identifiers_of(record))
 
 
 def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
@@ -60,7 +61,10 @@ def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, rec
         by = hold.by if caller.sees_all and caller.authority == authority else None
         fields["hold"] = {"authority": authority, "by": by, "since_ms": int(hold.at_s * 1000)}
         if _is_own_officer(gateway, caller):
-            fields["hold"] |= overview.describe(holds_on(overview.holds, record))
+            holds = holds_on(overview.holds, record)
+            fields["hold"] |= overview.describe(holds)
+            if any(is_alarm_hold(each.id) for each in holds):
+                fields["hold"]["alarm"] = True
     timeline = timeline_of(record)
     if OFFICER in caller.roles:
         findings = answerable(timeline, caller.authority)

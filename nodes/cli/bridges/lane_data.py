@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -36,6 +37,16 @@ def using_data(config: LaneConfig) -> Iterator[None]:
         yield
     except OSError as error:
         stop(f"{config.data}: {error.strerror}; run this command as the lane's user", EXIT_UNAVAILABLE)
+
+
+def refuse_root(config: LaneConfig) -> None:
+    """Stop if root would leave a folder in the data that the lane's user could no longer write to."""
+    with using_data(config):
+        owner = config.data.stat().st_uid
+    if os.geteuid() == 0 and owner != 0:
+        stop(
+            f"{config.data}: belongs to user {owner}; run this command as that user, and not as root", EXIT_UNAVAILABLE
+        )
 
 
 def saved_state(config: LaneConfig, *, must_be_intact: bool = False) -> LaneState:

@@ -85,23 +85,33 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
 def lift(truck: str, files: tuple[Path, ...]) -> None:
     """Lift the stop of TRUCK at the lanes in FILES. They then judge it like any other truck.
 
+    If none of them has such a stop, they ignore their side's holds on TRUCK instead. That is for an outage.
+
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
     """
     from comity._api.bridge.lane.shell.stops import Stops
 
-    identifier, was_stopped = _identifier(truck), False
-    for config in [*map(local_lane, files)]:
+    identifier = _identifier(truck)
+    lanes = [*map(local_lane, files)]
+    had_stop = had_hold = False
+    for config in lanes:
         with using_data(config):
             if identifier in (stops := Stops(config.data)).reasons():
                 stops.lift(identifier)
-                was_stopped = True
+                had_stop = True
                 click.echo(f"lane {config.rules.name}: no longer stops {_as_argument(identifier)}")
-            for hold_id, hold in _holds(config).items():
-                if _is_about(hold, identifier):
-                    stops.lift_hold(hold_id)
-                    was_stopped = True
+    for config in lanes:
+        with using_data(config):
+            holds = {hold_id: hold for hold_id, hold in _holds(config).items() if _is_about(hold, identifier)}
+            for hold_id, hold in holds.items():
+                had_hold = True
+                # A stop often stands in for a hold until the link is back, and must not take that hold with it.
+                if had_stop:
+                    click.echo(f"lane {config.rules.name}: keeps the hold of {hold.by}")
+                else:
+                    Stops(config.data).lift_hold(hold_id)
                     click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it in the console too")
-    if not was_stopped:
+    if not (had_stop or had_hold):
         stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
@@ -123,11 +133,11 @@ def _is_about(hold: Hold, *names: str) -> bool:
 
 def _stops(config: LaneConfig) -> dict[str, str]:
     """Return the reason for each name that a lane stops, whether by this command or by its side's holds."""
-    from comity._api.bridge.lane.core.holds import HELD_BY
+    from comity._api.bridge.lane.core.holds import describe
     from comity._api.bridge.lane.core.visit import READING
     from comity._api.bridge.lane.shell.stops import Stops
 
-    held = {name: HELD_BY + hold.by for hold in _holds(config).values() for name in hold.names}
+    held = {name: describe(hold_id, hold) for hold_id, hold in _holds(config).items() for name in hold.names}
     stopped = {_as_argument(name): reason for name, reason in Stops(config.data).reasons().items()}
     return {name.removeprefix(READING): why for name, why in held.items() if not name.startswith("visit")} | stopped
 

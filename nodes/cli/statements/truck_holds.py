@@ -31,6 +31,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
         may_sign = any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
         if not is_hold and ((may_sign and HELD in view["record"]["flags"]) or not view.get("hold")):
             _require_answers(mrn, view.get("answer_first", []))
+            if (view.get("hold") or {}).get("alarm"):
+                click.echo("warning: the hold of its alarm stays: run this command again to lift that too", err=True)
             return False  # the gateway lifts its hold once the ledger has accepted the statement
         if not is_hold and payload.keys() - {"note", "reason", "reason_code"}:
             raise click.UsageError(

@@ -27,6 +27,10 @@ _READERS: Final = """readings = [
   { name = "photo", kind = "photo" },
 ]
 """
+_PORTALS: Final = {
+    "optional": '{ name = "portal", kind = "message", reads = ["answer", "plate"] }',
+    "required": '{ name = "portal", kind = "message", reads = ["answer", "plate"], required = true }',
+}
 _SCALE_INTERVAL_S: Final = 0.5
 
 
@@ -55,6 +59,10 @@ class LaneDevices:
     async def sense(self, presence: str) -> None:
         message = {"device": "curtain", "presence": presence}
         (await self._http.post(f"{self.url}/curtain", json=message)).raise_for_status()
+
+    async def raise_alarm(self, plate: str) -> None:
+        message = {"device": "portal", "answer": "alarm", "plate": plate}
+        (await self._http.post(f"{self.url}/portal", json=message)).raise_for_status()
 
     def weigh(self, mass_kg: int) -> None:
         if self._mass_kg and not mass_kg:
@@ -86,9 +94,12 @@ class LaneDevices:
 
 @asynccontextmanager
 async def running_lane(
-    cast: Participants, who: str, signs: Sequence[str], folder: Path, **more: object
+    cast: Participants, who: str, signs: Sequence[str], folder: Path, *, portal: str = "", **more: object
 ) -> AsyncIterator[LaneDevices]:
-    """Start the bridge of an enrolled terminal, with its files in a new folder and `more` settings."""
+    """Start the bridge of an enrolled terminal, with its files in a new folder and `more` settings.
+
+    `portal` adds a radiation portal, which is `required` or `optional`.
+    """
     side = next(each for each in cast.running.network.authorities if each.name == cast.side_of(who))
     await asyncio.to_thread(folder.mkdir)
     (folder / "lane.key").touch(0o600)
@@ -119,7 +130,8 @@ async def running_lane(
             **more,
         }
         lines = (f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in settings.items())
-        (folder / "lane.toml").write_text("".join(lines) + _READERS, encoding="utf-8")
+        readers = _READERS.replace("[\n", f"[\n  {_PORTALS[portal]},\n", 1) if portal else _READERS
+        (folder / "lane.toml").write_text("".join(lines) + readers, encoding="utf-8")
         process = NodeProcess(who, comity_command("bridge", "lane", str(folder / "lane.toml")), folder / "lane.log")
         processes = stack.enter_context(NodeProcesses([process]))
         processes.start()

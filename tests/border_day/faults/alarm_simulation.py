@@ -156,9 +156,8 @@ class AlarmSimulation:
             self._site.command("stop", name, self._site.second.file, *REASON, status=0)
 
     def _lift_stops_by_hand(self):
-        """Remove only the stops, and none of the holds that the lane has got since."""
-        for name in self._stopped_by_hand:
-            self._site.second.lane._stops.lift(name)
+        for name in dict.fromkeys(self._stopped_by_hand):
+            self._site.command("lift", name, self._site.second.file, status=0)
 
     def _pass_with_help(self, mrn):
         """Return whether a truck passes unaided. Otherwise an officer answers its findings and lifts its holds."""

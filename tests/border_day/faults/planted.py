@@ -4,12 +4,14 @@ import inspect
 import textwrap
 from contextlib import contextmanager
 
-from comity._api.bridge.lane.core import notices, reports
+from comity._api.bridge.lane.core import alarms, notices, reports
 from comity._api.bridge.lane.core.controller import LaneCore
 from comity._api.bridge.lane.core.director import Director
 from comity._api.bridge.lane.core.tracker import VisitTracker
+from comity._api.bridge.lane.shell import status
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.gateway.lane_board import LaneBoard
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
@@ -28,19 +30,25 @@ BUGS = {
     "a restart forgets the notices": (
         LaneCore.__init__,
         "self.tracker.restart()",
-        "self.tracker.restart(); state.notices.clear()",
+        "self.tracker.restart(); state.notices.clear(); state.suspicions.clear()",
     ),
-    "a broken seal is left to the visit": (reports.take_records, "_report_seal(lane, notice, found.views)", "pass"),
+    "a broken seal is left to the visit": (reports.take_records, "_report_seal(lane, news, found.views)", "pass"),
     "a hold binds one lane": (StatusReporter.report, "SideHolds(holds,", "SideHolds({},"),
     "a lost answer counts as an opening": (Lane._open, '"uncertain"', '"opened"'),
     "the command ends the visit": (Director.follow, "self._watch_cleared(blocking)", "pass"),
     "an alarm stops only the truck that it names": (notices.objection, "alarms.halt(lane)", "None"),
 }
+# Only the stories about an alarm have a real gateway.
+ALARM_BUGS = {
+    "a gateway holds no named truck": (LaneBoard.order, "place_for_alarm(name, names,", "place_for_alarm(name, (),"),
+    "a lane keeps its hold to itself": (status._hold_status, "if hold.alarm else", "if False else"),
+    "a replaced lane starts open": (alarms.note_replacement, 'note(lane, "replaced lane", "")', "pass"),
+}
 
 
 @contextmanager
 def planted(name):
-    function, right, wrong = BUGS[name]
+    function, right, wrong = (BUGS | ALARM_BUGS)[name]
     source = textwrap.dedent(inspect.getsource(function))
     assert right in source
     changed = {}

@@ -2,7 +2,9 @@
 
 import pytest
 
-from tests.border_day.faults.planted import BUGS, planted
+from tests.border_day.faults.alarm_simulation import ESCAPE, play_alarm
+from tests.border_day.faults.alarm_story import AlarmStory, around_an_alarm
+from tests.border_day.faults.planted import ALARM_BUGS, BUGS, planted
 from tests.border_day.faults.simulation import play
 from tests.border_day.faults.story import poorly_equipped, shrink, well_equipped, with_ideal_devices
 from tests.border_day.faults.warned import warnings_for
@@ -13,6 +15,11 @@ FINDING_SEEDS = dict(zip(BUGS, (41, 7593, 195, 1634, 20, 139, 11, 8, 4, 3, 0), s
 RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543, 2229, 2246, 2409, 2545, 4797, 60289)
 RARE_SEEDS += (282, 71163, 71225)
 RARE_EQUIPPED_SEEDS = (812, 1040, 1080, 4608, 7041)
+ALARM_STORIES = {
+    "a gateway holds no named truck": {"is_confirmed": True},
+    "a lane keeps its hold to itself": {"stage": "sealed", "portal_reads": "sister", "is_cut_off": True},
+    "a replaced lane starts open": {"portal_reads": "sister", "is_replaced": True},
+}
 
 
 def failures(seeds, draw=with_ideal_devices):
@@ -54,3 +61,21 @@ def test_a_misplaced_alarm_a_followers_yes_and_a_flickering_loop_do_no_harm():
 
 def test_an_alarm_stops_a_lane_whose_portal_is_up_the_queue_and_not_required():
     assert failures((83,), poorly_equipped) == {}
+
+
+def alarm_failures(seeds):
+    played = (play_alarm(around_an_alarm(seed)) for seed in seeds)
+    return {each.story.seed: each.violation for each in played if each.violation and not each.limit}
+
+
+def test_no_load_of_an_alarm_crosses_and_every_truck_can_be_freed():
+    assert alarm_failures(range(12)) == {}
+
+
+@pytest.mark.parametrize("bug", ALARM_BUGS)
+def test_a_planted_bug_lets_the_load_of_an_alarm_cross(bug):
+    story = AlarmStory(0, **ALARM_STORIES[bug])
+    assert play_alarm(story).violation is None
+    with planted(bug):
+        played = play_alarm(story)
+    assert (played.violation.args[0], played.limit) == (ESCAPE, "")

@@ -37,7 +37,7 @@ from collections import Counter
 from typing import Final, cast
 
 from comity._api.bridge.alerts import Halt, LaneAlert, Reason
-from comity._api.bridge.lane.core import alarms, aside, notices, offline, reports
+from comity._api.bridge.lane.core import alarm_closing, alarms, aside, notices, offline, reports, suspicions
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Decision
 from comity._api.bridge.lane.core.device_clocks import DeviceClocks
@@ -74,6 +74,7 @@ from comity._api.bridge.lane.core.online import OnlineJudge
 from comity._api.bridge.lane.core.readings import ALARM, INTACT, DeviceReading
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import AsideTruck, LaneState, Notice, Opening
+from comity._api.bridge.lane.core.suspicion_table import Suspicion
 from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.core.visit import Signing, Visit, has_lasted
 from comity._api.bridge.lane.core.visit_table import Event
@@ -160,8 +161,10 @@ class LaneCore:
                 reports.report_due(lane)
             case Signal.REVIEW_ASIDE:
                 aside.look_up(lane)
-            case Found(LookUp(about=Notice() as notice)):
-                self._take_records_of(notice, event)
+            case Signal.REPLACED:
+                alarms.note_replacement(lane)
+            case Found(LookUp(about=Notice() | Suspicion() as news)):
+                self._take_records_of(news, event)
             case Found(LookUp(about=AsideTruck() as truck), views):
                 aside.review(lane, truck, views)
             case PlatesInUse():
@@ -172,6 +175,7 @@ class LaneCore:
             case OfficersOrder():
                 self.director.obey(event)
             case SideHolds():
+                alarm_closing.report_further_trips(lane, event)
                 take_holds(lane, event)
             case PassRenewed(movement):
                 state.remember(movement, readings=(), opened_ticket=0)
@@ -184,9 +188,9 @@ class LaneCore:
             case _:
                 self._advance(event)
 
-    def _take_records_of(self, notice: Notice, found: Found) -> None:
-        reports.take_records(self.lane, notice, found)
-        if notice not in self.state.notices:  # an older answer may lack the finding that has replaced it
+    def _take_records_of(self, news: Notice | Suspicion, found: Found) -> None:
+        reports.take_records(self.lane, news, found)
+        if not reports.is_kept(self.lane, news):  # an older answer may lack the finding that has replaced it
             self._online.asked = None
 
     # ---- readings and time
@@ -235,6 +239,7 @@ class LaneCore:
         lane = self.lane
         lane.effects += [opening for opening in self.state.openings if opening not in lane.effects]
         notices.expire(lane)
+        suspicions.expire(lane)
         if not self._is_commanding:
             self.tracker.review_gap(lane.in_use.plates)
         self._report_kept_back()
@@ -346,10 +351,7 @@ class LaneCore:
         visit = state.waiting
         about = request.passage
         if request.notice is not None:
-            request.notice.is_signed = True
-            request.notice.looked_up_ms = 0
-            if request.notice.what in notices.FOR_FIGURES and request.notice in state.notices:
-                state.notices.remove(request.notice)
+            reports.note_signed(self.lane, request.notice)
         elif "kept_back" in about:
             state.pending.remove((request.movement, cast(int, about["ticket"])))
             self.lane.log(f"{request.movement}: reporting that the barrier stayed shut")

@@ -9,6 +9,7 @@ from typing import Literal, NamedTuple, cast
 from comity._api.bridge.alerts import Halt
 from comity._api.bridge.lane.core.readings import DeviceReading
 from comity._api.bridge.lane.core.state import AsideTruck, Hold, Notice, Opening
+from comity._api.bridge.lane.core.suspicion_table import Suspicion
 from comity._api.bridge.lane.core.visit import Outcome, Visit
 from comity._contracts.proofs.crossing_pass import PassFacts
 from comity._contracts.view_types.movement import MovementView
@@ -37,7 +38,7 @@ class Sign(NamedTuple):
     movement: str
     payload: Fields
     marks: tuple[str, ...] = ()
-    notice: Notice | None = None  # the one that this statement reports
+    notice: Notice | Suspicion | None = None  # what this statement reports
 
     @property
     def passage(self) -> Fields:
@@ -45,11 +46,11 @@ class Sign(NamedTuple):
 
 
 class LookUp(NamedTuple):
-    """Answered by `Found`. The records are wanted for a truck aside, for a notice, or else for the waiting vehicle."""
+    """Answered by `Found`. The records are wanted for a truck aside, for bad news, or else for the waiting vehicle."""
 
     movement: str
     identifiers: tuple[Identifier, ...]
-    about: AsideTruck | Notice | None = None
+    about: AsideTruck | Notice | Suspicion | None = None
 
 
 class FetchProof(NamedTuple):
@@ -83,6 +84,7 @@ class Signal(Enum):
     LOOK_UP_AGAIN = auto()
     REPORT_NOTICES = auto()
     REVIEW_ASIDE = auto()
+    REPLACED = auto()  # a gateway has known this lane with other data
 
 
 class Local(NamedTuple):
@@ -176,8 +178,10 @@ class OfficersOrder(NamedTuple):
     visit: int
     movement: str
     by: str
-    is_truck_known: bool = True  # false if nothing could confirm that the named truck exists
-    other_movements: tuple[str, ...] = ()  # the same vehicle's
+    # With `close_alarm`, `movement` may also be a plate, and these follow.
+    other_names: tuple[str, ...] = ()  # the same truck's other plates, containers and MRNs
+    is_decided: bool = False  # whether a gateway has placed the holds, or has found that none is wanted
+    reason: str = ""
 
 
 class SideHolds(NamedTuple):

@@ -21,6 +21,8 @@ from comity._api.bridge.lane.core.identification import (
 )
 from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, choose_by_plate, identifiers_to_look_up
 from comity._api.bridge.lane.core.movement_status import MovementStatus, has_passed_lane
+from comity._api.bridge.lane.core.state import Notice
+from comity._api.bridge.lane.core.suspicion_table import Suspicion
 from comity._api.bridge.lane.core.visit import READING, Visit
 from comity._contracts.view_types.movement import MovementView
 
@@ -81,11 +83,12 @@ class OnlineJudge:
     def _needs_plates(self, visit: Visit, views: Sequence[MovementView]) -> bool:
         """Return whether it matters which other trucks are under way."""
         state = self._lane.state
+        heard: list[Notice | Suspicion] = [*state.notices, *state.suspicions]
         names = [
-            *(notice.subject for notice in state.notices),
+            *(each.subject for each in heard),
             *(name for hold in state.holds.values() for name in hold.names),
         ]
-        if any(notice.heard_during for notice in state.notices):
+        if any(each.heard_during for each in heard):
             return True
         own = {READING + plate for view in views for plate in plates_of(view)}
         if any(name.startswith(READING) and name not in own and visit.concerns(name) for name in names):

@@ -7,6 +7,7 @@ from typing import Any, Final, Literal, NamedTuple
 
 from comity._api.bridge.lane.core.device_clocks import ClockOffset
 from comity._api.bridge.lane.core.instruction import Instruction
+from comity._api.bridge.lane.core.suspicion_table import Suspicion
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.bridge.lane.core.visit_table import State
 from comity._api.protocol.lanes import OrderResult
@@ -17,20 +18,16 @@ _MOVEMENTS_KEPT: Final = 1000
 
 @dataclass(slots=True)
 class Notice:
-    """Something that the lane has heard, until it is on record or has been used."""
+    """A broken seal, an answer or a figure, until it is on record or has been used."""
 
-    kind: Literal["seal", "plate", "visit", "mrn", "next", "unknown"]  # what `subject` is; the last two have none
+    kind: Literal["seal", "plate", "visit", "mrn"]  # what `subject` is
     subject: str  # a name that `Visit.concerns` takes
-    what: str  # a seal's state, an answer, or one of `notices.FOR_FIGURES`
+    what: str  # a seal's state, a yes or a no, or one of `notices.FOR_FIGURES`
     source: str = ""  # the system that has answered, or why a person was called
     heard_ms: int = 0
     blocked_s: int = 0
-    claimed_by: tuple[str, ...] = ()  # the movements that have got a copy of this alarm
-    heard_during: str = ""  # the visit or movement that an alarm or a no stops if its plate fits no open movement
+    heard_during: str = ""  # the visit or movement that a no stops if its plate fits no open movement
     had_plate: bool | None = None  # whether an answer came with a plate; by default, its first `kind` decides
-    alarm_ms: int = 0  # the `Alarm` under which the officers see it, if any
-    was_reported: bool = False  # whether the movement had got this alarm before an officer named it
-    seeks_current_trip: bool = False  # an officer has named this plate, and its vehicle's trip is not yet known
     is_signed: bool = False
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the officers are told that it is on no record
@@ -54,6 +51,15 @@ class Alarm:
     movements: tuple[str, ...] = ()  # those to which the lane has given it
 
 
+@dataclass(frozen=True, slots=True)
+class ClosedAlarm:
+    """An alarm that was closed without a gateway."""
+
+    id: str  # of the order that has closed it
+    source: str
+    heard_ms: int
+
+
 class UsedMass(NamedTuple):
     mass_g: int
     visit: str  # the only one for which it may count
@@ -66,6 +72,7 @@ class Hold:
     # Another gateway needs these two to tell whether a signed `resume` came after the hold.
     since_ms: int = 0
     entry: int = 0
+    alarm: ClosedAlarm | None = None  # set where this lane is to pass the hold on to its gateways
 
 
 @dataclass(slots=True)
@@ -118,7 +125,10 @@ class LaneState:
     holds: dict[str, Hold] = field(default_factory=dict)
     lifted_holds: list[str] = field(default_factory=list)  # their ids, since another gateway may still list them
     notices: list[Notice] = field(default_factory=list)  # oldest first
-    alarms: list[Alarm] = field(default_factory=list)  # oldest first
+    alarms: list[Alarm] = field(default_factory=list)  # the open ones, oldest first
+    suspicions: list[Suspicion] = field(default_factory=list)  # oldest first
+    # When the lane began without data. A gateway tells by it that the lane was replaced. 0 once that needs no telling.
+    created_ms: int = 0
     memory: dict[str, Memory] = field(default_factory=dict)
     lost_s: int = 0  # when a damaged file took that memory. No older pass counts.
     recent_plates: list[str] = field(default_factory=list)  # to complete the plate of a movement that has closed

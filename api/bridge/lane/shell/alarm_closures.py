@@ -14,15 +14,16 @@ class AlarmClosure(BaseModel, frozen=True):
     order_id: str
     heard_ms: int
     truck: str  # a plate; empty if no truck has set the alarm off
-    is_truck_known: bool = False
+    other_names: tuple[str, ...] = ()  # what else the lane knows of that truck: its MRN, plates and containers
     user: str
     reason: str
     closed_ms: int
 
     def as_order(self) -> OfficersOrder:
-        # The quoting escapes control characters, so that a reason cannot forge a line of the log.
-        author = f"user {self.user!r} of the lane's machine ({self.reason!r})"
-        return OfficersOrder(self.order_id, "close_alarm", self.heard_ms, self.truck, author, self.is_truck_known)
+        author = f"user {self.user!r} of the lane's machine"
+        return OfficersOrder(
+            self.order_id, "close_alarm", self.heard_ms, self.truck, author, self.other_names, reason=self.reason
+        )
 
 
 class AlarmClosures:

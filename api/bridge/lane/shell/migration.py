@@ -5,17 +5,18 @@ from __future__ import annotations
 import base64
 import json
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any, Final, cast
 
 from comity._api.bridge.lane.core.device_clocks import ClockOffset
 from comity._api.bridge.lane.core.holds import HELD_BY
 from comity._api.bridge.lane.core.instruction import Instruction
-from comity._api.bridge.lane.core.readings import YES, LaneReadings
+from comity._api.bridge.lane.core.readings import ALARM, YES, LaneReadings
 from comity._api.bridge.lane.core.state import AsideTruck, Hold, LaneState, Notice, Opening
 from comity._api.bridge.lane.core.visit import READING, Identity, Photo, PlateReading, Signing, Stop, Visit
 from comity._api.bridge.lane.core.visit_table import State
+from comity._api.bridge.lane.shell import stored_suspicions
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._ledger import cbor
@@ -78,6 +79,13 @@ def _visit(old: Mapping[str, Any]) -> Visit:
     )
 
 
+def _add_notice(state: LaneState, notice: Notice) -> None:
+    if notice.what == ALARM:
+        stored_suspicions.restore(state, asdict(notice))
+    else:
+        state.notices.append(notice)
+
+
 def _read_visit(state: LaneState, path: Path) -> None:
     old = json.loads(path.read_bytes())
     visit = _visit(old)
@@ -90,7 +98,7 @@ def _read_visit(state: LaneState, path: Path) -> None:
     state.ticket = visit.ticket
     state.position = State.UNWATCHED if is_on_scale else State.AT_BARRIER if old["went_on"] else State.APPROACHING
     for system, answer in old.get("answers", {}).items():
-        state.notices.append(Notice("visit", visit.name, answer, system, visit.seen_ms))
+        _add_notice(state, Notice("visit", visit.name, answer, system, visit.seen_ms))
     state.notices.sort(key=lambda notice: notice.what != YES)  # their order is unknown, and a no outweighed a yes
 
 
@@ -102,7 +110,7 @@ def _read_aside(state: LaneState, path: Path) -> None:
 def _read_notices(state: LaneState, path: Path) -> None:
     for (kind, subject, what, source, since_ms, blocked_s), heard_ms in json.loads(path.read_bytes()):
         notice = Notice(kind, subject, what, source, since_ms or heard_ms, blocked_s)
-        state.notices.append(replace(notice, kind="plate", subject=READING + subject) if kind == "vehicle" else notice)
+        _add_notice(state, replace(notice, kind="plate", subject=READING + subject) if kind == "vehicle" else notice)
 
 
 def _read_findings(state: LaneState, path: Path) -> None:

@@ -4,21 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import asdict
-from itertools import islice
 from typing import Any, Final
 
 from comity._api.bridge.alerts import Reason, with_timeout
 from comity._api.bridge.health import DEVICE_FAULT, DeviceHealth
-from comity._api.bridge.lane.core import aside
+from comity._api.bridge.lane.core import alarms, aside
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.director import DirectedTruck
-from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds
+from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds, Signal
 from comity._api.bridge.lane.core.holds import holds_on, names_to_hold
 from comity._api.bridge.lane.core.plates import Relation
-from comity._api.bridge.lane.core.state import Hold
+from comity._api.bridge.lane.core.state import Alarm, Hold
 from comity._api.bridge.lane.core.visit import has_lasted
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.errors import ProblemError, Unreachable
@@ -78,6 +76,22 @@ def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
     }
 
 
+def _hold_status(hold_id: str, hold: Hold) -> dict[str, Any]:
+    status = {"id": hold_id, "names": hold.names, "by": hold.by, "since_ms": hold.since_ms, "entry": hold.entry}
+    return status | ({"closure": {"id": hold.alarm.id, "since_ms": hold.alarm.heard_ms}} if hold.alarm else {})
+
+
+def _alarm_status(lane: LaneContext, alarm: Alarm) -> dict[str, Any]:
+    is_required = alarm.source in lane.rules.required
+    return {"since_ms": alarm.heard_ms, "source": alarm.source[:_TEXT_CHARS], "required": is_required}
+
+
+def _order_of(sent: Mapping[str, Any]) -> OfficersOrder:
+    about = (sent[name] for name in ("id", "order", "visit", "movement", "by"))
+    closing = tuple(sent.get("other_movements", ())), sent.get("decided", False), sent.get("reason", "")
+    return OfficersOrder._make((*about, *closing))
+
+
 def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
     """Have a lane ask all its gateways for holds, because an officer may have used any of them."""
 
@@ -133,11 +147,13 @@ class StatusReporter:
         """Say which holds the lane keeps, and where it differs from this gateway."""
         lane = self._lane.core.lane
         lifted = {*lane.state.lifted_holds, *lane.local.lifted}
-        others = (name for name in lane.state.holds if name not in self._listed and name not in lifted)
+        holds = lane.state.holds
+        others = [name for name in holds if name not in self._listed and name not in lifted]
+        others.sort(key=lambda name: holds[name].alarm is None)  # no other lane could pass these on
         return {
             "holds": [*lane.state.holds][:MAX_HOLDS],
             "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_HOLDS],
-            "other_holds": [{"id": name, **asdict(lane.state.holds[name])} for name in islice(others, MAX_OTHER_HOLDS)],
+            "other_holds": [_hold_status(name, holds[name]) for name in others[:MAX_OTHER_HOLDS]],
         }
 
     def status(self) -> dict[str, Any]:
@@ -155,6 +171,8 @@ class StatusReporter:
             "side_exit": lane.rules.side_exit.place if lane.rules.side_exit else "",
             "devices": [{"name": name[:_TEXT_CHARS], "fault": fault} for name, fault in devices.items()],
             "trucks": [_truck_status(lane.core.lane, truck) for truck in lane.director.trucks()],
+            "alarms": [_alarm_status(lane.core.lane, alarm) for alarm in alarms.shown(lane.core.lane)],
+            "created_ms": lane.core.state.created_ms,
             **self._holds(),
             "results": lane.core.state.results,
         }
@@ -171,9 +189,10 @@ class StatusReporter:
             self._reached_ms = began_ms
         self._failed_ms = None
         self._answered_ms = self._lane.clock_ms()
+        if answer.get("replaced"):
+            self._lane.apply(Signal.REPLACED)
         for each in answer["orders"]:
-            order = OfficersOrder(each["id"], each["order"], each["visit"], each["movement"], each["by"])
-            self._lane.order(order._replace(other_movements=tuple(each.get("other_movements", ()))))
+            self._lane.order(_order_of(each))
         # These come last, because a hold may be newer than an order to release.
         holds = {
             hold["id"]: Hold(tuple(hold["names"]), hold["by"], hold.get("since_ms", 0), hold.get("entry", 0))
@@ -199,7 +218,7 @@ class StatusReporter:
             while True:
                 status, pause_s = self.status(), _POLL_S
                 trucks = [each if each["why"] else (each["movement"], each["action"]) for each in status["trucks"]]
-                news = trucks, status["results"], status["devices"], status["holds"], status["lifted_holds"]
+                news = trucks, *(status[name] for name in ("results", "devices", "alarms", "holds", "lifted_holds"))
                 if news != reported or time.monotonic() >= due_s:
                     is_stopped = any(each["why"] for each in status["trucks"])
                     try:

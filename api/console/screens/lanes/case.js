@@ -142,7 +142,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
         ${buttonsFor(truck).map(orderButton)}
       </div>
       <${Readings} truck=${truck} view=${view} />
-      ${view?.hold && html`<div class="card-note"><${HoldDelivery} view=${view} /></div>`}
+      ${view?.hold && html`<div class="card-note">${view.hold.alarm && html`<p><strong>${t("hold.alarm")}</strong></p>`}<${HoldDelivery} view=${view} /></div>`}
       <div class="lane-case-foot">
         ${mrn && html`<${RecordLink} contract="escort" subject=${mrn} />`}
         <span role="status" class=${error ? "text-danger" : "muted"}>${error ? errorText(error) : busy ? t("order.sent") : result}</span>

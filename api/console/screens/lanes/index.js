@@ -12,6 +12,7 @@ import { PostPicker } from "../../ui/post.js";
 import { useStillRows } from "../../ui/still.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
 import { Gates, gateTitle, isAlarm, laneOf } from "../queue/gates.js";
+import { AlarmDialog } from "./alarm.js";
 import { Case, Cause, SigningDialog } from "./case.js";
 import { instructionText, laneKey, plateOf, stopwatch, useLanes, visitKey } from "./live.js";
 
@@ -153,6 +154,7 @@ function Lanes({ caller }) {
       ${!result.error && html`<${ErrorNotice} error=${error} />`}
       ${alarms.length > 0 && html`<${Gates} gates=${alarms} title=${t("alarm.open")} />`}
       <${Loaded} result=${result}>${(lanes) => html`<${Board} lanes=${lanes} alarms=${alarms} caller=${caller} />`}<//>
+      <${AlarmDialog} />
     <//>
   `;
 }

@@ -59,14 +59,23 @@ export const isStillWaiting = async ({ lane, visit }) =>
     (await fetchLane(lane))?.trucks.some((each) => each.visit === visit && each.in_lane && each.action === "wait"),
   );
 
-/** Send an order about the visit that was shown, and return the lane's result. */
-export async function sendOrder({ lane, visit, movement }, order) {
-  const json = { terminal: lane.terminal, lane: lane.lane, visit, movement, order };
-  const { id } = await get("v1/lanes/orders", { method: "POST", json });
+/** Ask until there is an answer, and return it. Return nothing if none comes in time. */
+export async function poll(ask) {
   for (const began_ms = performance.now(); performance.now() - began_ms < ORDER_TIMEOUT_MS; ) {
     await new Promise((resolve) => setTimeout(resolve, ORDER_POLL_MS));
-    const result = (await fetchLane(lane))?.results[id];
-    if (result) return result;
+    const answer = await ask();
+    if (answer) return answer;
   }
-  return "unconfirmed";
 }
+
+/** Give the gateway an order about the visit or the alarm that was shown, and return its receipt. */
+export function postOrder({ lane, visit, movement }, order, choices = {}) {
+  const json = { terminal: lane.terminal, lane: lane.lane, visit, movement, order, ...choices };
+  return get("v1/lanes/orders", { method: "POST", json });
+}
+
+export const resultOf = async (lane, id) =>
+  (await poll(async () => (await fetchLane(lane))?.results[id])) ?? "unconfirmed";
+
+/** Send an order, and return the lane's result. */
+export const sendOrder = async (truck, order) => resultOf(truck.lane, (await postOrder(truck, order)).id);

@@ -77,9 +77,9 @@ export function HoldDelivery({ view }) {
 
 export function HoldNotice({ view }) {
   if (!view.hold) return null;
-  const { by, since_ms } = view.hold;
+  const { by, since_ms, alarm } = view.hold;
   const origin = [by && participantName(by), dateTime(since_ms)].filter(Boolean).join(" · ");
-  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${t("hold.about")}<${HoldDelivery} view=${view} /><//></div>`;
+  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${alarm && `${t("hold.alarm")} `}${t("hold.about")}<${HoldDelivery} view=${view} /><//></div>`;
 }
 
 /** What this side's lanes tell the truck now. One that the gateway no longer confirms is not shown. */

@@ -52,6 +52,7 @@ import { useState } from "../../vendor/hooks.js";
 import { kindTitle } from "../certificates/kinds.js";
 import { wayOf } from "../fleet/trips.js";
 import { CitationQueue } from "../journeys/queue.js";
+import { AlarmDialog } from "../lanes/alarm.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
 import { awaitingSecond, SecondAnswers } from "../movement/second-answers.js";
 import { useIsSigned } from "../records/parts.js";
@@ -245,6 +246,7 @@ function QueueScreen({ params: [contract = ""], caller }) {
   return html`
     <${Page} title=${t("queue.title")} actions=${html`<${PostPicker} /><${AlertControls} />`}>
       <${Loaded} result=${useObservable(work)}>${(data) => html`<${Queue} data=${data} contract=${contract} caller=${caller} />`}<//>
+      <${AlarmDialog} />
     <//>
   `;
 }

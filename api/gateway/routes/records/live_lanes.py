@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+from contextlib import suppress
 from typing import Annotated, Any, cast
 
 from fastapi import APIRouter, Path, Request
@@ -27,26 +28,25 @@ from comity._api.gateway.routes.common import (
     read_model,
     require_own_role,
 )
+from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
-from comity._api.gateway.truck_holds import holds_naming, names_of
-from comity._api.gateway.upstream.current_movements import CurrentMovementSource
+from comity._api.gateway.truck_holds import holds_naming, identifiers_of, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
-from comity._contracts.escort.record import Movement, decode_movement, load_movement
+from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
-from comity._contracts.queries.endings import has_ended
 from comity._contracts.queries.lists import UNDER_WAY
 from comity._contracts.registry.record import load_participant
 from comity._ledger.errors import Malformed
 
 MAX_STATUS_BYTES = 256 * 1024
-MAX_ORDER_BYTES = 2 * 1024
+MAX_ORDER_BYTES = 8 * 1024
 
 router = APIRouter(tags=["gates"])
 PhotoInPath = Annotated[str, Path(pattern=models.SHA256_PATTERN, description="Its SHA-256.", examples=["5c1d" * 16])]
@@ -93,9 +93,11 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
 async def report_lane_status(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, TERMINAL)
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
-    return json_response(
-        await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump()), 200, NO_STORE
-    )
+    answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
+    if await take_over_holds(gateway, caller, [hold for hold in status.other_holds if hold.id not in answer["lifted"]]):
+        # The truck may stand in this very lane, behind another tractor.
+        answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
+    return json_response(answer, 200, NO_STORE)
 
 
 @router.get(
@@ -123,7 +125,11 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
     "/v1/lanes/orders",
     operation_id="orderLane",
     summary="Give a lane an order about one visit",
-    description="For officers of this gateway's authority. The lane's `results` then say whether it was carried out.",
+    description=(
+        "For officers of this gateway's authority. The lane's `results` then say whether it was carried out. "
+        "`close_alarm` holds the `truck` at once, at every lane of this side. It takes a `movement` as a confirmed "
+        "`truck`."
+    ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
     responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING, "bad_identifier")},
@@ -131,34 +137,32 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
 async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
-    order = given.model_dump(exclude={"terminal", "lane"}) | {"by": caller.id}
-    if given.order == "close_alarm" and given.movement:
-        order["other_movements"] = await _other_open_trips(gateway, caller, given.movement)
-    return json_response(
-        {"id": await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order)}, 200, NO_STORE
-    )
+    order = given.model_dump(include={"visit", "movement", "order"}) | {"by": caller.id}
+    if given.reason:
+        order["reason"] = given.reason
+    if given.order == "close_alarm":
+        return json_response(await close_alarm(gateway, given, order), 200, NO_STORE)
+    if given.truck or given.unexpected or given.harmless or given.dry_run:
+        raise Problem("bad_request", "truck, unexpected, harmless and dry_run: expected only with close_alarm")
+    names = await _names_on_record(gateway, given.movement) if given.order == "release" and given.movement else []
+    order_id = await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names)
+    return json_response({"id": order_id}, 200, NO_STORE)
 
 
-async def _other_open_trips(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
-    """An alarm concerns a vehicle, and the officer may have copied the MRN of its last or its next trip."""
-    await check_sees_movement(gateway, caller, mrn)
-    named = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
-    if named is None:  # a mistyped MRN must leave the alarm open
-        raise Problem("not_found")
-    source = CurrentMovementSource(gateway.pool)
-    matches = await source.find("vehicle", named.vehicle, b"", 0)
-    records = await source.records(match.key for match in matches.found)
-    trips = (trip for trip in map(decode_movement, records.values()) if trip.vehicle == named.vehicle)
-    return sorted({trip.plan.mrn for trip in trips if not has_ended(trip.state)} - {mrn})
+async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
+    with suppress(Problem):  # a hold can be lifted without the ledger
+        record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
+        return identifiers_of(record) if record else []
+    return []
 
 
-async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[str]:
+async def _movement_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> Movement:
     require_own_role(gateway, caller, OFFICER)
     await check_sees_movement(gateway, caller, mrn)
     record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
     if record is None:
         raise Problem("not_found")
-    return names_of(record)
+    return record
 
 
 @router.put(
@@ -176,13 +180,13 @@ async def _names_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> list[
     responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier")},
 )
 async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    names = await _names_to_hold(gateway, caller, mrn)
+    record = await _movement_to_hold(gateway, caller, mrn)
     wanted = await read_model(request, models.HoldState, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
     if wanted.held:
-        await write_for_lanes(holds.place, secrets.token_hex(8), names, caller.id)
+        await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id)
     else:
-        placed = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, names)
+        placed = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, identifiers_of(record))
         await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 

@@ -33,6 +33,13 @@ def test_only_a_prompt_repeat_with_the_same_source_plate_and_visit_counts_as_one
     assert all(alarms.find(lane, alarm.heard_ms) is alarm for alarm in lane.state.alarms)
 
 
+def test_an_alarm_without_a_plate_is_a_repeat_only_for_a_few_seconds(lane):
+    for pause_ms in (0, 4_999, 5_000, 240_000):
+        lane.now_ms += pause_ms
+        alarms.note(lane, "portal", "")
+    assert [alarm.count for alarm in lane.state.alarms] == [2, 1, 1]
+
+
 def test_beyond_the_limit_the_oldest_alarm_is_dropped_and_logged(lane, monkeypatch):
     monkeypatch.setattr(alarms, "_KEPT", 2)
     for source in "abc":

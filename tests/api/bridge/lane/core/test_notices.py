@@ -5,9 +5,11 @@ from dataclasses import replace
 import pytest
 
 from comity._api.bridge.alerts import Halt, Reason
-from comity._api.bridge.lane.core import notices
+from comity._api.bridge.lane.core import alarm_closing, notices, suspicions
+from comity._api.bridge.lane.core.events import OfficersOrder
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
 from comity._api.bridge.lane.core.state import Notice
+from comity._api.bridge.lane.core.suspicion_table import ON_MOVEMENT, Stage, Suspicion
 from comity._api.bridge.lane.core.visit import READING
 from tests.api.bridge.lane.core.support import (
     NOTHING,
@@ -39,9 +41,13 @@ def hear(lane, answer, plate="", system="portal", is_old=False):
     notices.take_answer(lane, DeviceReading(LaneReadings(plate), device=system, answer=answer), is_old=is_old)
 
 
+def close(lane, heard_ms, truck=""):
+    return alarm_closing.close(lane, OfficersOrder("1", "close_alarm", heard_ms, truck, "an officer"))
+
+
 def close_alarms(lane):
     for alarm in [*lane.state.alarms]:
-        notices.close_alarm(lane, alarm.heard_ms, "")
+        close(lane, alarm.heard_ms)
 
 
 def enter(lane, **read):
@@ -63,8 +69,8 @@ def why(lane, visit, *stood_in_for):
     return outcome(notices.objection(lane, visit, stood_in_for))
 
 
-def to_report(lane, what="alarm"):
-    return [notice.subject for notice in lane.state.notices if (notice.kind, notice.what) == ("mrn", what)]
+def to_report(lane):
+    return [suspicion.subject for suspicion in lane.state.suspicions if suspicion.stage in ON_MOVEMENT]
 
 
 def test_a_repeat_renews_an_answer_but_not_the_time_at_which_a_seal_broke(lane):
@@ -76,11 +82,11 @@ def test_a_repeat_renews_an_answer_but_not_the_time_at_which_a_seal_broke(lane):
     assert [notice.heard_ms - began_ms for notice in lane.state.notices] == [0, 1000]
 
 
-def test_a_flood_of_answers_is_bounded_and_pushes_out_no_alarm(lane):
-    hear(lane, "alarm", PLATE)
+def test_a_flood_of_answers_is_bounded_and_pushes_out_no_broken_seal(lane):
+    notices.add(lane, Notice("seal", SEAL, "broken"))
     lane.state.notices += [Notice("plate", f"{READING}{number}", "yes") for number in range(notices.MAX_NOTICES - 1)]
     hear(lane, "yes", BEHIND)
-    assert (len(lane.state.notices), lane.state.notices[0].what) == (notices.MAX_NOTICES, "alarm")
+    assert (len(lane.state.notices), lane.state.notices[0].what) == (notices.MAX_NOTICES, "broken")
 
 
 @pytest.mark.parametrize(
@@ -287,32 +293,52 @@ def test_a_misread_alarm_is_given_to_nobody_in_a_gap(lane):
 
 def test_an_alarm_that_has_found_its_movement_spares_the_next_truck_after_that_has_closed(lane):
     hear(lane, "alarm", BEHIND)
-    notices.claim(lane, lane.state.notices[0], OTHER_MRN)
+    suspicions.claim(lane, lane.state.suspicions[0], OTHER_MRN)
     under_way(lane, PLATE)
     enter(lane)
     assert to_report(lane) == [OTHER_MRN]
 
 
-@pytest.mark.parametrize("is_known", [True, False])
-@pytest.mark.parametrize("named", [BEHIND, OTHER_MRN])
-def test_closing_an_alarm_frees_an_unidentified_truck_only_if_a_known_one_is_named(lane, named, is_known):
+@pytest.mark.parametrize("named", ["", BEHIND, OTHER_MRN])
+def test_closing_an_alarm_frees_no_suspect(lane, named):
     visit = arrive(lane, **NOTHING)
     hear(lane, "alarm")
-    assert notices.close_alarm(lane, lane.now_ms, named, is_known=is_known)
-    assert (notices.objection(lane, visit, ["portal"]) is None) == is_known
+    assert close(lane, lane.now_ms, named)
+    assert why(lane, visit, "portal") == Reason.OBJECTION
 
 
-def test_closing_an_alarm_with_a_plate_that_the_lane_has_read_replaces_its_guess(lane):
-    arrive(lane, vehicle=GARBLED)
-    hear(lane, "alarm")
-    assert notices.close_alarm(lane, lane.now_ms, GARBLED)
-    assert [notice.subject for notice in lane.state.notices] == [READING + GARBLED]
+@pytest.mark.parametrize("plate", [PLATE, GARBLED, ""])
+def test_a_named_trip_gets_no_second_finding_when_it_comes_as_the_suspect(lane, plate):
+    hear(lane, "alarm", plate)
+    close(lane, lane.now_ms, own_mrn())
+    (named,) = (suspicion for suspicion in lane.state.suspicions if suspicion.stage is Stage.NAMED)
+    lane.state.suspicions.remove(named)  # the record has the finding
+    assert (why(lane, enter(lane), "portal"), to_report(lane)) == (None, [])
+
+
+@pytest.mark.parametrize(
+    ("changes", "life_s"),
+    [({"looked_up_ms": 1}, 3 * 86_400), ({"claimed_by": (OTHER_MRN,)}, HALF_HOUR_S), ({}, 30 * 86_400)],
+)
+def test_a_suspicion_waits_three_days_for_its_record_and_any_time_for_the_link(lane, changes, life_s):
+    suspicions.add(lane, Suspicion(Stage.PLATE, READING + PLATE, "portal", **changes))
+    for seconds, left in ((life_s, 1), (1, int(not changes))):
+        wait(lane, seconds)
+        suspicions.expire(lane)
+        assert len(lane.state.suspicions) == left
+
+
+def test_a_flood_of_alarms_first_pushes_out_the_suspicions_that_have_reached_a_record(lane, monkeypatch):
+    monkeypatch.setattr(suspicions, "_KEPT", 2)
+    for plate, claimed_by in ((PLATE, ()), (NEAR, (OTHER_MRN,)), (BEHIND, ())):
+        suspicions.add(lane, Suspicion(Stage.PLATE, plate, "portal", claimed_by=claimed_by))
+    assert [suspicion.subject for suspicion in lane.state.suspicions] == [PLATE, BEHIND]
 
 
 def test_an_alarm_with_part_of_a_plate_reaches_that_movement_even_after_its_task_is_closed(lane):
     hear(lane, "alarm", "KZ/778AB", is_old=True)
-    assert notices.close_alarm(lane, lane.now_ms, "")
-    assert not notices.close_alarm(lane, lane.now_ms, "")
+    assert close(lane, lane.now_ms)
+    assert not close(lane, lane.now_ms)
     enter(lane)
     assert to_report(lane) == [own_mrn()]
 
@@ -329,7 +355,7 @@ def test_an_unnamed_alarm_waits_for_a_truck_that_has_left_unidentified(lane, rea
 def test_an_alarm_follows_the_plate_if_a_doubt_takes_back_its_movement(lane):
     visit = arrive(lane)
     hear(lane, "alarm")
-    notices.claim(lane, lane.state.notices[0], OTHER_MRN)
+    suspicions.claim(lane, lane.state.suspicions[0], OTHER_MRN)
     leave(lane, visit)
     enter(lane)
     assert to_report(lane) == [OTHER_MRN, own_mrn()]
@@ -341,7 +367,7 @@ def test_a_movement_gets_only_its_own_figures_and_each_alarm_once(lane):
     visit = enter(lane)
     notices.claim_for(lane, visit)
     notices.claim_for(lane, visit)
-    assert (to_report(lane), to_report(lane, "called")) == ([own_mrn()], [])
+    assert (to_report(lane), [notice.kind for notice in lane.state.notices]) == ([own_mrn()], ["visit"])
     assert why(lane, visit) == Reason.OBJECTION
 
 
@@ -350,19 +376,19 @@ def test_a_movement_gets_only_its_own_figures_and_each_alarm_once(lane):
     [
         ({}, "scanner", Reason.NO_APPROVAL),
         ({}, "portal", Reason.OBJECTION),
-        ({"is_signed": False}, "scanner", Reason.OBJECTION),
+        ({"stage": Stage.DUE}, "scanner", Reason.OBJECTION),
         ({"unrecorded_ms": 0}, "scanner", Reason.OBJECTION),
     ],
 )
 def test_an_officer_overrules_only_an_alarm_that_the_ledger_has_not_taken(lane, changes, system, expected):
     visit = enter(lane)
-    notices.add(lane, replace(Notice("mrn", own_mrn(), "alarm", "scanner", is_signed=True, unrecorded_ms=1), **changes))
+    suspicions.add(lane, replace(Suspicion(Stage.SIGNED, own_mrn(), "scanner", unrecorded_ms=1), **changes))
     assert why(lane, visit, system) == expected
 
 
 def test_a_broken_seal_and_an_alarm_that_is_on_record_are_left_to_the_contract(lane):
     notices.add(lane, Notice("seal", SEAL, "broken"))
-    notices.add(lane, Notice("plate", READING + PLATE, "alarm", "portal", claimed_by=(own_mrn(),)))
+    suspicions.add(lane, Suspicion(Stage.PLATE, READING + PLATE, "portal", claimed_by=(own_mrn(),)))
     assert why(lane, enter(lane), "portal") is None
 
 
@@ -383,16 +409,16 @@ def test_a_misread_no_that_is_repeated_after_the_arrival_needs_no_second_stand_i
 
 
 def test_an_alarm_on_its_way_to_the_record_still_stops_the_truck(lane):
-    notices.add(lane, Notice("mrn", own_mrn(), "alarm", "portal", is_signed=True, was_reported=True))
-    before = [replace(notice) for notice in lane.state.notices]
+    suspicions.add(lane, Suspicion(Stage.SIGNED, own_mrn(), "portal"))
+    before = [replace(suspicion) for suspicion in lane.state.suspicions]
     assert why(lane, enter(lane)) == Reason.OBJECTION
-    assert lane.state.notices == before
+    assert lane.state.suspicions == before
 
 
 def test_another_movements_alarm_spares_a_truck_that_returns_after_that_has_closed(lane):
     visit = enter(lane)
     hear(lane, "alarm", BEHIND)
-    notices.claim(lane, lane.state.notices[0], OTHER_MRN)
+    suspicions.claim(lane, lane.state.suspicions[0], OTHER_MRN)
     leave(lane, visit)
     under_way(lane, PLATE)
     enter(lane)
