@@ -144,6 +144,8 @@ def import_line(imported: ImportStatus | None, language: str = "en") -> str:
     status = _import_status(imported, language)
     if imported.is_refused:
         status = translate(language, "answer.import.refused", status=status)
+    for difference in imported.differences:
+        status = translate(language, f"answer.import.differs.{difference}", status=status)
     return translate(language, "answer.import.lot" if imported.is_lot else "answer.import", status=status)
 
 
@@ -175,7 +177,15 @@ def _crossing(crossing: Overview, language: str) -> list[str]:
         return [*lines, translate(language, "answer.not_crossed", **way)]
     time = _time(crossing.crossed_ms, crossing.entry_post.utc_offset_min or 0)
     closed = [translate(language, "answer.closed")] if crossing.is_closed else []
-    return [*lines, translate(language, "answer.crossed", **way, time=time), *closed]
+    return [*lines, translate(language, "answer.crossed", **way, time=time), *closed, *onward_lines(crossing, language)]
+
+
+def onward_lines(crossing: Overview, language: str = "en") -> list[str]:
+    """Say where the goods were sent on to, if they were."""
+    if crossing.onward_country is None:
+        return []
+    is_inland = crossing.onward_country == crossing.entry_post.code[:2]
+    return [translate(language, "answer.inland" if is_inland else "answer.onward", country=crossing.onward_country)]
 
 
 def _goods(goods: Goods, language: str) -> str:

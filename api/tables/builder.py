@@ -25,6 +25,7 @@ from comity._contracts.execute import genesis_state
 from comity._contracts.kernel.machine import AGENCY, OFFICER, REGISTRAR, SYSTEM
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.queries.figures.trade import OnwardLoads
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
 from comity._contracts.release_history import current_release
 from comity._ledger.archive.export import TileSource
@@ -220,14 +221,17 @@ class _Batch:
         self._versions[record.ucr] = written
 
     def _write_trade(self, record: Declaration, source: _rows.Source) -> None:
+        query = "SELECT count(*), coalesce(sum(onward_g), 0) FROM loads WHERE ucr = ? AND onward_g > 0"
+        onward = OnwardLoads(*self._database.sql.execute(query, (record.ucr,)).fetchone())
+
         def lines() -> _rows.Rows:
-            return (("trade", row) for row in _rows.of_trade(record, source))
+            return (("trade", row) for row in _rows.of_trade(record, source, onward))
 
         rows = self._guard.derive(declaration_key(record.ucr), TRADE, source.columns(), lines) or []
         written = self._database.sql.execute("SELECT heading FROM trade WHERE ucr = ?", (record.ucr,))
         for heading in sorted({heading for (heading,) in written} - {row["heading"] for _, row in rows}):
             self._database.delete(TABLES["trade"], ucr=record.ucr, heading=heading)
-        self._add(rows)
+        self._database.write(TABLES["trade"], (row for _, row in rows))
 
     def _write_current(self, key: str, record: object, source: _rows.Source) -> None:
         """Write the rows that show a record as it stands now. If that fails, its outdated rows must not stay."""
@@ -241,10 +245,12 @@ class _Batch:
         for (contract, subject), (record, source) in self._records.items():
             if type(record) in _CONVERTERS:
                 self._write_current(f"{contract}/{subject}", record, source)
-            if isinstance(record, Declaration):
-                self._write_trade(record, source)
         for table, rows in self._rows.items():
             self._database.write(TABLES[table], rows)
+        # A declaration's flow depends on its loads, which are written by now.
+        for record, source in self._records.values():
+            if isinstance(record, Declaration):
+                self._write_trade(record, source)
         affected = verdicts.affected_movements(self._database, self._changes)
         self._database.write_state(self._changes)
         for mrn in affected:

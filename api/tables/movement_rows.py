@@ -38,7 +38,7 @@ from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.escort.timeline import BREACH, Finding, Reading, Ruling, Timeline
 from comity._contracts.queries.figures.crossings import crossing_of, route_of
 from comity._contracts.queries.figures.interventions import causes_of
-from comity._contracts.queries.figures.loads import returned_g
+from comity._contracts.queries.figures.loads import onward_loads, returned_g
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
 from comity._contracts.queries.timeline_dwell import border_wait
 from comity._ledger.statement import Statement
@@ -84,10 +84,12 @@ def of_movement(record: Movement, source: Source) -> Rows:
         row: Row = {"mrn": plan.mrn, "lane": lane or "none", "cause": cause, "needed_person": int(is_needed)}
         yield "causes", {**row, "planned_at": planned_at, **source.columns()}
     returned = returned_g(record)
+    onward_g = {ucr: load.mass_g for ucr, load in onward_loads(record).items()}
     for lot, goods in zip(timeline.lots, summarise(record).goods, strict=True):
         load: Row = {"mrn": plan.mrn, "ucr": lot.ucr, "mass_g": lot.mass_g, "counted": lot.booked, "place": lot.place}
         load |= {f"{place}_g": goods.masses_g.get(place, 0) for place in ("under_way", "destroyed", "missing")}
         load |= {"crossed_g": goods.handed_over_g, "breach_g": goods.breach_g, "returned_g": returned[lot.ucr]}
+        load["onward_g"] = onward_g.get(lot.ucr, 0)
         yield "loads", {**load, "planned_at": planned_at, **source.columns()}
 
 

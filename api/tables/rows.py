@@ -5,6 +5,10 @@
 - `versions.origin` is the country of dispatch. So is `goods.origin`, unless the item states its own origin.
 - An export of a period has all versions, goods and imports of the declarations that were lodged in it.
 - In `trade`, `flow` is `bilateral` or `transit`. `declarations` is 0 for a heading that only the importer uses.
+  `transit_g` is the part of `declared_g` that is transit. In a `bilateral` row it is 0, unless some trucks of a lot
+  went on to a third country. So bilateral trade is the sum of `declared_g - transit_g`.
+- In `imports`, [`procedure`](docs/reference/declarations.md#the-procedure-of-an-import) says what the state `released`
+  has approved.
 - In `controls`, an order has no `result`, and a control that could not be done has `not_done`.
 - `participants.valid_keys` is not updated when a key expires, because no entry records that. To find who can still sign
   today, also compare `keys_expire_at` with the date. That is when the last active key expires, and is empty if a key
@@ -20,10 +24,19 @@ from comity._api.documents.inbound.comparison import value_totals
 from comity._api.tables.schema import Row, time_text
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
+from comity._contracts.declaration.import_procedures import procedure_of
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.figures.shares import check_share
-from comity._contracts.queries.figures.trade import import_items, trade_lines
+from comity._contracts.queries.figures.trade import (
+    BILATERAL,
+    NOTHING_ONWARD,
+    TRANSIT,
+    OnwardLoads,
+    amount_in_flow,
+    import_items,
+    trade_lines,
+)
 from comity._contracts.registry.record import ACTIVE, Participant
 from comity._ledger.statement import Statement
 
@@ -83,11 +96,14 @@ def of_declaration(record: Declaration, source: Source) -> Rows:
     )
 
 
-def of_trade(record: Declaration, source: Source) -> Iterator[Row]:
+def of_trade(record: Declaration, source: Source, onward: OnwardLoads = NOTHING_ONWARD) -> Iterator[Row]:
+    """Yield one row for each heading, also if its goods are divided between the flows."""
+    is_bilateral = any(line.flow == BILATERAL for line in trade_lines(record, onward))
     for line in trade_lines(record):
         check_share(line.sums)
-        group = line._asdict()
+        group = line._asdict() | {"flow": BILATERAL if is_bilateral else TRANSIT}
         sums = group.pop("sums")._asdict()
+        sums["transit_g"] = amount_in_flow(record, onward, TRANSIT, line.sums.declared_g)
         yield {"ucr": record.ucr, **group, **sums, "lodged_at": time_text(record.lodged_ms), **source.columns()}
 
 
@@ -99,6 +115,7 @@ def of_import(record: Declaration, declared: ImportDeclaration, source: Source) 
         "number": declared.number,
         "state": declared.state,
         "control": declared.control or None,
+        "procedure": procedure_of(declared) if figures else None,
         "items": len(figures.get("goods", ())) or None,
         "net_mass_g": None if items is None else sum(mass_g for _, mass_g in items),
         **import_value(figures),

@@ -16,9 +16,9 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 9
+LAYOUT = 10
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8)
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9)
 ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings")
 # The table that names what the others lack.
 SET_ASIDE = "set_aside"
@@ -117,7 +117,7 @@ TABLES = {
             "an import declaration of the partner",
             "ucr number",
             "recorded_at",
-            "state control items net_mass_g value_minor currency",
+            "state control items net_mass_g value_minor currency procedure",
         ),
         _table(
             "trade",
@@ -125,7 +125,7 @@ TABLES = {
             "ucr heading",
             "lodged_at",
             "flow month home partner declarations declared_g recognised recognised_g contested_g compared_g "
-            "imported_g lodged_at",
+            "imported_g lodged_at transit_g",
         ),
         _table(
             "decisions",
@@ -148,7 +148,7 @@ TABLES = {
             "the goods of one declaration on one movement",
             "mrn ucr",
             "planned_at",
-            f"mass_g counted place planned_at {' '.join(ACCOUNT_COLUMNS)}",
+            f"mass_g counted place planned_at {' '.join(ACCOUNT_COLUMNS)} onward_g",
         ),
         _table(
             "balances",

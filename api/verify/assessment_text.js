@@ -36,10 +36,8 @@ export function lead({ crossings, signers }, language) {
   return signers.length ? [...lines, say(language, "answer.signers", { names: signers })] : lines;
 }
 
-function crossingLines(
-  { mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed, masses_g },
-  language,
-) {
+function crossingLines(crossing, language) {
+  const { mrn, vehicle, carrier, goods, exit_post, entry_post, crossed_ms, is_closed, masses_g } = crossing;
   const place = ({ code, names }) => {
     const name = names[language] ?? names.en;
     return name ? `${name} (${code.slice(0, 2)})` : code;
@@ -54,7 +52,14 @@ function crossingLines(
       ? say(language, "answer.not_crossed", way)
       : say(language, "answer.crossed", { ...way, time: time(crossed_ms, entry_post.utc_offset_min ?? 0) }),
     ...(crossed_ms !== null && is_closed ? [say(language, "answer.closed")] : []),
+    ...onwardLines(crossing, language),
   ];
+}
+
+// Say where the goods were sent on to, if they were.
+export function onwardLines({ onward_country: country, entry_post }, language) {
+  if (!country) return [];
+  return [say(language, country === entry_post.code.slice(0, 2) ? "answer.inland" : "answer.onward", { country })];
 }
 
 export const isUnusual = (masses_g) => Object.keys(masses_g).some((place) => TOPICS.goods.values[place] !== null);
@@ -70,6 +75,8 @@ export function importLine(imported, language) {
   if (!imported) return say(language, "answer.import", { status: say(language, "answer.import.not_shown") });
   let status = importStatusText(imported, language);
   if (imported.is_refused) status = say(language, "answer.import.refused", { status });
+  for (const difference of imported.differences)
+    status = say(language, `answer.import.differs.${difference}`, { status });
   return say(language, imported.is_lot ? "answer.import.lot" : "answer.import", { status });
 }
 

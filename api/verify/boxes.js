@@ -2,7 +2,7 @@
 // (api/documents/certificates/boxes.py). Tests compare the two.
 
 import { balanceOf } from "./account.js";
-import { importLine, mass, time, word } from "./assessment_text.js";
+import { importLine, mass, onwardLines, time, word } from "./assessment_text.js";
 import { decode, equal } from "./cbor.js";
 import { known, say } from "./languages.js";
 import { itemName } from "./overview.js";
@@ -63,8 +63,10 @@ export function contentOf(form, ucr) {
 }
 
 // Say how far the truck has come.
-export const outcomeOf = ({ crossing: { crossed_ms, is_closed } }, language) =>
-  say(language, `box.outcome.${crossed_ms === null ? "not_crossed" : is_closed ? "closed" : "crossed"}`);
+export function outcomeOf({ crossing }, language) {
+  const key = crossing.crossed_ms === null ? "not_crossed" : crossing.is_closed ? "closed" : "crossed";
+  return [say(language, `box.outcome.${key}`), ...onwardLines(crossing, language)].join(" ");
+}
 
 // A box with headings is a table. In the others, a row is a value and a note on it.
 export function boxesOf(form, language) {

@@ -34,6 +34,7 @@ export function overviewOf(genesis, movement, declarations) {
     crossed_ms,
     is_closed: movement.state === "discharged" && movement.isAbroad,
     masses_g: movement.timeline ? massesOf(movement.timeline) : {},
+    onward_country: movement.extension.onward?.[0] ?? null,
   };
 }
 

@@ -2367,6 +2367,29 @@ export const MAX_IMPORTS_KEPT = 1024;
 
 export const HEADING_DIGITS = 4;
 
+export const CHAPTER_DIGITS = 2;
+
+export const NATIONAL_CHAPTERS = [
+  "98",
+  "99"
+];
+
+export const PROCEDURE_MARKS = {
+  "WHSE": "storage",
+  "XWHS": "from_storage",
+  "RFSL": "refusal",
+  "LRFS": "late_refusal",
+  "OTHR": "other",
+  "UNKN": "unknown"
+};
+
+export const RELEASING = [
+  "release",
+  "from_storage"
+];
+
+export const WHOLE_LOAD_PERCENT = 90;
+
 export const RETURN_CODE = "return";
 
 export const RELEASED_STATES = [
@@ -2639,7 +2662,7 @@ export const EVENTS = {
   "escort.resume": "Resumed",
   "escort.abort": "Aborted",
   "escort.resolve_overdue": "Decision on the late movement",
-  "escort.forward": "Sent on to a third country",
+  "escort.forward": "Sent on in transit",
   "escort.send_back": "Sent back",
   "escort.take_back": "Taken back: custody returns",
   "escort.reroute": "Sent over other posts",
@@ -3111,11 +3134,27 @@ export const TOPICS = {
       "cancelled"
     ]
   },
+  "import_procedure": {
+    "words": "remark.import_procedure",
+    "values": {
+      "whole_refusal": "minor",
+      "refusal": "pending",
+      "late_refusal": "pending",
+      "unknown": "pending",
+      "storage": "notice",
+      "other": "notice",
+      "release": null,
+      "from_storage": null
+    },
+    "curable": [
+      "whole_refusal"
+    ]
+  },
   "figures": {
     "words": "remark.figures",
     "values": {
-      "goods": "critical",
-      "mass": "critical"
+      "goods": "notice",
+      "mass": "notice"
     },
     "curable": []
   },
@@ -3130,7 +3169,7 @@ export const TOPICS = {
   "import_total": {
     "words": "remark.figures",
     "values": {
-      "mass": "critical"
+      "mass": "notice"
     },
     "curable": []
   },

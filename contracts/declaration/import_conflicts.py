@@ -1,4 +1,4 @@
-"""Finds the imports whose figures contradict their export. Verdicts and the importing side's queue both use this."""
+"""Finds the imports whose figures contradict their export. Notices, tasks and the routine clearance all use this."""
 
 from __future__ import annotations
 
@@ -7,15 +7,17 @@ from typing import Literal, NamedTuple
 
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.import_coverage import (
-    HEADING_DIGITS,
-    RELEASED_STATES,
     imported_items,
     is_far_beyond,
+    releases_of,
     stated_mass_g,
 )
 from comity._contracts.declaration.record import Declaration
 
 CONFLICT_TASK = "amend_import or note"
+CHAPTER_DIGITS = 2
+# Each country uses these for itself, such as for parcels or mixed market goods, so they say nothing about the goods.
+NATIONAL_CHAPTERS = ("98", "99")
 
 
 class ImportConflict(NamedTuple):
@@ -27,24 +29,23 @@ class ImportConflict(NamedTuple):
 
 
 def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
-    """Yield each contradiction. Two countries may fairly differ within a heading."""
+    """Yield each contradiction. Two countries may fairly differ within a chapter."""
     content = record.content
     exported_codes = [*(item.hs for item in content.goods), *(content.listed.hs if content.listed else ())]
-    headings = {code[:HEADING_DIGITS] for code in exported_codes}
-    released_g = 0
+    chapters = {code[:CHAPTER_DIGITS] for code in exported_codes}
+    may_have_any_goods = not chapters.isdisjoint(NATIONAL_CHAPTERS)
+    chapters.update(NATIONAL_CHAPTERS)
     for declared in record.all_imports:
-        codes = {item.hs for item in imported_items(declared.figures)}
-        if others := sorted(code for code in codes if code[:HEADING_DIGITS] not in headings):
-            yield ImportConflict("goods", (declared,), ", ".join(others))
-        mass_g = stated_mass_g(declared)
-        # An import that is too heavy by itself concerns only its own trucks, so the total leaves it out.
-        if is_far_beyond(mass_g, content.gross_mass_g):
+        others = {item.hs for item in imported_items(declared.figures) if item.hs[:CHAPTER_DIGITS] not in chapters}
+        if others and not may_have_any_goods:
+            yield ImportConflict("goods", (declared,), ", ".join(sorted(others)))
+        if is_far_beyond(mass_g := stated_mass_g(declared), content.gross_mass_g):
             yield ImportConflict("mass", (declared,), mass_g)
-        elif declared.state in RELEASED_STATES:
-            released_g += mass_g
+    releases = releases_of(record)
+    # An import that is too heavy by itself concerns only its own trucks, so the total leaves it out.
+    released_g = sum(each for each in map(stated_mass_g, releases) if not is_far_beyond(each, content.gross_mass_g))
     if is_far_beyond(released_g, content.gross_mass_g):
-        releases = tuple(declared for declared in record.all_imports if declared.state in RELEASED_STATES)
-        yield ImportConflict("total", releases, released_g)
+        yield ImportConflict("total", tuple(releases), released_g)
 
 
 def has_unconfirmed_conflict(record: Declaration) -> bool:

@@ -6,7 +6,12 @@ from collections.abc import Iterator
 
 from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.import_conflicts import CONFLICT_TASK, has_unconfirmed_conflict
-from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION, awaiting_assignment, truck_count
+from comity._contracts.declaration.import_coverage import (
+    FIRST_ASSIGNING_VERSION,
+    awaiting_assignment,
+    possible_refusals,
+    truck_count,
+)
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.views import declaration_pending
 from comity._contracts.governance.changes import contract_version
@@ -44,6 +49,9 @@ def _import_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         yield Task("assign_import", record.partner, (OFFICER, SYSTEM))
     if any(each.state == UNDER_CONTROL for each in record.imports):
         yield Task("release_import or cancel_import", record.partner, (OFFICER, SYSTEM))
+    if possible_refusals(record):
+        reason = "an approved procedure may refuse goods; cancel its import, and name the trucks that stay refused"
+        yield Task("cancel_import", record.partner, (OFFICER, SYSTEM), reason=reason)
     if has_unconfirmed_conflict(record):
         reason = "the figures contradict the export; a remark that quotes the import's number confirms them"
         yield Task(CONFLICT_TASK, record.partner, (OFFICER, SYSTEM), reason=reason)

@@ -40,7 +40,7 @@ from comity._contracts.escort.record import Movement, active_terminal_authoritie
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.endings import has_ended
-from comity._contracts.queries.figures.trade import BILATERAL, trade_lines
+from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, trade_lines
 from comity._contracts.queries.figures.trade import HEADING_DIGITS as HEADING_DIGITS
 from comity._contracts.queries.figures.trade import SEVERAL as SEVERAL
 from comity._contracts.queries.work import LISTINGS, contract_of_type, work_of
@@ -113,11 +113,15 @@ UNDER_WAY = tuple(state for state in CONTRACTS["escort", 3].machines[0].states i
 
 
 def rows_of(
-    record: Any, declarant_of: DeclarantOf, working: WorkingSet | None = None, posts: Sequence[str] = ()
+    record: Any,
+    declarant_of: DeclarantOf,
+    working: WorkingSet | None = None,
+    posts: Sequence[str] = (),
+    onward: OnwardLoads = NOTHING_ONWARD,
 ) -> tuple[Row, ...]:
     """Return a record's list rows in no particular order. `working` has the other records that listings may read.
 
-    For a declaration, `posts` are those that its goods are carried through.
+    For a declaration, `posts` and `onward` say where its goods are carried.
     """
     record_type: type = type(record)
     contract = contract_of_type(record_type)
@@ -126,7 +130,7 @@ def rows_of(
     if isinstance(record, Movement):
         rows = _movement_rows(record, declarant_of)
     elif isinstance(record, Declaration):
-        rows = _declaration_rows(record, posts)
+        rows = _declaration_rows(record, posts, onward)
     elif isinstance(record, Participant):
         rows = (Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
     else:
@@ -163,7 +167,7 @@ def _dated_movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterato
         yield Row(CROSSINGS, (plan.departure,), _number(crossed_ms))
 
 
-def _declaration_rows(record: Declaration, posts: Sequence[str]) -> Iterator[Row]:
+def _declaration_rows(record: Declaration, posts: Sequence[str], onward: OnwardLoads) -> Iterator[Row]:
     since_ms = max(record.since_ms, record.recognition.since_ms)
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
@@ -171,7 +175,7 @@ def _declaration_rows(record: Declaration, posts: Sequence[str]) -> Iterator[Row
     for post in posts or ("",):
         yield Row(_AT_POST, (post, *facets), _number(since_ms))
     yield from _citation_rows(record)
-    for line in trade_lines(record):
+    for line in trade_lines(record, onward):
         recognised = RECOGNISED if line.sums.recognised else "" if line.sums.declarations else _IMPORTED
         group = (line.month, line.heading, line.home, line.partner, recognised)
         if line.flow == BILATERAL and line.sums.declarations:

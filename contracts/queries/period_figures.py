@@ -17,8 +17,9 @@ from comity._contracts.queries.dwell import Measurement, day_of
 from comity._contracts.queries.figures.carriers import CarrierResult, compare_carriers
 from comity._contracts.queries.figures.crossings import Crossing, Traffic, crossing_of, traffic_of, traffic_report
 from comity._contracts.queries.figures.interventions import causes_of
+from comity._contracts.queries.figures.loads import add_onward_loads
 from comity._contracts.queries.figures.scales import ScaleResult, compare_scales
-from comity._contracts.queries.figures.trade import BILATERAL, trade_lines
+from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, TradeLine, trade_lines
 from comity._contracts.queries.figures.weighings import WeighedTrip, lanes_of, weighed_trips
 from comity._contracts.queries.timeline_dwell import border_wait, measurements_of
 
@@ -42,18 +43,19 @@ class PeriodFigures:
         self.crossings: list[ReportedCrossing] = []
         self.backdated: list[str] = []  # crossed earlier, but no earlier report could know it
         self.measured: list[Measurement] = []
-        self.trade_g = Counter[tuple[str, str]]()  # by heading and exporting side
-        self.trade_ucrs: dict[tuple[str, str], list[str]] = defaultdict(list)
+        self.onward: dict[str, OnwardLoads] = {}  # by UCR
         self.mrns_by_lane: dict[str, list[str]] = defaultdict(list)
         self.countries: dict[str, str] = {}  # by authority
         self.has_old_records = False  # from before `escort` 4, which keep too little to give all their intervals
         self._waivers_ms = waivers_ms
+        self._declarations: list[Declaration] = []
         self._traffic: list[Traffic] = []
         self._trips: list[WeighedTrip] = []
 
     def add_movement(self, record: Movement, summary: MovementSummary, declarations: Sequence[Declaration]) -> None:
         plan = record.plan
         self.has_old_records |= record.timeline is None
+        add_onward_loads(self.onward, record)
         self.measured += measurements_of(record, _NO_END_MS, self._waivers_ms.get(plan.mrn, ()))
         self._traffic += (row for row in traffic_of([record]) if row.time_ms >= self.from_ms)
         trips = weighed_trips([record], {declaration.ucr: declaration for declaration in declarations})
@@ -73,10 +75,33 @@ class PeriodFigures:
             self.backdated.append(plan.mrn)
 
     def add_declaration(self, record: Declaration) -> None:
-        for line in trade_lines(record):
-            if line.flow == BILATERAL and line.sums.declarations and record.lodged_ms >= self.from_ms:
-                self.trade_g[line.heading, line.home] += line.sums.declared_g
-                self.trade_ucrs[line.heading, line.home].append(record.ucr)
+        if record.lodged_ms >= self.from_ms:
+            self._declarations.append(record)
+
+    @cached_property
+    def _bilateral_lines(self) -> list[tuple[str, TradeLine]]:
+        """A declaration's flow depends on its movements, which may come after it."""
+        return [
+            (record.ucr, line)
+            for record in self._declarations
+            for line in trade_lines(record, self.onward.get(record.ucr, NOTHING_ONWARD))
+            if line.flow == BILATERAL and line.sums.declarations
+        ]
+
+    @cached_property
+    def trade_g(self) -> Counter[tuple[str, str]]:
+        """The bilateral trade, by heading and exporting side."""
+        masses_g = Counter[tuple[str, str]]()
+        for _, line in self._bilateral_lines:
+            masses_g[line.heading, line.home] += line.sums.declared_g
+        return masses_g
+
+    @cached_property
+    def trade_ucrs(self) -> dict[tuple[str, str], list[str]]:
+        ucrs = defaultdict(list)
+        for ucr, line in self._bilateral_lines:
+            ucrs[line.heading, line.home].append(ucr)
+        return ucrs
 
     @cached_property
     def traffic(self) -> dict[str, Any]:

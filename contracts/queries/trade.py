@@ -8,13 +8,23 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import Any, NamedTuple
 
 from comity._contracts.declaration.record import Content
 from comity._contracts.declaration.v3.net_mass import net_masses
 from comity._contracts.escort.record import Movement
-from comity._contracts.queries.figures.loads import arrived_trucks
-from comity._contracts.queries.figures.trade import BILATERAL, SEVERAL, TRANSIT, trade_lines
+from comity._contracts.queries.figures.loads import add_onward_loads, arrived_trucks
+from comity._contracts.queries.figures.trade import (
+    BILATERAL,
+    NOTHING_ONWARD,
+    SEVERAL,
+    TRANSIT,
+    OnwardLoads,
+    amount_in_flow,
+    trade_lines,
+    trucks_in_flow,
+)
 from comity._contracts.queries.lists import TradeShare
 
 MAX_MONTHS = 24
@@ -45,16 +55,36 @@ def counts_of(share: TradeShare) -> tuple[int, int, int, int]:
     return 1, share.declared_g, int(share.recognised_g is not None), share.recognised_g or 0
 
 
-def trade_of(records: Iterable[Any], first_month: str, last_month: str, flow: str = BILATERAL) -> list[TradeTotal]:
-    """Sum the bilateral trade, or the transit, of all records in a range of months."""
+def trade_of(
+    records: Iterable[Any],
+    first_month: str,
+    last_month: str,
+    flow: str = BILATERAL,
+    onward: Mapping[str, OnwardLoads] | None = None,
+) -> list[TradeTotal]:
+    """Sum the bilateral trade, or the transit, of all records in a range of months.
+
+    `onward` has, by UCR, what went on to a third country. By default it follows from the movements among the records.
+    """
+    if onward is None:
+        records = list(records)
+        onward = _onward_by_ucr(records)
     sums: dict[tuple[str, str, str, str], tuple[int, ...]] = {}
     for record in records:
-        for line in trade_lines(record):
+        for line in trade_lines(record, onward.get(getattr(record, "ucr", ""), NOTHING_ONWARD)):
             if line.flow == flow and line.sums.declarations and first_month <= line.month <= last_month:
                 group, counts = (line.month, line.heading, line.home, line.partner), line.sums[:4]
                 before = sums.get(group, (0,) * len(counts))
                 sums[group] = tuple(old + new for old, new in zip(before, counts, strict=True))
     return [TradeTotal(*group, *sums[group]) for group in sorted(sums)]
+
+
+def _onward_by_ucr(records: Iterable[Any]) -> dict[str, OnwardLoads]:
+    onward: dict[str, OnwardLoads] = {}
+    for record in records:
+        if isinstance(record, Movement):
+            add_onward_loads(onward, record)
+    return onward
 
 
 class GoodsTotal(NamedTuple):
@@ -77,25 +107,32 @@ def goods_of(
     last_month: str,
     flow: str = BILATERAL,
     movements: Iterable[Movement] | None = None,
+    onward: Mapping[str, OnwardLoads] | None = None,
 ) -> list[GoodsTotal]:
     """Sum the declarations that `trade_of` counts by full HS code, origin and destination.
 
     Without the ledger's `movements`, the trucks are a declaration's exits, which include those lost abroad.
+    `onward` is as for `trade_of`, and by default follows from `movements`.
     """
+    movements = None if movements is None else list(movements)
     arrived = None if movements is None else arrived_trucks(movements)
+    onward = _onward_by_ucr(movements or ()) if onward is None else onward
     sums: dict[tuple[str, str, str, str], list[int]] = {}
     values: dict[tuple[str, str, str, str], Counter[str]] = {}
     for record in records:
-        lines = trade_lines(record)
-        if not lines or lines[0].flow != flow or not first_month <= lines[0].month <= last_month:
+        gone_on = onward.get(getattr(record, "ucr", ""), NOTHING_ONWARD)
+        lines = [line for line in trade_lines(record, gone_on) if line.flow == flow]
+        if not lines or not first_month <= lines[0].month <= last_month:
             continue
         content, trucks = record.content, record.exits if arrived is None else arrived[record.ucr]
+        in_flow = partial(amount_in_flow, record, gone_on, flow)
+        trucks = trucks_in_flow(record, gone_on, flow, trucks)
         for hs, (mass_g, value) in _by_code(content).items():
             group = (lines[0].month, hs, content.origin, content.destination)
-            counts = (1, mass_g, trucks, int(bool(value)))
+            counts = (1, in_flow(mass_g), trucks, int(bool(value)))
             before = sums.get(group, [0] * len(counts))
             sums[group] = [old + new for old, new in zip(before, counts, strict=True)]
-            values.setdefault(group, Counter()).update(value)
+            values.setdefault(group, Counter()).update({currency: in_flow(value[currency]) for currency in value})
     found = []
     for group in sorted(sums):
         declarations, mass_g, trucks, valued = sums[group]

@@ -112,6 +112,14 @@ class ImportQuestionView(TypedDict):
     releases: list[str]  # if they stay refused, name the trucks of one of these imports; the latest is first
 
 
+class ImportProcedureView(TypedDict):
+    """What an import declaration asks for, if that is not a first release. Its `state` says whether it is approved."""
+
+    kind: str  # `storage`, `from_storage`, `refusal`, `late_refusal`, `other` or `unknown`
+    awaits_answer: bool  # it may refuse goods: the partner cancels it, and names the trucks that stay refused
+    refused_truck: str | None  # the export's only truck, if the approval refuses its whole load
+
+
 class ImportView(TypedDict):
     """A declaration of these goods in the partner's country."""
 
@@ -123,6 +131,7 @@ class ImportView(TypedDict):
     figures: ImportFiguresView | None
     figures_statement: str | None
     movements: NotRequired[list[str]]  # the trucks that it concerns, once the partner has said
+    procedure: NotRequired[ImportProcedureView]
     question: NotRequired[ImportQuestionView]
 
 

@@ -10,6 +10,7 @@ from typing import Any
 from comity._api.documents.assessment_text import _ORDINARY_PLACES, remark_text
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages.formatting import word
+from comity._contracts.declaration.import_procedures import import_state_text, procedure_in
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS
@@ -166,7 +167,8 @@ def _declaration(record: View) -> _Facts:
     if consignment := record.get("consignment"):
         yield "shipped", _masses({key[:-2]: each for key, each in consignment.items() if key.endswith("_g")})
         yield from (("truck", f"{each['mrn']}, {kilograms(each['mass_g'])}") for each in consignment["under_way"])
-    yield from (("import", f"{each['number']}: {each['state']}") for each in record.get("imports", ()))
+    for each in record.get("imports", ()):
+        yield "import", f"{each['number']}: {import_state_text(each['state'], procedure_in(each['figures']))}"
     yield from (("differs", fields_text(each)) for each in record.get("differences", ()))
     yield "to invalidate", record["invalidation_requested"]
     if amendment := record["amendment"]:

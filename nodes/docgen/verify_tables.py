@@ -11,7 +11,7 @@ from comity._api.documents.certificates.translations import EVENTS
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._contracts.declaration import additions, import_coverage
+from comity._contracts.declaration import additions, import_conflicts, import_coverage, import_procedures
 from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
@@ -123,6 +123,11 @@ def tables_js() -> str:
         "MAX_IMPORTS": additions.MAX_IMPORTS,
         "MAX_IMPORTS_KEPT": additions.MAX_IMPORTS_KEPT,
         "HEADING_DIGITS": import_coverage.HEADING_DIGITS,
+        "CHAPTER_DIGITS": import_conflicts.CHAPTER_DIGITS,
+        "NATIONAL_CHAPTERS": import_conflicts.NATIONAL_CHAPTERS,
+        "PROCEDURE_MARKS": import_procedures.PROCEDURE_MARKS,
+        "RELEASING": import_procedures.RELEASING,
+        "WHOLE_LOAD_PERCENT": import_coverage.WHOLE_LOAD_PERCENT,
         "RETURN_CODE": import_coverage.RETURN_CODE,
         "RELEASED_STATES": import_coverage.RELEASED_STATES,
         "EXCESS_NOTE": EXCESS_NOTE.pattern,

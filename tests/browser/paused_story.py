@@ -9,7 +9,7 @@ import json
 import sys
 
 from comity._nodes.cli import comity
-from comity._nodes.demo.farm_goods import refusals, story, verdicts
+from comity._nodes.demo.farm_goods import chinese_freight, refusals, story, verdicts
 
 MARK = "paused: "
 
@@ -44,4 +44,5 @@ async def record_and_pause(corridor, stage, *arguments, **options):
 if __name__ == "__main__":
     story.record_verdicts = record_and_pause
     refusals.record_verdicts = record_and_pause
+    chinese_freight.record_verdicts = record_and_pause
     comity(["demo", "--scenario", "farm-goods", "--out", sys.argv[1]])

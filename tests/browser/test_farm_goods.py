@@ -1,24 +1,27 @@
 """The pilot's freight on real processes with production settings: the verdict that each party gets with its own key."""
 
 import json
+import re
 
 import pytest
 from playwright.sync_api import expect
 
 from comity._api.messages.formatting import translate
+from comity._ledger.statement import Statement
 from comity._nodes.config import production
 from comity._nodes.demo.checks.archive import archive_entries
 from comity._nodes.demo.farm_goods import freight
 from comity._nodes.demo.farm_goods.verdicts import BANK
 from tests.browser.console_support import upload
 from tests.browser.served_support import served_verifier
+from tests.commands import run_command
 from tests.docs import documented_commands_support as manual
 from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 
 # `?` is `not_shown`, `~` is `not_yet`, and `-` means that the party may not see the truck. The Chinese carrier receives
-# the wheat and the beef, and the first carrier the groupage. The bank has only the PDF of the truck's carrier.
+# the wheat and the beef, and the first carrier all from China. The bank has only the PDF of the truck's carrier.
 VERDICTS = """
 stage            trucks                   kz   cn   first second chinese grain meat fruit tools broker bank
 crossed          WHEAT-1,WHEAT-2,WHEAT-3  yes  yes  yes   -      yes     yes   -    -     -     -      yes
@@ -55,6 +58,14 @@ all_withdrawn    WHEAT-1,WHEAT-2,WHEAT-3  no   no   no    -      no      no    -
 all_withdrawn    WHEAT-4,WHEAT-5          no   no   -     no     no      no    -    -     -     -      no
 all_withdrawn    BEEF                     no   no   no    -      no      -     no   -     -     -      no
 all_withdrawn    GROUPAGE                 no   no   no    -      no      -     -    no    ?     -      no
+
+from_china       MARKET,TYRES,TROUSERS    yes  yes  yes   -      yes     -     -    -     yes   -      yes
+from_china       TOMATOES-1,TOMATOES-2    yes  yes  yes   -      yes     -     -    yes   -     -      yes
+
+destruction_approved TOMATOES-1,TOMATOES-2  ~  ~    ~     -      ~       -     -    ~     -     -      ~
+
+destroyed        TOMATOES-1               yes  yes  yes   -      yes     -     -    yes   -     -      yes
+destroyed        TOMATOES-2               no   no   no    -      no      -     -    no    -     -      no
 """
 PARTIES = {
     "kz": freight.KZ_OFFICER,
@@ -85,7 +96,7 @@ def expected_verdicts():
 @pytest.fixture(scope="module")
 def out(tmp_path_factory):
     folder = tmp_path_factory.mktemp("farm-goods")
-    done = manual.comity(["demo", "--scenario", "farm-goods", "--out", "out"], folder, 2 * PATIENCE_S)
+    done = manual.comity(["demo", "--scenario", "farm-goods", "--out", "out"], folder, 3 * PATIENCE_S)
     assert done.returncode == 0, done.stdout + done.stderr
     return folder / "out"
 
@@ -118,6 +129,45 @@ def test_a_bank_gets_the_same_verdicts_in_the_browser(out, computers):
             upload(page, "#files", f"{stage}-{truck}.pdf", (out / "papers" / stage / f"{truck}.pdf").read_bytes())
             expect(reports).to_have_count(count + 1)
             expect(reports.first.locator(".banner strong")).to_have_text(translate("en", f"box.verdict.{verdict}"))
+
+
+def test_the_market_goods_need_no_officer(out):
+    statements = [each for each in archive_entries(out / "archive") if isinstance(each, Statement)]
+    (mrn,) = (
+        each.sub
+        for each in statements
+        if each.payload.get("vehicle") == freight.MARKET_TRUCK.vehicle and each.kind == "escort.plan"
+    )
+    about_them = [each for each in statements if each.sub in (mrn, freight.MARKET_GOODS)]
+    assert "declaration.clear" in {each.kind for each in about_them}
+    assert [each.kind for each in about_them if "officer" in each.iss] == []
+
+
+@pytest.mark.parametrize(
+    ("truck", "line"),
+    [
+        ("MARKET", "Import: released, 14,000 kg of 14,000 kg net."),
+        ("TYRES", "Import: released, 6,000 kg of 18,000 kg net."),
+        ("TROUSERS", "The goods were sent on in transit to another country: KG."),
+    ],
+)
+def test_a_bank_reads_what_became_of_the_chinese_goods(out, truck, line):
+    printed = run_command("verify", out / f"papers/from_china/{truck}.pdf", "--policy", out / "policy/cn-gacc.trust")
+    assert line in printed.stdout.replace("\u00a0", " ")
+
+
+def test_the_report_and_the_archive_count_each_tonne_from_china_once(out, tmp_path):
+    archive = (out / "archive", "--policy", out / "policy/kz-kgd.trust")
+
+    def tonnes(*options):
+        figures = json.loads(run_command("trade", *archive, "--no-index", "--json", *options).stdout)["figures"]
+        return {each["heading"]: each["declared_g"] / freight.TONNE_G for each in figures if each["home"] == freight.CN}
+
+    bilateral = {"0702": 36, "0808": 12, "4011": 18, "8201": 6, "9503": 14}
+    assert (tonnes(), tonnes("--transit")) == (bilateral, {"6104": 9})
+    run_command("audit", *archive, "--html", tmp_path / "report.html")
+    page = (tmp_path / "report.html").read_text(encoding="utf-8")
+    assert [heading for heading in (*bilateral, "6104") if re.search(f">{heading}\\b", page)] == [*bilateral]
 
 
 def test_the_freight_is_sealed_documented_and_imported_under_production_rules(out, report):

@@ -9,10 +9,12 @@ import subprocess
 import sys
 from urllib.parse import urlencode
 
+import httpx
 import pytest
 from playwright.sync_api import expect
 
 from comity._nodes.demo.farm_goods import freight
+from comity._nodes.demo.farm_goods.freight import TONNE_G
 from tests.browser.console_support import go, settled
 from tests.browser.paused_story import MARK
 from tests.browser.scenes import address
@@ -69,6 +71,36 @@ def check_tables(caller, policy, folder, certified):
     assert certified.items() <= {(row["mrn"], row["in_order"]) for row in rows}
 
 
+def check_mirror_statistics(officer, key):
+    key.write_text(officer["key"])
+    token = run_command("token", "--gateway", officer["url"], "--as", freight.KZ_OFFICER, "--key", key).stdout.split()[
+        0
+    ]
+
+    def tonnes(transit):
+        answer = httpx.get(
+            f"{officer['url']}/v1/statistics/mirror",
+            params={"transit": transit},
+            headers={"Authorization": f"Bearer {token}"},
+            trust_env=False,
+        )
+        rows = (each for each in answer.json()["figures"] if each["home"] == freight.CN)
+        return {each["heading"]: (each["declared_g"] / TONNE_G, each["imported_g"] / TONNE_G) for each in rows}
+
+    groupage = {"0808": (12, 0), "8201": (6, 0)}
+    assert tonnes(False) == {**groupage, "9503": (14, 11), "9505": (0, 3), "0702": (36, 18), "4011": (18, 18)}
+    assert tonnes(True) == {"6104": (9, 0)}
+
+
+def check_home_page(page, carrier):
+    page.goto(f"{carrier['url']}/console/#/trucks")
+    ended = page.locator("#ended-in-trouble")
+    (refused,) = (mrn for mrn, verdict in carrier["certified"].items() if verdict == "no")
+    expect(ended.locator("tr", has_text=refused).locator("[data-verdict]")).to_have_attribute("data-verdict", "no")
+    for mrn in carrier["certified"].keys() - {refused}:
+        expect(ended).not_to_contain_text(mrn)
+
+
 def test_pages_commands_and_tables_agree_with_the_certificates(story, computers, tmp_path):
     pages = {}
     stages = []
@@ -87,6 +119,10 @@ def test_pages_commands_and_tables_agree_with_the_certificates(story, computers,
             if party not in pages:
                 pages[party] = signed_in(computers, story, party, given["url"])
             check_pages(pages[party], given["url"], given["certified"])
+        if stage == "destroyed":
+            check_mirror_statistics(parties[freight.KZ_OFFICER], key)
+            check_home_page(pages[freight.CHINESE_CARRIER], parties[freight.CHINESE_CARRIER])
         story.stdin.write("\n")
     assert story.wait(PATIENCE_S) == 0
-    assert stages == ["crossed", "refused", "returned", "released", "freed", "wheat_withdrawn", "all_withdrawn"]
+    to_china = ["crossed", "refused", "returned", "released", "freed", "wheat_withdrawn", "all_withdrawn"]
+    assert stages == [*to_china, "from_china", "destruction_approved", "destroyed"]

@@ -3,12 +3,14 @@
 import pytest
 from playwright.sync_api import expect
 
+from comity._api.documents.attachments.kinds import ENVELOPE
+from comity._api.documents.inbound.figures import seal_figures
 from comity._api.messages.formatting import translate
 from comity._contracts.catalogue import contract_of
 from tests.browser.console_support import PHONE, accessibility_faults, confirm, downloaded, give_reason, go, overflows
 from tests.browser.corridor import CN, KZ
 from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
-from tests.browser.scenes import address, record_of, say
+from tests.browser.scenes import address, client_of, record_of, say
 
 LAPTOP = {"width": 1366, "height": 768}
 MAX_CLICKS = 10
@@ -104,6 +106,66 @@ def test_one_truck_is_refused_and_freed_in_chinese(computers, corridor):
     officer.sign(lot, ["yes", "yes", "yes"])
     imports = [(each["state"], each["movements"], each.get("question")) for each in lot.record()["imports"]]
     assert imports == [("cancelled", [], None), ("released", [lot.mrns[1]], None)]
+
+
+def test_the_review_names_the_truck_that_a_new_list_frees(computers, corridor):
+    lot = Lot(corridor, 2)
+    lot.refuse(lot.mrns[0])
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("sign", "declaration.assign_import", lot.ucr))
+    page.get_by_label(lot.plates[0]).uncheck()
+    page.get_by_label(lot.plates[1]).check()
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text(f"This ends the refusal of: {lot.plates[0]}")
+
+
+def approved_procedure(lot, mark):
+    number = import_number(lot.corridor)
+    item = {"hs": lot.record()["content"]["goods"][0]["hs"], "mass_g": 2_000_000, "extension": mark}
+    with client_of(lot.corridor, f"{CN}/system", CN) as client:
+        published = client.envelope_keys()["authorities"]
+        keys = {each["authority"]: bytes.fromhex(each["keys"][-1]["public"]) for each in published}
+        figures, envelope = seal_figures(lot.ucr, {"goods": [item], "value": {"amount": 100, "currency": "USD"}}, keys)
+        client.put_attachment(ENVELOPE.media_type, envelope.encode())
+    lot.report(number, "declare", figures=figures)
+    lot.report(number, "release")
+
+
+def test_the_queue_asks_whose_goods_were_destroyed(computers, corridor):
+    lot = Lot(corridor, 2)
+    approved_procedure(lot, "RFSL")
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("declaration", lot.ucr))
+    expect(page.locator("#imports")).to_contain_text("Destruction, abandonment or return")
+    expect(page.locator("#imports")).not_to_contain_text("Released")
+
+    # New figures keep the procedure.
+    page.click("#imports [data-action='declaration.amend_import']")
+    page.click("[data-add='figures.goods']")
+    page.fill("[name='figures.goods.0.hs']", lot.record()["content"]["goods"][0]["hs"])
+    page.fill("[name='figures.goods.0.mass_g']", "3000")
+    lot.sign(page, ["not_yet", "not_yet"])
+
+    go(page, address("decide", "declaration"))
+    page.locator("#work tr", has_text=lot.ucr).locator("[data-action='declaration.cancel_import']").click()
+    page.get_by_label(lot.plates[1]).check()
+    give_reason(page, "health")
+    lot.sign(page, ["yes", "no"])
+
+
+def test_an_officer_says_what_an_unknown_procedure_means(computers, corridor):
+    lot = Lot(corridor, 1)
+    approved_procedure(lot, "UNKN")
+    before = lot.record()["imports"][0]["figures"]
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("declaration", lot.ucr))
+    page.click("#imports [data-task=procedure]")
+    page.get_by_label("Release", exact=True).check()
+    lot.sign(page, ["yes"])
+    (declared,) = lot.record()["imports"]
+    assert "procedure" not in declared
+    for name in ("commitments", "envelope_sha256"):
+        assert declared["figures"][name] == before[name]
 
 
 def test_an_imports_row_asks_for_its_trucks_and_one_is_freed_from_its_own_page(computers, corridor):
@@ -278,6 +340,8 @@ def test_the_trade_sees_a_refusal_wherever_the_truck_is_listed(computers, corrid
     for _ in range(2):
         carrier.wait_for_event("response", lambda response: "/v1/fleet" in response.url)
     assert [url for url in asked if "/v1/verdicts" in url] == []
+    expect(carrier.locator("#ended-in-trouble [data-verdict]").first).to_have_attribute("data-verdict", "no")
+    asked.clear()
     go(carrier, "#/trips")
     for mrn, verdict in zip(lot.mrns, certified_verdicts(corridor, lot.mrns, driving.carrier, KZ), strict=True):
         expect(shown_verdict(carrier, mrn)).to_have_attribute("data-verdict", verdict)

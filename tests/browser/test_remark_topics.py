@@ -81,6 +81,31 @@ def lot_with_open_questions():
     return lot.post.certificate(lot.trucks[0])
 
 
+@shows("import_procedure")
+def lot_with_every_procedure():
+    lot = Lot(post=NamedPost())
+    for serial, mark in enumerate(("WHSE", "XWHS", "RFSL", "LRFS", "OTHR", "UNKN")):
+        lot.declare(serial, "release", tonnes=30, mark=mark)
+    return lot.post.certificate(lot.trucks[0])
+
+
+@shows("import_procedure")
+def destroyed_load():
+    lot = Lot(1, post=NamedPost())
+    lot.declare(1, "release", tonnes=27, mark="RFSL")
+    return lot.post.certificate(lot.trucks[0])
+
+
+@shows("figures")
+def reclassified_goods_that_were_sent_on():
+    lot = Lot(0, 30, post=NamedPost())
+    mrn = lot.post.trip(lot.ucr, "handed_over")
+    lot.post.do("forward", CN, mrn, lot.post.weighed(mrn, 45, onward={"country": "VN", "number": "T-1"}))
+    for serial, code in enumerate(("847130", "980400", "100390")):
+        lot.declare(serial, tonnes=300 if serial else 30, hs=code)
+    return lot.post.certificate(mrn)
+
+
 @shows("document_warning", "not_shown")
 def suspended_document_without_its_replacement():
     post = WheatPost()

@@ -245,6 +245,51 @@ async def test_transit_is_apart_and_a_net_mass_counts_however_it_is_stated(tmp_p
         assert Counter(row["origin"] for row in rows(database, "goods")) == {"KZ": 3, "RU": 1}
 
 
+async def test_goods_that_customs_send_on_to_a_third_country_are_transit(tmp_path):
+    p = ChainedBorder()
+
+    def send_on(ucr, country, tonnes=45):
+        mrn = p.trip(ucr, "handed_over", mass=tonnes)
+        assert (
+            p.do("forward", CN, mrn, p.weighed(mrn, tonnes, onward={"country": country, "number": "T-1"}))
+            == "discharged"
+        )
+        return mrn
+
+    whole, inland, lot, undone = (p.declare(tonnes, hs=f"84{n}000") for n, tonnes in enumerate((30, 30, 90, 30), 1))
+    send_on(whole, "VN", 44.9)
+    send_on(inland, "CN")
+    send_on(lot, "VN")
+    p.trip(lot, "discharged")
+    mrn = send_on(undone, "VN")
+    before_undoing = p.entries()
+    p.do("undo", CN, mrn, {"statement": p.movement(mrn).since_statement, **WHY})
+
+    expected = [{"8420": 30, "8430": 60, "8440": 30}, {"8410": 30, "8430": 30}]
+    async with gateway_of(p) as ask:
+        for is_transit, tonnes in enumerate(expected):
+            query = {"transit": bool(is_transit), **MONTHS}
+            trade, mirror = await ask("statistics/trade", **query), await ask("statistics/mirror", **query)
+            for figures in (trade["figures"], mirror["figures"]):
+                assert {each["heading"]: each["declared_g"] / T for each in figures} == tonnes
+            listed = await ask("declarations", month=MONTHS["to"], transit=bool(is_transit), amount="declared_g")
+            assert sorted(each["share_g"] / T for each in listed["declarations"]) == sorted(tonnes.values())
+            options = ("--transit",) * is_transit
+            assert commands_of(p, tmp_path)("trade", *options, **MONTHS) == trade
+            goods = commands_of(p, tmp_path)("trade", "--goods", *options, **MONTHS)["figures"]
+            assert {each["hs"][:4]: each["mass_g"] / T for each in goods} == tonnes
+    with built(tmp_path, before_undoing):
+        pass
+    with built(tmp_path, p.entries()) as database:
+        query = "SELECT heading, flow, transit_g / 1e6 FROM trade ORDER BY 1"
+        assert database.sql.execute(query).fetchall() == [
+            ("8410", "transit", 30),
+            ("8420", "bilateral", 0),
+            ("8430", "bilateral", 30),
+            ("8440", "bilateral", 0),
+        ]
+
+
 async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_masses():
     p = ChainedBorder()
     compared, unstated = p.declare(30), p.declare(20)

@@ -10,9 +10,7 @@ PERMANENT = "Nobody can resolve it, and a later satisfactory result does not eit
 INSPECTOR = (
     "The inspecting side can withdraw or replace a wrong result. If it opened a finding, an officer answers that."
 )
-IMPORTER = (
-    "The importing side gets a task to correct the import's figures, or the exporter has its declaration amended."
-)
+IMPORTER = "The importing side gets a task to correct or confirm the figures. If it finds fraud, it refuses the goods."
 # By section and topic: who can resolve the remark.
 ADVICE = {
     "The truck and its load": {
@@ -49,6 +47,8 @@ ADVICE = {
         "this truck's goods are no longer refused. A release alone does not do that.",
         "unassigned_import": "An officer of the importing side says which trucks the import concerns. "
         "That question is in its work queue.",
+        "import_procedure": "An officer of the importing side cancels that import, and names the trucks whose goods "
+        "stay refused, if any. For an unknown procedure, the officer can instead say what it means.",
         "figures": IMPORTER,
         "import_total": IMPORTER,
     },

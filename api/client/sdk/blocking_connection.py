@@ -43,6 +43,7 @@ from comity._api.client.sdk.fields import (
     LATEST,
     warn,
     warn_if_import_is_ambiguous,
+    warn_if_trucks_are_freed,
     warn_if_unsealed,
 )
 from comity._api.client.sdk.results import (
@@ -265,11 +266,22 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         elif payload and has_short_posts(kind, payload):
             payload = self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
         statement = self._sign(kind, subject, payload, idempotency_key)
+        export_before = self._export_if_reachable(statement.sub, deadline_s) if kind == ASSIGN_IMPORT else None
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         means_latest = payload is not None and payload.get(LATEST)
         if kind == ASSIGN_IMPORT and result.record is not None and not means_latest:
             warn_if_import_is_ambiguous(statement, result.record.json)
+        if kind == ASSIGN_IMPORT:
+            warn_if_trucks_are_freed(statement, export_before)
         return result
+
+    def _export_if_reachable(self, ucr: str, deadline_s: float) -> Any:
+        """Return a declaration's view, or None. It only serves a warning, so it gets half of the time."""
+        try:
+            halfway_s = deadline_s - self._delivery.settings.timeout_s / 2
+            return self._with_client(lambda client: client.declaration(ucr)["record"], halfway_s)
+        except ClientError:
+            return None
 
     def _statement(self, kind: str, arguments: Payload) -> Result[records.Movement]:
         """Do what the inherited `plan` describes."""

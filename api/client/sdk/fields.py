@@ -7,9 +7,10 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from numbers import Real
-from typing import Any
+from typing import Any, cast
 
 from comity._api.client.usage_warnings import warn as warn
+from comity._contracts.declaration.freed_trucks import freeing_warning
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
@@ -57,6 +58,14 @@ def warn_if_import_is_ambiguous(statement: Statement, export: Mapping[str, Any])
             f"{statement.sub}: {payload['number']!s} fits {len(fitting)} imports, and the list was recorded for the "
             f"latest ({fitting[-1]['state']}): pass cancellation to change an earlier refusal, or else {LATEST}=True"
         )
+
+
+def warn_if_trucks_are_freed(statement: Statement, export_before: Mapping[str, Any] | None) -> None:
+    """Warn of a recorded `assign_import` that has ended refusals, or that could not be checked for it."""
+    if export_before is None:
+        warn(f"{statement.sub}: the export could not be read before this list was sent, so check whom it has freed")
+    elif warning := freeing_warning(export_before, cast(Mapping[str, Any], statement.payload)):
+        warn(f"{statement.sub}: {warning}")
 
 
 def missing_fields(schema: Schema | None, given: object, prefix: str = "") -> Iterator[str]:

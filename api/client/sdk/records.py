@@ -968,6 +968,16 @@ class ImportFigures(Record):
     commitments: list[Commitment] | None
 
 
+class ImportProcedure(Record):
+    """What an import declaration asks for, if that is not a first release. Its `state` says whether it is
+    approved.
+    """
+
+    kind: str
+    awaits_answer: bool
+    refused_truck: str | None
+
+
 class ImportQuestion(Record):
     """What the partner is asked about an import declaration. It answers with `assign_import`."""
 
@@ -988,6 +998,7 @@ class Import(Record):
     figures: ImportFigures | None
     figures_statement: str | None
     movements: list[str] | None
+    procedure: ImportProcedure | None
     question: ImportQuestion | None
 
 

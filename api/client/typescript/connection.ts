@@ -35,7 +35,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { type Assignment, warnIfImportIsAmbiguous } from "./imports.js";
+import { type Assignment, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
 import type * as records from "./records.js";
@@ -282,10 +282,23 @@ export class Connection {
     const earlier = [...this.open.values()].find((each) => each.isRepeatable && each.call === call);
     if (earlier) earlier.isRepeatable = false; // an equal call beside this one is a second event
     const statement = earlier?.statement ?? (await this.identity.sign(kind, subject, payload));
-    const result = await this.send<T>(statement, { signal, photo });
-    if (kind === "declaration.assign_import" && result.record)
-      warnIfImportIsAmbiguous({ ...given, ...payload } as Assignment, result.record as unknown as records.Declaration);
+    if (kind !== "declaration.assign_import") return this.send<T>(statement, { signal, photo });
+    const before = await this.exportIfReachable(subject, options);
+    const result = await this.send<T>(statement, { signal });
+    const assignment = { ...given, ...payload } as Assignment;
+    if (result.record) warnIfImportIsAmbiguous(assignment, result.record as unknown as records.Declaration);
+    warnIfTrucksAreFreed(subject, assignment, before);
     return result;
+  }
+
+  /** The view only serves a warning, so a failure must not keep the statement from being sent. */
+  private async exportIfReachable(ucr: string, options: Abortable): Promise<records.Declaration | undefined> {
+    const path = `v1/records/declaration/${encodeURIComponent(ucr)}`;
+    const answer = this.call(options).json<{ record: records.Declaration }>(path);
+    return answer.then(
+      ({ record }) => record,
+      () => undefined,
+    );
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */

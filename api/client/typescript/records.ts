@@ -857,6 +857,13 @@ export interface ImportFigures {
   commitments?: Array<Commitment>;
 }
 
+/** What an import declaration asks for, if that is not a first release. Its `state` says whether it is approved. */
+export interface ImportProcedure {
+  kind: string;
+  awaits_answer: boolean;
+  refused_truck: string | null;
+}
+
 /** What the partner is asked about an import declaration. It answers with `assign_import`. */
 export interface ImportQuestion {
   kind: string;
@@ -875,6 +882,7 @@ export interface Import {
   figures: ImportFigures | null;
   figures_statement: string | null;
   movements?: Array<string>;
+  procedure?: ImportProcedure;
   question?: ImportQuestion;
 }
 

@@ -58,9 +58,9 @@ class Records:
         raw = self._store.get(key)
         return None if raw is None else row_of(key, raw)[0]
 
-    def ucr_of(self, number: str) -> str:
-        """Return the declaration that has this number of our own country, or nothing."""
-        return str(self._row(number_key(self.me.country, number)) or "") if number else ""
+    def ucr_of(self, number: str, country: str = "") -> str:
+        """Return the declaration that has this number of a country, by default our own, or nothing."""
+        return str(self._row(number_key(country or self.me.country, number)) or "") if number else ""
 
     def contract_version(self, name: str) -> int | None:
         version = self._row(contract_key(name))

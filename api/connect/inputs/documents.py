@@ -67,9 +67,13 @@ class Decision:
 
 @dataclass(frozen=True, slots=True)
 class Export:
-    """A declaration to lodge. It is read when the network is known."""
+    """A declaration to lodge. It is read when the network is known.
+
+    A re-export may send the partner's goods back, so it also has its reading `as_import`.
+    """
 
     file: InputFile
+    as_import: DeclarationFile | None = None
 
 
 Document = Decision | Export | DeclarationFile | ReceiptFile
@@ -161,9 +165,12 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
         if source.paths and xml.looks_like_xml(data) and not _is_declaration(file):
             root = xml.parse(data, Report())
             return [_mapped_decision(source, {name: _xml_value(root, path) for name, path in source.paths.items()})]
-        if registry.read(file, read_options(source, tables), Report())[1].direction == "import":
-            (declared,) = read_input(file, ReadOptions(tables))
-            return [replace(cast(DeclarationFile, declared), references=references_in(file))]
+        report = Report()
+        found, declaration = registry.read(file, read_options(source, tables), report)
+        if declaration.direction == "import":
+            return [_import_declaration(file, tables)]
+        if found.read_procedure and found.read_procedure(declaration, report, tables).is_re_export:
+            return [Export(file, _import_declaration(file, tables))]
     except MissingExtraError:
         raise
     except FormatError as error:
@@ -171,6 +178,11 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
     except (UnparsableInput, ValueError) as error:
         raise BadMessageError(without_values(str(error))) from error
     return [Export(file)]
+
+
+def _import_declaration(file: InputFile, tables: CodeTables) -> DeclarationFile:
+    (declared,) = read_input(file, ReadOptions(tables))
+    return replace(cast(DeclarationFile, declared), references=references_in(file))
 
 
 def read_options(source: Input, tables: CodeTables) -> ReadOptions:

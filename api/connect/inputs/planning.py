@@ -21,13 +21,12 @@ from comity._api.connect.inputs.decision_subjects import makes_version, with_sub
 from comity._api.connect.inputs.documents import Decision, Document, Export
 from comity._api.connect.inputs.exports import ExportPlanner, UnchangedFile
 from comity._api.connect.inputs.identity import Identity
+from comity._api.connect.inputs.imports import ImportPlanner
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.inputs import DeclarationFile, Group, ReceiptFile
-from comity._api.documents.inbound.procedure import Result, plan, plan_returned_truck, undecided
+from comity._api.documents.inbound.procedure import AFTER_APPROVAL, undecided
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.catalogue import contract_of, kind_parts
-from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
-from comity._contracts.declaration.views import declaration_view
 from comity._contracts.execute import main_state
 from comity._contracts.kernel.identifiers import NATIONAL_NUMBERS, IdentifierError, parse_declaration_number
 from comity._contracts.kernel.identify import normalise_identifier
@@ -35,6 +34,7 @@ from comity._contracts.kernel.schema import Field
 from comity._contracts.payloads import SCHEMAS
 
 _CANCEL_IMPORT = "declaration.cancel_import"
+_AFTER_APPROVAL = tuple(f"declaration.{event}" for event in AFTER_APPROVAL)
 _STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
 _VERSION = next(each for each in SCHEMAS["declaration.release"].fields if each.name == "version")
 
@@ -57,6 +57,7 @@ class Planner:
         self._records = records
         self._links = links
         self._exports = exports
+        self._imports = ImportPlanner(records, links)
 
     def plan(self, source: Input, document: Document, identity: Identity) -> Plan:
         found = Plan()
@@ -80,6 +81,8 @@ class Planner:
 
     def _intents(self, source: Input, document: Document, identity: Identity) -> Iterator[Intent | UnchangedFile]:
         if isinstance(document, Export):
+            if document.as_import is not None and self._imports.concerns_partner(document.as_import):
+                return self._import_declaration(source, document.as_import, identity)
             return self._exports.intents(source, document.file, identity)
         if isinstance(document, DeclarationFile):
             return self._import_declaration(source, document, identity)
@@ -88,11 +91,11 @@ class Planner:
         return self._decision(source, document, identity)
 
     def _declaration_of(
-        self, source: Input, references: Collection[str], given: DeclarationLink, former_ucr: str = ""
+        self, source: Input, references: Collection[str], given: DeclarationLink, fallback_ucr: str = ""
     ) -> DeclarationLink:
-        """`former_ucr` is the export that had the number until a cancellation. It counts if nothing names another."""
+        """`fallback_ucr` is an export that the message cites or that had its number. It counts if no link names one."""
         linked = self._links.resolve(references, given)
-        ucr = linked.ucr or self._records.ucr_of(linked.number) or former_ucr
+        ucr = linked.ucr or self._records.ucr_of(linked.number) or fallback_ucr
         if ucr:
             self._check_repeat(references, replace(linked, ucr=ucr))
             is_known = source.ignores_unknown_references or self._links.are_known(references)
@@ -131,7 +134,10 @@ class Planner:
         if steps and (decision.reference or not decision.subject):
             given = replace(linked, number=str(_canonical(parse_declaration_number, values.get("number", ""))))
             cancels = any(step.kind == _CANCEL_IMPORT for step in steps)
-            former_ucr = self._links.cancelled_on(given.number) if cancels else ""
+            approves = any(step.kind in _AFTER_APPROVAL for step in steps)
+            former_ucr = self._links.cancelled_on(given.number)
+            if not cancels and not (approves and self._imports.is_return(former_ucr, given.number)):
+                former_ucr = ""
             linked = self._declaration_of(source, [decision.reference] if decision.reference else [], given, former_ucr)
         return self._steps(source, steps, linked, values, identity)
 
@@ -158,6 +164,8 @@ class Planner:
                 continue
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
+                if step.kind in _AFTER_APPROVAL and self._imports.is_return(linked.ucr, unbound.payload.get("number")):
+                    continue
                 if "number" in values:
                     self._check_number(unbound, record, str(values["number"]), steps)
                 yield with_subject(
@@ -170,6 +178,9 @@ class Planner:
                     by_first_reference=source.answers_by_first_reference,
                     by_newest_file=source.decides_on_newest_file,
                 )
+        if "number" in values and any(step.kind in _AFTER_APPROVAL for step in steps):
+            number = _canonical(parse_declaration_number, str(values["number"]))
+            yield from self._imports.refusal_intents(source, linked.ucr, number, identity)
 
     def _check_number(self, intent: Intent, record: Any, text: str, steps: Sequence[CodeStep]) -> None:
         """Refuse a message that has the number of another declaration, where the contract would not see it."""
@@ -200,58 +211,25 @@ class Planner:
             return
         group = Group(receipt.number, None, [file])
         given = DeclarationLink(number=receipt.number)
-        linked = self._declaration_of(source, receipt.references, given, self._former_export(group))
+        linked = self._declaration_of(source, receipt.references, given, self._imports.former_export(group))
         if receipt.decides:
-            yield from self._procedure(linked, group, identity, amend=False)
+            yield from self._imports.intents(source, linked, group, identity, amend=False)
         yield from self._steps(
             source, steps or (), linked, {"number": linked.number} if linked.number else {}, identity
         )
 
     def _import_declaration(self, source: Input, file: DeclarationFile, identity: Identity) -> Iterator[Intent]:
         given = DeclarationLink(file.ucr, file.number)
-        number = self._links.resolve(file.references, given).number  # a contradiction must not spoil what is known
+        known = self._links.resolve(file.references, given)  # a contradiction must not spoil what is known
         self._links.add(file.references, given)
-        former_ucr = self._former_export(Group(number, file)) if file.is_return else ""
-        linked = self._declaration_of(source, file.references, given, former_ucr)
+        is_linked = bool(known.ucr or self._records.ucr_of(known.number))
+        fallback_ucr = "" if is_linked else self._imports.unlinked_export(Group(known.number, file), file)
+        linked = self._declaration_of(source, file.references, given, fallback_ucr)
         if not linked.number and not file.references:
             raise BadMessageError("expected an import declaration with its customs number, or a reference for receipts")
         if not linked.number:
             raise NotYetError("no receipt has given the import declaration its number", UNLINKED)
-        return self._procedure(linked, Group(linked.number, file), identity, amend=source.amends)
-
-    def _former_export(self, group: Group) -> str:
-        """Return the export on which this number was cancelled, unless the files use it anew: that may be elsewhere."""
-        ucr = self._links.cancelled_on(group.number)
-        if not ucr:
-            return ""
-        steps = plan(group, self._recorded_import(ucr, group.number))
-        return "" if any(step.event == "declare_import" for step in steps) else ucr
-
-    def _recorded_import(self, ucr: str, number: str) -> Mapping[str, Any] | None:
-        record = self._records.get(f"declaration/{ucr}")
-        imports = [] if record is None else declaration_view(record)["imports"]
-        return next((each for each in imports if each["number"] == number), None)
-
-    def _procedure(self, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool) -> Iterator[Intent]:
-        key = f"declaration/{linked.ucr}"
-        if self._records.get(key) is None:
-            raise NotYetError(f"the ledger has no record {key}", key)
-        recorded = self._recorded_import(linked.ucr, group.number)
-        steps = plan(group, recorded, amend=amend)
-        if group.is_return:
-            linked = DeclarationLink(linked.ucr, linked.number)  # a return counts whatever version it was drafted from
-            version = self._records.contract_version("declaration")
-            if version is None or version >= FIRST_ASSIGNING_VERSION:
-                steps += plan_returned_truck(group, recorded)
-        for step in steps:
-            if step.result is Result.TO_RECORD:
-                label = "figures" if "figures" in step.payload else step.event
-                intent = identity.intent(f"declaration.{step.event}", linked.ucr, label, step.payload)
-                yield with_subject(self._records, self._links, intent, linked)
-            elif step.result is Result.WAITING:
-                raise NotYetError("the import declaration is cleared before its release has arrived", key)
-            elif step.result is Result.CONFLICT:
-                raise BadMessageError("the ledger has other figures under this number: `amend = true` replaces them")
+        return self._imports.intents(source, linked, Group(linked.number, file), identity, amend=source.amends)
 
 
 def _canonical(parse: Any, value: Any) -> Any:

@@ -9,7 +9,7 @@ version and what it waits for has visibly begun or has never happened.
 Messages can arrive out of order: your system's release may come before its acceptance, or before the declaration
 itself. The connector keeps such an early answer for up to `patience_hours` (72 by default), until the missing steps are
 recorded. It also keeps the result of a declaration's first control until that control is ordered, and an amendment
-until a pending amendment or control has ended.
+until a pending amendment or control has ended. A release waits for a required document that is not issued yet.
 
 If an answer says which version or file it is about, it also waits in these cases:
 
@@ -44,12 +44,14 @@ _ANSWERS = ("accept_amendment", "refuse_amendment")
 def overtakes_its_cause(
     kind: str, record: Any, outcome: Outcome, names_version: bool, not_had: Collection[str]
 ) -> bool:
-    """Return whether a rejected statement may wait for a control or an amendment to begin, or to be answered.
+    """Return whether a rejected statement may wait for a document, or for a step of a control or an amendment.
 
     `not_had` are kinds that the record never had. After the first, an early answer looks just like a late one, which
     would answer the next control or amendment.
     """
     name, event = kind_parts(kind)
+    if name == "declaration" and outcome is Outcome.REQUIRED_DOCUMENT_MISSING:
+        return True
     if name != "declaration" or record is None or not (names_version or event in (_REQUEST, _RESULT)):
         return False
     if outcome is Outcome.AMENDMENT_PENDING:

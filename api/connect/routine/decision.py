@@ -30,6 +30,9 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 | `unload` | terminals at the destination have read every seal intact, and have weighed the right net mass |
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
 
+`clear` also waits while the importing side has a task about [figures that contradict the
+export](docs/reference/border-rules.md#imports). No contract enforces that, so an officer can still clear it.
+
 The connector plans a carrier's request only if its declarations are released and recognised, and name that firm as
 carrier or declarant. A declaration has one carrier at a time, so a declarant who uses several
 [names each in turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier
@@ -92,6 +95,7 @@ from comity._api.connect.routine.unused_plans import CANCELLATION, due_ms, is_un
 from comity._api.documents.assessment_text import remark_text
 from comity._contracts.corridors.in_force import corridor_in_state
 from comity._contracts.declaration.consignment import remaining_g
+from comity._contracts.declaration.import_conflicts import has_unconfirmed_conflict
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import ARRIVED, DISCHARGED, Movement, load_movement
@@ -111,6 +115,7 @@ from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}
 _UNLOADING_S = 4 * 3600
+_AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "unassigned_import", "import_procedure")
 
 
 class _WholeState(dict[str, bytes | None]):
@@ -247,6 +252,8 @@ class RoutineJudge:
         for mrn, _ in count.gone:
             if movement := load_movement(self._working, mrn):
                 self._check_movement(movement, rule)
+        if has_unconfirmed_conflict(record):
+            raise NotDueError("the importing side has yet to correct or confirm figures that contradict it")
         return {"version": record.version, **_NOTE}
 
     def _declarations(self, ucrs: Sequence[str]) -> list[Declaration]:
@@ -261,7 +268,7 @@ class RoutineJudge:
         _check_limits(rule, plan.carrier, (plan.exit_post, plan.entry_post), declarations)
         for each in summarise(record, declarations, _WholeState(self.state)).remarks:
             # Only the clearance waits for a second source, or for news that may be about another truck.
-            can_wait = each.topic in ("dismissal", "unassigned_import") and record.state != DISCHARGED
+            can_wait = each.topic in _AWAITED_BY_CLEARANCE_ONLY and record.state != DISCHARGED
             is_passable = each.topic == "movement" or can_wait
             is_open = each.severity is Severity.PENDING and not is_passable
             if each.stands or is_open or each.severity is Severity.NOT_SHOWN:

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from comity._api.documents.assessment_text import _time, import_line
+from comity._api.documents.assessment_text import _time, import_line, onward_lines
 from comity._api.documents.certificates.names import proven_names, proven_officers
 from comity._api.messages import catalogue
 from comity._api.messages.formatting import labelled, mass, translate, word
@@ -96,7 +96,7 @@ class Form:
         if crossing is None:
             return translate(language, "paper.state_unknown")
         key = "not_crossed" if crossing.crossed_ms is None else "closed" if crossing.is_closed else "crossed"
-        return translate(language, f"box.outcome.{key}")
+        return " ".join((translate(language, f"box.outcome.{key}"), *onward_lines(crossing, language)))
 
 
 def proven_boxes(verification: Verification, language: str = "en") -> dict[str, list[Box]]:

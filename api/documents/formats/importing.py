@@ -213,6 +213,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     for warning in prepared.warnings:
         report.warn(warning)
     _check_network(subject, content, options.contract_version, report)
+    _check_transit_direction(declaration, options.authorities.get(payload.get("partner", ""), ""), report)
     if report.arrivals and not report.problems:
         country = (
             options.authorities.get(payload.get("home", "")) or declaration.country or declaration.dispatch_country
@@ -384,6 +385,13 @@ def _subjects(
     except IdentifierError as error:
         report.problem(message_of(error), "subject")
         return ("",)
+
+
+def _check_transit_direction(declaration: Declaration, partner_country: str, report: Report) -> None:
+    """Refuse the transit of goods that arrive from the partner. Once lodged, they would count as going towards it."""
+    comes_from_partner = bool(partner_country) and declaration.dispatch_country == partner_country
+    if declaration.direction == "transit" and comes_from_partner and declaration.destination_country != partner_country:
+        report.problem(Message("import.arriving_transit"), "dispatch_country")
 
 
 def _sides(declaration: Declaration, options: ImportOptions) -> dict[str, Any]:

@@ -18,6 +18,7 @@ from comity._api.documents.formats.receipts import NationalReceipt
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.xml import outline
 from comity._api.messages import Message, message_json, plain
+from comity._contracts.declaration.import_procedures import OTHER, RELEASE
 from comity._contracts.kernel.identify import IdentifierKind
 
 MAX_FILE_BYTES = 16 * 1024 * 1024
@@ -124,6 +125,23 @@ class _ReceiptForm:
 
 
 @dataclass(frozen=True, slots=True)
+class NationalProcedure:
+    """What a declaration does with goods from abroad. `kind` is one of `contracts.declaration.import_procedures`.
+
+    A re-export is read as a refusal, which it is only if it goes to the exporter's country.
+    """
+
+    kind: str = RELEASE
+    code: str = ""
+    is_re_export: bool = False
+    destination_country: str = ""
+
+    def kind_for(self, exporting_country: str) -> str:
+        goes_elsewhere = self.is_re_export and self.destination_country not in ("", exporting_country)
+        return OTHER if goes_elsewhere and exporting_country else self.kind
+
+
+@dataclass(frozen=True, slots=True)
 class Format:
     """One file format.
 
@@ -148,3 +166,4 @@ class Format:
     numbers: tuple[_NumberForm, ...] = ()  # for the console's example, `comity identify` and `comity declaration`
     receipts: _ReceiptForm | None = None  # the national system's answers, for `comity inbound` and the connector
     return_procedures: tuple[str, ...] = ()  # of import declarations that send the goods back instead of admitting them
+    read_procedure: Callable[[Declaration, Report, CodeTables], NationalProcedure] | None = None

@@ -15,6 +15,7 @@ from typing import Any
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import Difference, compare, declared_totals, six_digit_codes
+from comity._contracts.declaration.import_procedures import RELEASE, RELEASING, counted_procedures, procedure_in
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.declaration.quantities import HS_DIGITS, add_up, from_millionths, item_totals
 
@@ -35,7 +36,7 @@ class ImportSide:
 class UncomparedItem:
     """Something that could not be compared. `exported` and `imported` show what each side has, if that helps.
 
-    `reason` is `no_import`, `no_figures`, `sealed`, `not_stated`, `other_unit` or `other_currency`.
+    `reason` is `no_import`, `no_figures`, `other_procedure`, `sealed`, `not_stated`, `other_unit` or `other_currency`.
     """
 
     field: str
@@ -53,7 +54,9 @@ def comparison_report(
 
     `export` is the content in the form of a payload, opened where possible. Values are in whole units of a currency.
     """
-    current = [each for each in imports if each.state != CANCELLED]
+    in_force = [each for each in imports if each.state != CANCELLED]
+    counted = counted_procedures(procedure_in(each.figures) for each in in_force)
+    current = [each for each in in_force if procedure_in(each.figures) in counted]
     figures = [each.figures for each in current if each.figures is not None]
     gaps = [
         UncomparedItem(
@@ -62,7 +65,12 @@ def comparison_report(
         for each in current
         if each.figures is None
     ]
-    if not current:
+    gaps += [
+        UncomparedItem("all", "other_procedure", f"{each.number} imports no further goods, so the totals leave it out")
+        for each in in_force
+        if each not in current and (not current or procedure_in(each.figures) not in RELEASING)
+    ]
+    if not in_force:
         gaps.append(UncomparedItem("all", "no_import", "no import declaration is recorded"))
     if figures:
         gaps += _quantity_gaps(export, figures)
@@ -79,10 +87,15 @@ def comparison_report(
         "subject": ucr,
         "version": version,
         "result": "different" if differences else "incomplete" if gaps else "equal",
-        "imports": [{"number": each.number, "state": each.state} for each in imports],
+        "imports": [_import_view(each) for each in imports],
         "differences": differences,
         "not_compared": [asdict(each) for each in gaps],
     }
+
+
+def _import_view(side: ImportSide) -> dict[str, str]:
+    procedure = procedure_in(side.figures)
+    return {"number": side.number, "state": side.state} | ({} if procedure == RELEASE else {"procedure": procedure})
 
 
 def has_sealed_values(declared: _Declared) -> bool:

@@ -15,6 +15,7 @@ from comity._api.documents.attachments.envelope import Envelope, seal_envelope
 from comity._api.documents.formats import model
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.commitments import Salts
+from comity._contracts.declaration.import_procedures import UNKNOWN, with_procedure
 from comity._contracts.declaration.newest import IMPORT_FIGURES, MAX_QUANTITIES
 from comity._contracts.declaration.private_fields import COMMITMENTS, ENVELOPE, conceal, default_sealed_fields
 from comity._contracts.declaration.quantities import (
@@ -65,7 +66,8 @@ def figures_of(declaration: model.Declaration) -> Figures:
 
 
 def _fits_statement(figures: Figures) -> bool:
-    concealed, _ = conceal(figures, default_sealed_fields(figures), secrets.token_bytes)
+    marked = with_procedure(figures, UNKNOWN)  # its procedure is added later, and needs room
+    concealed, _ = conceal(marked, default_sealed_fields(marked), secrets.token_bytes)
     payload = {"number": _LONGEST_REFERENCE, "figures": {**concealed, ENVELOPE: bytes(32)}}
     try:
         validate_size("declaration.declare_import", _LONGEST_REFERENCE, payload)

@@ -11,8 +11,8 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.opening import Fetch, open_sealed
 from comity._api.documents.inbound.comparison import has_sealed_values, value_totals
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
-from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import compare, six_digit_codes
+from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.queries.figures.trade import (
     HEADING_DIGITS,
@@ -107,7 +107,7 @@ class ValueComparison:
 
     def _compare(self, record: Declaration, opening: Declaration | None) -> str | None:
         """Count a declaration's values, or return one of `REASONS`."""
-        imports = {found.number: found.figures_payload() or {} for found in record.imports if found.state != CANCELLED}
+        imports = {found.number: found.figures_payload() or {} for found in counted_imports(record)}
         if not imports:
             return "no_import"
         if not all(imports.values()):

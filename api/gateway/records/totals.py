@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from comity._api.gateway.core import Gateway
 from comity._api.proto import validator_pb2 as wire
 from comity._contracts.queries.figures.crossings import Route
-from comity._contracts.queries.figures.totals import ROUTES, TRADE, TRAFFIC, Total
-from comity._contracts.queries.figures.trade import TradeLine, TradeSums
+from comity._contracts.queries.figures.totals import CARRIED, ONWARD, ROUTES, TRADE, TRAFFIC, Total
+from comity._contracts.queries.figures.trade import NOTHING_ONWARD, OnwardLoads, TradeLine, TradeSums
 
 
 async def read_totals(
@@ -42,3 +42,9 @@ async def trade_totals(
     """Return the sums of each month, heading and direction, and the log size."""
     found, size = await read_totals(gateway, (TRADE, post, flow, first_month), (TRADE, post, flow, last_month))
     return [TradeLine._make((*each.group[2:], TradeSums(*each.amounts))) for each in found], size
+
+
+async def onward_loads_of(gateway: Gateway, ucr: str) -> OnwardLoads:
+    """Return what went on to a third country of a declaration's goods."""
+    found, _ = await read_totals(gateway, (CARRIED, ucr, ONWARD), (CARRIED, ucr, ONWARD))
+    return OnwardLoads(*found[0].amounts) if found else NOTHING_ONWARD

@@ -85,6 +85,7 @@ def _overview(
         crossed_ms=summary.crossed_ms,
         is_closed=record.state == DISCHARGED and record.custody.authority == plan.destination,
         masses_g=added_up(goods.values()),
+        onward_country=record.extension.onward[0] if record.extension.onward else None,
     )
 
 

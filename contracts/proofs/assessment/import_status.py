@@ -5,11 +5,12 @@ from __future__ import annotations
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import CANCELLED, DECLARED, RELEASED, ImportDeclaration
 from comity._contracts.declaration.record import NONE, Declaration
+from comity._contracts.escort.summary.imports import of_figures
 from comity._contracts.proofs.assessment.result import ImportStatus
 
 
 def import_status(record: Declaration, mrn: str) -> ImportStatus:
-    releases = [each for each in record.all_imports if each.state in coverage.RELEASED_STATES]
+    releases = coverage.releases_of(record)
     exported_g = coverage.exported_masses_g(record)
     return ImportStatus(
         state=_furthest_state(record),
@@ -17,8 +18,15 @@ def import_status(record: Declaration, mrn: str) -> ImportStatus:
         has_every_mass=all(map(_states_every_mass, releases)),
         exported_g=None if exported_g is None else exported_g.total(),
         is_lot=coverage.is_lot(record),
-        is_refused=any(each.state == CANCELLED and mrn in (each.movements or ()) for each in record.all_imports),
+        is_refused=any(_refuses(record, each, mrn) for each in record.all_imports),
+        differences=tuple(sorted({remark.value for remark in of_figures(record, mrn)})),
     )
+
+
+def _refuses(record: Declaration, declared: ImportDeclaration, mrn: str) -> bool:
+    if declared.state == CANCELLED:
+        return mrn in (declared.movements or ())
+    return coverage.refuses_whole_load(record, declared)
 
 
 def _furthest_state(record: Declaration) -> str:
@@ -27,7 +35,7 @@ def _furthest_state(record: Declaration) -> str:
         return NONE
     if states == {CANCELLED}:
         return CANCELLED
-    return DECLARED if states.isdisjoint(coverage.RELEASED_STATES) else RELEASED
+    return RELEASED if coverage.releases_of(record) else DECLARED
 
 
 def _states_every_mass(declared: ImportDeclaration) -> bool:

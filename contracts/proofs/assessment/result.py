@@ -43,7 +43,8 @@ class ImportStatus:
         has_every_mass: Whether they state it for all their goods. Otherwise more has been released.
         exported_g: The export's net mass, or None unless all its goods have one.
         is_lot: Whether the export has more goods than this truck's. The state and the masses are those of them all.
-        is_refused: Whether a cancelled import names this truck.
+        is_refused: Whether a cancelled import names this truck, or an approved procedure refuses its whole load.
+        differences: How the figures of this truck's imports contradict the export: in `goods`, in `mass`, or both.
     """
 
     state: str
@@ -52,6 +53,7 @@ class ImportStatus:
     exported_g: int | None
     is_lot: bool
     is_refused: bool
+    differences: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,8 +85,9 @@ class Place:
 class Overview:
     """What a person first asks about a crossing.
 
-    `crossed_ms` is None if the goods were never handed over. `is_closed` says that customs discharged the movement in
-    the country of destination. `masses_g` says how much of the load is where now, such as `crossed` or `seized`.
+    `crossed_ms` is None if the goods were never handed over. `is_closed` says that the receiving side discharged the
+    movement. `masses_g` says how much of the load is where now, such as `crossed` or `seized`. `onward_country` is
+    where customs have sent the goods on to, in transit. For an inland office it is the receiving side's own country.
     """
 
     mrn: str
@@ -96,6 +99,7 @@ class Overview:
     crossed_ms: int | None
     is_closed: bool = False
     masses_g: Mapping[str, int] = field(default_factory=dict)
+    onward_country: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,6 +12,7 @@ from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.order import started_ms
 from comity._contracts.escort.timeline import PLANNED
 from comity._contracts.queries.figures.steps import ARRIVALS, counted_steps
+from comity._contracts.queries.figures.trade import NOTHING_ONWARD, OnwardLoads
 
 
 def returned_g(record: Movement) -> Counter[str]:
@@ -32,6 +33,25 @@ def arrived_trucks(movements: Iterable[Movement]) -> Counter[str]:
     for record in filter(_has_arrived, movements):
         trucks.update({entry.ucr for entry in account_of(record) if entry.status == CROSSED})
     return trucks
+
+
+def onward_loads(record: Movement) -> dict[str, OnwardLoads]:
+    """Return, by UCR, the goods that customs have sent on out of the receiving country. An inland transit has none."""
+    onward = record.extension.onward
+    if onward is None or onward[0] == record.plan.entry_post[:2]:
+        return {}
+    masses_g = Counter[str]()
+    for entry in account_of(record):
+        # The goods of a declaration that was unloaded at an earlier stop have stayed.
+        if entry.status == CROSSED and any(entry.ucr == ucr for ucr, _ in record.plan.declarations):
+            masses_g[entry.ucr] += entry.mass_g
+    return {ucr: OnwardLoads(1, mass_g) for ucr, mass_g in masses_g.items()}
+
+
+def add_onward_loads(totals: dict[str, OnwardLoads], record: Movement) -> None:
+    for ucr, load in onward_loads(record).items():
+        before = totals.get(ucr, NOTHING_ONWARD)
+        totals[ucr] = OnwardLoads(before.trucks + load.trucks, before.mass_g + load.mass_g)
 
 
 def _has_arrived(record: Movement) -> bool:

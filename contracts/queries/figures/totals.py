@@ -12,6 +12,7 @@ A record adds amounts to groups. A group is a tuple of texts, whose first names 
                                                                           again for a gate's offset, or zeros
     vehicles    the fields of a `VehicleEntry`                            1
     carried     UCR, post                                                 movements
+    carried     UCR, `ONWARD`                                             `OnwardLoads`
     trade       post (empty for all), flow, month, heading, home, partner `TradeSums`
 """
 
@@ -24,13 +25,15 @@ from comity._contracts.escort.record import Movement
 from comity._contracts.queries.figures.crossings import TRAFFIC_STEP_MS as TRAFFIC_STEP_MS
 from comity._contracts.queries.figures.crossings import VehicleEntry, route_of, traffic_of, vehicle_entries
 from comity._contracts.queries.figures.lanes import LANE_COUNTS
+from comity._contracts.queries.figures.loads import onward_loads
 from comity._contracts.queries.figures.posts import carried_through
 from comity._contracts.queries.figures.scales import ScaleSample, scale_samples
-from comity._contracts.queries.figures.trade import trade_lines
+from comity._contracts.queries.figures.trade import NOTHING_ONWARD, OnwardLoads, trade_lines
 from comity._contracts.queries.figures.weighings import MILLION, weighed_trip
 
 ROUTES, TRAFFIC, VEHICLES, CARRIED, TRADE = "routes", "traffic", "vehicles", "carried", "trade"
 CAUSES = "causes"
+ONWARD = "onward"  # in place of a post, whose code has a slash
 LANES = "lanes"
 SCALES = "scales"
 END_OF_TIME_MS = 10**16 - 1
@@ -72,18 +75,21 @@ def vehicle_entry_of(group: Sequence[str]) -> VehicleEntry:
     return VehicleEntry(vehicle, int(since_ms), *rest)
 
 
-def totals_of(record: object, posts: Iterable[str] = ()) -> Iterator[Total]:
-    """Yield what a record adds. For a declaration, `posts` are those that its goods are carried through."""
+def totals_of(record: object, posts: Iterable[str] = (), onward: OnwardLoads = NOTHING_ONWARD) -> Iterator[Total]:
+    """Yield what a record adds. For a declaration, `posts` and `onward` say where its goods are carried."""
     if isinstance(record, Movement):
         yield from _of_movement(record)
-    for line in trade_lines(record):
+    for line in trade_lines(record, onward):
         for post in ("", *posts):
             yield Total((TRADE, post, line.flow, line.month, line.heading, line.home, line.partner), line.sums)
 
 
 def carried_totals(record: object) -> list[Total]:
-    """Return what a record adds to `carried`, from which the posts of declarations follow."""
-    return [Total((CARRIED, *each), (1,)) for each in carried_through(record)] if isinstance(record, Movement) else []
+    """Return what a record adds to `carried`, from which the posts and the flows of declarations follow."""
+    if not isinstance(record, Movement):
+        return []
+    onward = [Total((CARRIED, ucr, ONWARD), load) for ucr, load in onward_loads(record).items()]
+    return [*(Total((CARRIED, *each), (1,)) for each in carried_through(record)), *onward]
 
 
 def _of_movement(record: Movement) -> Iterator[Total]:

@@ -3,9 +3,9 @@
 SELECT month, home, partner,
        count(DISTINCT ucr) AS declarations,
        count(DISTINCT CASE WHEN recognised = 1 THEN ucr END) AS recognised,
-       sum(declared_g) / 1e6 AS declared_t,
+       sum(declared_g - transit_g) / 1e6 AS declared_t,
        sum(imported_g) / 1e6 AS imported_t,
-       sum(compared_g) / 1e6 AS compared_t
+       sum(CASE WHEN compared_g > 0 THEN compared_g - transit_g ELSE 0 END) / 1e6 AS compared_t
 FROM trade
 WHERE flow = 'bilateral'
 GROUP BY 1, 2, 3

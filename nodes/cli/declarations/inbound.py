@@ -56,9 +56,11 @@ def _signing_options(command: _F) -> _F:
 
 def _finish(recorder: Recorder, as_json: bool) -> None:
     if as_json:
-        report = {"results": recorder.results, "questions": recorder.questions}
+        report = {"results": recorder.results, "questions": recorder.questions, "warnings": recorder.warnings}
         click.echo(json.dumps(report, indent=2, ensure_ascii=False))
         return
+    for warning in recorder.warnings:
+        click.echo(f"warning: {warning}", err=True)
     for question in recorder.questions:
         click.echo(question, err=True)
 
@@ -99,10 +101,10 @@ def record(
     Each FILE is a receipt (DEC_RESULT, DecImportResponse), an import declaration in a format that `comity import`
     reads (other than WCO XML), or a folder of such XML files. Their order does not matter, and giving a file again
     records nothing twice. Values are sealed for the two authorities. A direct return (trade mode 4500) is recorded as a
-    cancellation.
+    cancellation. An R.055 is recorded with its procedure, which takes effect with `comity inbound release`.
 
     The export is named by --ucr, by the UCR that a draft from `comity export` carries, or by the import's number once
-    that is on the ledger.
+    that is on the ledger. An R.055 may instead cite China's number, together with a plate or container of that export.
 
     Exit status: 0 everything is recorded or decides nothing, 1 something was refused or is unknown, 2 usage error or an
     unreadable file (nothing is signed), 3 try again later.
@@ -179,7 +181,10 @@ def control(kind: str | None, **arguments: Any) -> None:
 @_signing_options
 @dry_run_option
 def release(guarantee: bool, **arguments: Any) -> None:
-    """Record the release of the goods of the import declaration NUMBER."""
+    """Record the release of the goods of the import declaration NUMBER.
+
+    If its file has another procedure, such as a warehouse or a destruction, this records customs' approval of that.
+    """
     _by_hand("release_import", {"guarantee": guarantee}, **arguments)
 
 
@@ -212,7 +217,7 @@ def cancel(reason: str, **arguments: Any) -> None:
     "--free/--keep-refused",
     "frees",
     default=None,
-    help="Whether this import has all the goods of these trucks that were refused earlier.",
+    help="Whether to end the refusals that this list touches, without being asked.",
 )
 @_signing_options
 @dry_run_option
@@ -221,6 +226,9 @@ def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arg
 
     Its control or cancellation then counts against these trucks alone. For a cancelled import, name only those that
     stay refused. This replaces any earlier list. `comity find UCR` lists the export's trucks. It needs `declaration` 5.
+
+    If a cancellation's new list leaves a refused truck out, you are asked whether to free it. --keep-refused adds to
+    the list instead, and --none --free frees all. Without a terminal, the truck is freed, and a warning names it.
 
     A release does not end a refusal. If you name a refused truck on an import that is not cancelled, you are asked
     whether that import has all the refused goods. --free says yes, and takes the truck off each cancellation.

@@ -18,6 +18,7 @@ from comity._api.documents.attachments.opening import open_sealed
 from comity._api.documents.inbound.comparison import ImportSide, comparison_report, has_sealed_values
 from comity._contracts.declaration.consignment import tolerance_at_rate_g
 from comity._contracts.declaration.goods_list import LISTED
+from comity._contracts.declaration.import_procedures import RELEASE, import_state_text
 from comity._contracts.declaration.quantities import KILOGRAM
 from comity._contracts.kernel.goods_tolerances import goods_permille
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key, read_parameters
@@ -31,7 +32,7 @@ from comity._nodes.cli.text import kilograms
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 _RESULTS = {
-    "equal": (EXIT_OK, "codes, quantities and values agree"),
+    "equal": (EXIT_OK, "codes, quantities and invoice values agree"),
     "different": (EXIT_FAILED, "the two sides differ"),
     "incomplete": (EXIT_UNAVAILABLE, "no difference found, but not everything could be compared"),
 }
@@ -148,7 +149,8 @@ def _print(report: Mapping[str, Any]) -> None:
         result += " in mass, but within the tolerance"
     click.echo(f"{report['subject']}, version {report['version']}: {result}")
     for each in report["imports"]:
-        click.echo(f"  import {each['number']}: {each['state'].replace('_', ' ')}")
+        state = import_state_text(each["state"], each.get("procedure", RELEASE))
+        click.echo(f"  import {each['number']}: {state.replace('_', ' ')}")
     for each in report["differences"]:
         unit = each["unit"]
         figures = f": export {each['exported']} {unit}, import {each['imported']} {unit}" if unit else ""

@@ -8,6 +8,7 @@ from typing import Any
 from comity._api.documents.inbound.procedure import Step, is_direct_return, plan_refused_trucks
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.import_conflicts import CONFLICT_TASK
+from comity._contracts.declaration.import_procedures import UNKNOWN
 
 _View = Mapping[str, Any]
 
@@ -55,10 +56,29 @@ def conflict_questions(described: _View) -> Iterator[str]:
     if any(task["event"] == CONFLICT_TASK for task in described["tasks"]):
         ucr = described["record"]["ucr"]
         yield (
-            f"The imports' figures contradict {ucr}, so their trucks are not in order. Are the figures right?\n"
+            f"The imports' figures contradict {ucr}, so its routine clearance waits. Are the figures right?\n"
             f"  no:  comity inbound record --ucr {ucr} --amend FILE...\n"
-            "  yes: add a remark that quotes the import's number, with `comity declaration note`"
+            "  yes: add a remark that quotes the import's number, with `comity declaration note`\n"
+            "  To refuse the goods, use `comity inbound cancel`."
         )
+
+
+def procedure_questions(export: _View) -> Iterator[str]:
+    """Yield a question for each import whose approved procedure may refuse goods."""
+    for declared in export["imports"]:
+        procedure = declared.get("procedure", {})
+        if not procedure.get("awaits_answer"):
+            continue
+        number = declared["number"]
+        refusal = f"comity inbound cancel {number} --reason REASON, which then asks whose goods stay refused"
+        if procedure["kind"] == UNKNOWN:
+            yield (
+                f"{number} has a procedure that Comity does not know. Does it refuse the goods?\n"
+                "  no:  add it to the table eaeu-procedures, and record the file again with --tables and --amend\n"
+                f"  yes: {refusal}"
+            )
+        else:
+            yield f"By {number}, goods are destroyed, abandoned or sent back. Whose are they?\n  {refusal}"
 
 
 def _question_lines(ucr: str, declared: _View) -> Iterator[str]:

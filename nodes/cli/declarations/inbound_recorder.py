@@ -16,6 +16,7 @@ from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity._api.documents.inbound.citations import Citation, CitationError, cited_export
 from comity._api.documents.inbound.figures import has_values, open_part, seal_figures
 from comity._api.documents.inbound.inputs import (
     DeclarationFile,
@@ -25,10 +26,20 @@ from comity._api.documents.inbound.inputs import (
     group_inputs,
     read_input,
 )
-from comity._api.documents.inbound.procedure import Result, Step, plan, plan_event, plan_returned_truck, undecided
+from comity._api.documents.inbound.procedure import (
+    Result,
+    Step,
+    plan,
+    plan_approved_refusal,
+    plan_event,
+    plan_returned_truck,
+    undecided,
+)
 from comity._api.documents.inbound.versions import named_versions
 from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.freed_trucks import assigned_import, freed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
+from comity._contracts.declaration.import_procedures import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
 from comity._contracts.kernel.outcome import Outcome
@@ -43,6 +54,7 @@ from comity._nodes.cli.declarations.inbound_questions import (
     conflict_questions,
     freeing_question,
     open_questions,
+    procedure_questions,
     refused_among,
 )
 from comity._nodes.cli.offline import read_small_file, stop
@@ -159,6 +171,7 @@ class Recorder:
     ) -> None:
         self.results: list[dict[str, Any]] = []
         self.questions: list[str] = []
+        self.warnings: list[str] = []
         self._client = client
         self._key = key
         self._signer = signer
@@ -179,7 +192,7 @@ class Recorder:
         try:
             if ucr and named and ucr != named:
                 raise _UnknownExportError(f"the declaration names the UCR {named}, but --ucr is {ucr}")
-            export = self._export(group.number, ucr or named)
+            export = self._export(group.number, ucr or named, group.declaration.citation if group.declaration else None)
         except _UnknownExportError as error:
             steps = [
                 undecided(each) or Step(each.name, Result.UNKNOWN_DECLARATION, str(error)) for each in group.receipts
@@ -189,23 +202,27 @@ class Recorder:
             self._run(steps, group.number, None)
             return
         version = version or max(named_versions(group, export["ucr"], export["version"]), default=None)
+        exporting_country = next(iter(export["numbers"]))
+        planned = plan(group, _import_of(export, group.number), amend=amend, exporting_country=exporting_country)
         steps = [
             replace(step, payload={**step.payload, "version": version})
             if version and step.event == "declare_import" and not group.is_return
             else step
-            for step in plan(group, _import_of(export, group.number), amend=amend)
+            for step in planned
         ]
         self._run(steps, group.number, export)
         if group.is_return and self._can_assign():
             recorded = _import_of(self._view(export["ucr"]), group.number)
             self._run(plan_returned_truck(group, recorded), group.number, export)
+        elif group.declaration is not None and group.declaration.procedure.kind == REFUSAL:
+            self._name_refused_truck(group.number, export)
 
     def record_event(
         self, event: str, payload: _View, ucr: str, *, is_latest: bool = False, frees: bool | None = None
     ) -> None:
         """Record one event that an officer enters by hand. `is_latest` selects among imports with the same number.
 
-        `frees` says whether an assigned import has all the refused goods of its trucks. Without it, the user is asked.
+        `frees` says whether an assignment ends the refusals that it touches. Without it, the user is asked.
         """
         number = payload["number"]
         try:
@@ -223,12 +240,37 @@ class Recorder:
             stop(f"the latest import {number} is not cancelled: name its trucks, or leave out --latest", EXIT_USAGE)
         steps = plan_event(event, payload, latest)
         is_in_force = latest is not None and latest["state"] != CANCELLED and "cancellation" not in payload
-        if frees and not is_in_force:
+        # It would read as if it freed the trucks that it names, but a cancellation's list refuses them.
+        if frees and not is_in_force and payload["movements"]:
             stop(f"--free needs an import in force, which {number} is not: to end a refusal, give --none", EXIT_USAGE)
+        if event == "assign_import" and not is_in_force:
+            steps = plan_event(event, self._confirmed_list(export, payload, frees), latest)
         refused = refused_among(export, payload.get("movements", ())) if is_in_force else []
         if refused:
             steps += self._settle_refusals(export, number, refused, frees)
         self._run(steps, number, export)
+        if event == "release_import" and latest is not None and "procedure" in latest:
+            self._name_refused_truck(number, export)
+
+    def _name_refused_truck(self, number: str, export: _View) -> None:
+        steps = plan_approved_refusal(_import_of(self._view(export["ucr"]), number))
+        if steps and self._can_assign():
+            self._run(steps, number, export)
+
+    def _confirmed_list(self, export: _View, payload: _View, frees: bool | None) -> _View:
+        """Name the trucks that a cancellation's new list would free, and keep them on it if the user says so."""
+        freed = freed_trucks(export, payload)
+        if not freed:
+            return payload
+        trucks = ", ".join(freed)
+        if frees is None and not self._quiet and _has_terminal():
+            frees = click.confirm(f"This list ends the refusal of {trucks}. Free them?", default=None, err=True)
+        elif frees is None:
+            self.warnings.append(f"this list ends the refusal of {trucks}: to keep them refused, name them again")
+        if frees is False:
+            earlier = (assigned_import(export, payload) or {})["movements"]
+            return {**payload, "movements": sorted({*earlier, *payload["movements"]})}
+        return payload
 
     def _settle_refusals(self, export: _View, number: str, refused: Sequence[str], frees: bool | None) -> list[Step]:
         """Ask whether an import has these trucks' refused goods. Once it names them, the queue may no longer ask."""
@@ -247,6 +289,7 @@ class Recorder:
         ucrs = dict.fromkeys(each["ucr"] for each in self.results if each["result"] == Result.RECORDED)
         exports = [self._client._view("declaration", ucr, history_from=0) for ucr in ucrs]
         self.questions += [question for each in exports for question in conflict_questions(each)]
+        self.questions += [question for each in exports for question in procedure_questions(each["record"])]
         questions = [question for each in exports for question in open_questions(each["record"])]
         if questions and self._can_assign():
             self.questions += questions
@@ -269,7 +312,7 @@ class Recorder:
         if len(ucrs) > 1:
             raise _UnknownExportError(f"{number} is recorded for {' and '.join(ucrs)}: name its export with --ucr")
 
-    def _export(self, number: str, ucr: str) -> _View:
+    def _export(self, number: str, ucr: str, citation: Citation | None = None) -> _View:
         if ucr:
             try:
                 return self._view(ucr)
@@ -284,9 +327,24 @@ class Recorder:
                 return export
             if recorded is not None and cancelled is None:
                 cancelled = export
+        try:
+            if citation is not None and citation.numbers:
+                return self._view(cited_export(citation, self._export_with_number, self._trucks_of))
+        except CitationError as error:
+            if cancelled is None:
+                raise _UnknownExportError(str(error)) from error
         if cancelled is None:
             raise _UnknownExportError(f"the ledger has no import declaration {number}: name its export with --ucr")
         return cancelled
+
+    def _export_with_number(self, number: str) -> _View | None:
+        """A search also finds an export that once had the number by mistake."""
+        return next((each for each in self._exports_naming(number) if number in each["numbers"].values()), None)
+
+    def _trucks_of(self, ucr: str) -> Iterator[_View]:
+        for found in self._client.find(ucr, kind="ucr"):
+            if found["contract"] == "escort":
+                yield self._client.movement(found["subject"])["record"]
 
     def _run(self, steps: Iterable[Step], number: str, export: _View | None) -> None:
         rejected = False

@@ -234,7 +234,7 @@ def report(
 
 
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
-    from comity._api.documents.assessment_text import answers, lead
+    from comity._api.documents.assessment_text import answers, lead, onward_lines
     from comity._api.messages.formatting import translate
     from comity._nodes.cli.proofs.answers import (
         echo_answer,
@@ -253,8 +253,9 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
         click.echo(f"    {plain(translate(language, 'answer.source_age', source=each.source, age=str(age)))}")
     has_boxes = bool(found.assessment.pdf) and found.assessment.authentic
-    # The boxes say the same as these sentences.
-    sentences = lead(found.assessment, language) if verbose or not has_boxes else []
+    # The boxes say the same as these sentences, except where the goods went on to.
+    onward = [line for crossing in found.assessment.crossings for line in onward_lines(crossing, language)]
+    sentences = lead(found.assessment, language) if verbose or not has_boxes else onward
     if sentences:
         click.echo()
     for line in sentences:

@@ -151,6 +151,15 @@ class Corridor(Participants):
         await self._read(yard_of(destination), "read", truck, tare_g=TARE_G)
         await self.until_state(truck, "discharged")
 
+    async def send_on(self, truck: Truck, country: str) -> None:
+        """Take a truck that has been offered across the border, and send it on to another country under its seals."""
+        destination = partner_of(truck.departure)
+        await self._read(lane_of(destination), "accept", truck)
+        seals = [{"id": seal["id"], "state": "intact"} for seal in (await self.movement(truck))["seals"]]
+        onward = {"country": country, "number": self.national_number(destination)}
+        payload = {"seals": seals, "mass_g": TARE_G + truck.goods_g, "onward": onward}
+        await self.say(f"{destination}/system", "escort.forward", self.mrns[truck], payload)
+
     async def _read(self, terminal: str, event: str, truck: Truck, **more: Any) -> None:
         """Send a reading that finds the truck as it was loaded."""
         seals = [{"id": seal["id"], "state": "intact"} for seal in (await self.movement(truck))["seals"]]

@@ -12,6 +12,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import (
     CARRIERS,
+    CHINESE_TRUCKS,
     CN,
     CN_OFFICER,
     CN_QUARANTINE,
@@ -64,8 +65,9 @@ async def prepare(corridor: Corridor) -> None:
         step.detail = ", ".join(f"{kind} for {rule} from {side}" for side, kind, rule in _REQUIREMENTS)
         step.summary = "Both authorities agreed: certificates for grain and meat, approved plants, permits"
     with steps.step("tares", "Two officers attest each tare, and the other side adopts it") as step:
-        await asyncio.gather(*(_attest_tare(corridor, truck) for truck in TRUCKS))
-        step.detail = f"{len(TRUCKS)} tares"
+        trucks = (*TRUCKS, *CHINESE_TRUCKS)
+        await asyncio.gather(*(_attest_tare(corridor, truck) for truck in trucks))
+        step.detail = f"{len(trucks)} tares"
 
 
 def connectors(corridor: Corridor) -> AbstractContextManager[None]:

@@ -34,6 +34,10 @@ MORE_WHEAT: Final = "KZ-FARM-WHEAT-2"
 BEEF: Final = "KZ-FARM-BEEF-1"
 APPLES: Final = "CN-FARM-APPLES-1"
 SPADES: Final = "CN-FARM-SPADES-1"
+MARKET_GOODS: Final = "CN-MARKET-1"
+TOMATOES: Final = "CN-FARM-TOMATOES-1"
+TYRES: Final = "CN-TYRES-1"
+TROUSERS: Final = "CN-TROUSERS-1"
 
 TONNE_G: Final = 1_000_000
 TARE_G: Final = 15 * TONNE_G
@@ -87,6 +91,20 @@ GROUPAGE_TRUCK: Final = Truck(
 )
 TRUCKS: Final = (*WHEAT_TRUCKS, BEEF_TRUCK, GROUPAGE_TRUCK)
 LOT_G: Final = len(WHEAT_TRUCKS) * WHEAT_LOAD_G
+
+
+def _from_china(name: str, plate: str, ucr: str, tonnes: int) -> Truck:
+    return Truck(name, f"CN/新G{plate}", CHINESE_CARRIER, (ucr,), tonnes * TONNE_G, FIRST_CARRIER, CN)
+
+
+MARKET_TRUCK: Final = _from_china("MARKET", "70211", MARKET_GOODS, 14)
+TOMATO_TRUCKS: Final = (
+    _from_china("TOMATOES-1", "38852", TOMATOES, 18),
+    _from_china("TOMATOES-2", "45906", TOMATOES, 18),
+)
+TYRE_TRUCK: Final = _from_china("TYRES", "92374", TYRES, 18)
+ONWARD_TRUCK: Final = _from_china("TROUSERS", "16530", TROUSERS, 9)
+CHINESE_TRUCKS: Final = (MARKET_TRUCK, *TOMATO_TRUCKS, TYRE_TRUCK, ONWARD_TRUCK)
 
 
 def partner_of(side: str) -> str:

@@ -36,14 +36,19 @@ async def refuse_and_release(corridor: Corridor) -> None:
     await record_verdicts(corridor, "released", WHEAT_TRUCKS, not_in_order=[_REFUSED, _RETURNED])
 
     with steps.step("refusal_lifted", "An officer lifts the refusal") as step:
-        await _name_trucks(corridor, refusal, [])
+        await _require_task(corridor, refusal)
+        await corridor.command(CN_OFFICER, "inbound", "assign", refusal, "--none", "--free", "--ucr", WHEAT)
         step.summary = f"An officer recorded that the wheat of {_REFUSED.name} is no longer refused"
     await record_verdicts(corridor, "freed", WHEAT_TRUCKS, not_in_order=[_RETURNED])
 
 
-async def _name_trucks(corridor: Corridor, number: str, trucks: list[Truck]) -> None:
-    """Answer the queue's question of which trucks stay refused."""
+async def _require_task(corridor: Corridor, number: str) -> None:
     waiting = [each["subject"] for each in await corridor.work(CN_OFFICER, "declaration")]
     require(WHEAT in waiting, f"expected a task about import {number}, got none")
+
+
+async def _name_trucks(corridor: Corridor, number: str, trucks: list[Truck]) -> None:
+    """Answer the queue's question of which trucks stay refused."""
+    await _require_task(corridor, number)
     payload = {"number": number, "movements": [corridor.mrns[truck] for truck in trucks]}
     await corridor.say(CN_OFFICER, "declaration.assign_import", WHEAT, payload)

@@ -31,7 +31,7 @@ def farm_goods_scenario() -> Scenario:
         {"corridor": pilot_corridor().text(), "effect_lead_blocks": 1}, contracts_of(())
     )
     return program_scenario(
-        FARM_GOODS, "A lot of wheat, frozen beef and groupage cross with their documents", parameters
+        FARM_GOODS, "Wheat and beef cross with their documents, and freight comes from China", parameters
     )
 
 

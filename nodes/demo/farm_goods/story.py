@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from comity._nodes.demo.farm_goods import founding, imports, mistyped_lot, paperwork, refusals, trips
+from comity._nodes.demo.farm_goods import chinese_freight, founding, imports, mistyped_lot, paperwork, refusals, trips
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import (
     APPLES_HEALTH,
     BEEF_HEALTH,
+    CHINESE_TRUCKS,
     CN_QUARANTINE,
     KZ_OFFICER,
     KZ_PLANTS,
@@ -44,6 +45,8 @@ async def tell(corridor: Corridor) -> None:
         await _withdraw(corridor, "apples", CN_QUARANTINE, APPLES_HEALTH)
         await record_verdicts(corridor, "all_withdrawn", not_in_order=TRUCKS)
 
+        await chinese_freight.bring_chinese_freight(corridor)
+
 
 async def _withdraw(corridor: Corridor, goods: str, agency: str, certificate: DocumentNumber) -> None:
     with corridor.run.steps.step(f"withdrawal_{goods}", "An agency withdraws a health certificate") as step:
@@ -67,5 +70,6 @@ async def _save_proofs(corridor: Corridor) -> None:
         exported = str(run.places.formats / "ephyto-exported.xml")
         await corridor.command(CN_QUARANTINE, "document", "export", WHEAT_HEALTH.id, "--out", exported)
         run.report["documents"] = documents
-        run.report["scenario"] = {"name": run.scenario.name, "title": run.scenario.title, "trucks": len(TRUCKS)}
+        trucks = len(TRUCKS) + len(CHINESE_TRUCKS)
+        run.report["scenario"] = {"name": run.scenario.name, "title": run.scenario.title, "trucks": trucks}
         step.detail = f"{len(documents)} documents, {len(TRUCKS)} trucks"

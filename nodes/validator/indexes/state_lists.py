@@ -47,7 +47,7 @@ from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet, cached_record
 from comity._contracts.queries.figures import totals
 from comity._contracts.queries.figures.totals import Total
-from comity._contracts.queries.figures.trade import BILATERAL
+from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads
 from comity._contracts.queries.lists import (
     ALL,
     FACETS,
@@ -72,7 +72,7 @@ from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.set_aside import LISTS, TOTALS, PartsByRecord, SetAsideRecords, Writes
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 16
+VERSION = 17
 AT = PREFIX + b"at"
 ROWS_OF = PREFIX + b"k/"
 DEPENDENCY = PREFIX + b"d/"
@@ -295,7 +295,7 @@ class StateLists:
         is_unchanged = known is not None and inputs is not None and known.inputs == inputs
         if known is not None and is_unchanged and (only_work or not known.only_work) and not is_set_aside:
             return
-        posts = self._posts(writes, key) if key.startswith(DECLARED) else []
+        posts, onward = self._carriage(writes, key) if key.startswith(DECLARED) else ([], NOTHING_ONWARD)
         if only_work and not is_set_aside:
             try:
                 listed = self._derive_work(writes, key, record, posts, state)
@@ -306,8 +306,8 @@ class StateLists:
                 self._replace_rows(writes, key, listed._replace(inputs=inputs), state)
                 return
         # A record that has failed is always listed in full, which shows whether its rows or its totals are at fault.
-        carried = self._put_totals(writes, key, record, posts)
-        rows = self._derive_rows(writes, key, record, posts, state)
+        carried = self._put_totals(writes, key, record, posts, onward)
+        rows = self._derive_rows(writes, key, record, posts, onward, state)
         self._replace_rows(writes, key, _Listed(inputs, rows, False, carried), state)
 
     def _derive_work(self, writes: Writes, key: str, record: Any, posts: list[str], state: TrackedState) -> _Listed:
@@ -321,10 +321,10 @@ class StateLists:
         kept = [row for row in self._present_rows(key) if not row.startswith(_OF_WORK)]
         return _Listed(None, (*kept, *current), True, carried)
 
-    def _put_totals(self, writes: Writes, key: str, record: Any, posts: list[str]) -> list[Total]:
+    def _put_totals(self, writes: Writes, key: str, record: Any, posts: list[str], onward: OnwardLoads) -> list[Total]:
         """Replace what a record adds to the totals, or set it aside. Return what it adds to `carried`."""
         try:
-            added = list(totals.totals_of(record, posts))
+            added = list(totals.totals_of(record, posts, onward))
             if key.startswith((DECLARED, _MOVEMENT)):
                 self._add_up(writes, key, added)
         except Exception as error:
@@ -335,11 +335,11 @@ class StateLists:
         return [each for each in added if each.group[0] == totals.CARRIED]
 
     def _derive_rows(
-        self, writes: Writes, key: str, record: Any, posts: list[str], state: TrackedState
+        self, writes: Writes, key: str, record: Any, posts: list[str], onward: OnwardLoads, state: TrackedState
     ) -> tuple[bytes, ...]:
         """Return a record's rows in all lists, or set it aside."""
         try:
-            rows = row_keys(rows_of(record, self._declarant, WorkingSet(state), posts), key)
+            rows = row_keys(rows_of(record, self._declarant, WorkingSet(state), posts, onward), key)
         except Exception as error:
             writes.update(self.set_aside.add(key, LISTS, error))
             # Lanes learn from this row which plates are in use, and which trucks they must stop in an outage.
@@ -389,12 +389,14 @@ class StateLists:
             if row.startswith(TRADE + _CARRIED):
                 self._carried.setdefault(DECLARED + row.split(NUL)[1].decode(), set()).add(row)
 
-    def _posts(self, writes: Mapping[bytes, bytes | None], key: str) -> list[str]:
-        """Return the posts that a declaration's goods are carried through, after the write in progress."""
+    def _carriage(self, writes: Mapping[bytes, bytes | None], key: str) -> tuple[list[str], OnwardLoads]:
+        """Return the posts that a declaration's goods pass, and what went on, after the write in progress."""
         prefix = TRADE + _CARRIED + key.removeprefix(DECLARED).encode() + NUL
         rows: dict[bytes, bytes | None] = dict(self._store.iterate(prefix, prefix + b"\xff"))
         rows.update({row: writes[row] for row in self._carried.get(key, ())})
-        return sorted(row[len(prefix) :].decode() for row, value in rows.items() if value is not None)
+        onward = rows.pop(prefix + totals.ONWARD.encode(), None)
+        posts = sorted(row[len(prefix) :].decode() for row, value in rows.items() if value is not None)
+        return posts, NOTHING_ONWARD if onward is None else OnwardLoads(*decode_stored(onward))
 
     def _present_rows(self, key: str) -> tuple[bytes, ...]:
         if (known := self._rows.get(key)) is not None:

@@ -1,7 +1,8 @@
-"""Both SDKs warn of an `assign_import` that fits several imports, and sign it all the same."""
+"""Both SDKs warn of an `assign_import` that fits several imports or frees a truck, and sign it all the same."""
 
 import json
 import os
+import re
 import shutil
 import warnings
 from pathlib import Path
@@ -38,9 +39,37 @@ def export():
     return lot.view()
 
 
+@pytest.fixture(scope="module")
+def freeing():
+    """An export whose first truck is refused twice and whose second once, and calls with the trucks that they free."""
+    lot = Lot(3)
+    for serial, trucks in ((1, (0, 1)), (2, (0,))):
+        lot.declare(serial, "cancel")
+        lot.assign(serial, *trucks)
+    _, second, third = lot.trucks
+    return lot.view(), [
+        ({"number": number(1), "movements": [third]}, [second]),
+        ({"number": number(1), "movements": [], "cancellation": lot.cancellations()[0]}, [second]),
+        ({"number": number(1), "movements": lot.trucks}, []),
+        ({"number": number(2), "movements": []}, []),
+    ]
+
+
+def test_python_names_the_trucks_that_a_list_frees(freeing):
+    export, calls = freeing
+    with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
+        officer._with_client = lambda work, _: work(SimpleNamespace(declaration=lambda _: {"record": export}))
+        officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=None)
+        for arguments, freed in calls:
+            with warnings.catch_warnings(record=True, action="always") as caught:
+                officer.declaration(export["ucr"]).assign_import(**arguments)
+            assert [re.search("refusal of (.*), because", str(each.message))[1] for each in caught] == freed
+
+
 @pytest.mark.parametrize(("arguments", "is_warned"), CALLS)
 def test_python_warns(export, arguments, is_warned):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
+        officer._export_if_reachable = lambda *_: export
         officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=Declaration(export))
         with warnings.catch_warnings(record=True, action="always") as caught:
             result = officer.declaration(export["ucr"]).assign_import(**arguments)
@@ -48,10 +77,10 @@ def test_python_warns(export, arguments, is_warned):
     assert result.statement.payload == {name: value for name, value in arguments.items() if name != "latest"}
 
 
-def test_typescript_warns(export, tmp_path):
+def test_typescript_warns(export, freeing, tmp_path):
     installed_typescript.project(tmp_path, tools=False)
     run_command("keys", "new", tmp_path / "key")
     options = {"participant": CN, "key": (tmp_path / "key").read_text(), "trust": Periods().trust_file().decode()}
-    given = json.dumps({"options": options, "record": export, "calls": CALLS}, default=list)
+    given = json.dumps({"options": options, "record": export, "calls": CALLS, "freeing": freeing}, default=list)
     shutil.copy(Path(__file__).with_name("ambiguous_imports.test.mjs"), tmp_path)
     installed_typescript.run(tmp_path, "node", "ambiguous_imports.test.mjs", env=os.environ | {"GIVEN": given})

@@ -4,7 +4,7 @@ import argparse
 import json
 from pathlib import Path
 
-from tests.contracts.lots.checks import play_one_export, play_seed, play_without_activation
+from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed, play_without_activation
 
 
 def main():
@@ -15,6 +15,7 @@ def main():
     for flag, play, meaning in (
         ("--without-activation", play_without_activation, "stay under the contracts of 0.8.0"),
         ("--one-export", play_one_export, "play only one export's trucks and imports"),
+        ("--careless-buyers", play_careless_buyers, "reclassify, mistype, store and destroy the imported goods"),
     ):
         variant.add_argument(flag, dest="play", action="store_const", const=play, default=play_seed, help=meaning)
     parser.add_argument("--json", type=Path, help="write the seeds that break each promise here, and exit with 0")

@@ -7,6 +7,7 @@ from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.escort.summary.remark import verdict_of
 from tests.contracts.escort.v4.post_support import T
 from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.lots.careless_buyers import CarelessYear
 from tests.contracts.lots.year import Year
 
 EVENTS = 60
@@ -65,7 +66,9 @@ def broken_promises(year, truck):
 
 
 def _asks_about_imports(post, export):
-    return any(task.event == "assign_import" for task in post.tasks("declaration", post.declaration(export.ucr)))
+    """Until an officer has said whose goods were destroyed, a release cannot be told from that truck's."""
+    tasks = post.tasks("declaration", post.declaration(export.ucr))
+    return any(task.event in ("assign_import", "cancel_import") for task in tasks)
 
 
 def _has_task(post, truck):
@@ -137,6 +140,14 @@ def play_one_export(seed):
     """Play only trucks and imports, because a whole year seldom refuses, assigns, reuses and releases one number."""
     year = Year(Border(9, phytosanitary="10"), seed, has_new_versions=True)
     year.weights = IMPORT_WEIGHTS
+    return play(year)
+
+
+def play_careless_buyers(seed):
+    year = CarelessYear(Border(9, phytosanitary="10"), seed)
+    year.weights = IMPORT_WEIGHTS | {"retype_import": 2, "store_goods": 1, "declare_destruction": 1}
+    if seed % 2:  # many small exports, because a single truck has rules of its own
+        year.weights |= {"declare_export": 3}
     return play(year)
 
 

@@ -26,8 +26,9 @@ class Lot:
     def do(self, event, serial, **fields):
         assert self.say(event, serial, **fields) == "accepted", self.post.detail
 
-    def declare(self, serial, *events, tonnes=None, hs=MACHINES):
-        self.do("declare", serial, figures=tonnes and {"goods": [{"hs": hs, "mass_g": grams(tonnes)}]})
+    def declare(self, serial, *events, tonnes=None, hs=MACHINES, mark=None):
+        item = {"hs": hs, "mass_g": tonnes and grams(tonnes)} | ({"extension": mark} if mark else {})
+        self.do("declare", serial, figures=tonnes and {"goods": [item]})
         for event in events:
             self.do(event, serial)
 

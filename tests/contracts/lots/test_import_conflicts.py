@@ -1,7 +1,12 @@
-"""Figures that make a truck "not in order" may be mistyped, so the importing side is asked about them."""
+"""Figures that contradict the export change no verdict, but the importing side is asked about them."""
+
+from functools import partial
 
 import pytest
 
+from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
+from comity._api.connect.errors import NotDueError
+from comity._api.connect.routine.decision import RoutineJudge
 from tests.contracts.escort.v4.post_support import CN, KZ, MACHINES, grams
 from tests.contracts.lots.lot_support import Lot, number
 
@@ -15,16 +20,32 @@ def lot(request):
     lot = Lot(2)
     lot.declare(1, "release", tonnes=30)
     lot.declare(2, "release", **request.param)
-    assert (lot.verdicts(), lot.partners_tasks()) == (["no", "no"], [TASK])
+    assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "yes"], [TASK])
     return lot
 
 
-def test_corrected_figures_end_the_task_and_the_verdict(lot):
+def test_corrected_figures_end_the_task(lot):
     lot.do("amend", 2, figures={"goods": [{"hs": MACHINES, "mass_g": grams(30)}]})
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "yes"], [])
 
 
-def test_so_does_cancelling_the_import_as_a_mistake(lot):
+def test_the_routine_clearance_waits_for_the_answer(lot):
+    rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule()))
+    judge = partial(RoutineJudge, rules, "kz-kgd", {"kz-kgd": "KZ", "cn-gacc": "CN"}, lot.post.state, lot.post.now_ms)
+    key = f"declaration/{lot.ucr}"
+    with pytest.raises(NotDueError, match="has yet to correct or confirm"):
+        judge().next_step(key, lot.post.declaration(lot.ucr))
+    lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": f"{number(2)} is right."})
+    assert judge().next_step(key, lot.post.declaration(lot.ucr)).kind == "declaration.clear"
+
+
+def test_an_officer_who_finds_fraud_refuses_the_goods(lot):
+    lot.do("cancel", 2)
+    lot.assign(2, 1)
+    assert lot.verdicts() == ["yes", "no"]
+
+
+def test_cancelling_the_import_as_a_mistake_ends_the_task(lot):
     lot.do("cancel", 2)
     lot.assign(2)
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "yes"], [])
@@ -33,7 +54,7 @@ def test_so_does_cancelling_the_import_as_a_mistake(lot):
 def test_only_the_importing_sides_note_confirms_a_true_difference(lot):
     for officer, tasks in ((KZ, [TASK]), (CN, [])):
         lot.post.do("declaration.note", officer, lot.ucr, {"kind": "remark", "note": f"{number(2)} is right."})
-        assert (lot.verdicts(), lot.partners_tasks()) == (["no", "no"], tasks)
+        assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "yes"], tasks)
 
 
 @pytest.mark.parametrize(

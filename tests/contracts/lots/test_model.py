@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.contracts.lots.checks import play_one_export, play_seed
+from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed
 from tests.releases import RELEASES, Checkout
 
 
@@ -24,6 +24,22 @@ def test_a_few_years_hold():
 def test_many_years_hold(first):
     assert_true(range(first, first + 100))
     assert_true(range(first, first + 100), play_one_export)
+
+
+def test_a_few_years_of_careless_buyers_hold():
+    assert_true((0, 1), play_careless_buyers)
+
+
+def test_many_years_of_careless_buyers_hold():
+    assert_true(range(100), play_careless_buyers)
+
+
+def test_the_model_finds_the_faults_of_release_0_10_0(tmp_path):
+    release = Checkout("6d0e126a", tmp_path)
+    shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots", dirs_exist_ok=True)
+    release.python("-m", "tests.contracts.lots", "--seeds", 10, "--careless-buyers", "--json", "broken.json")
+    broken = json.loads((tmp_path / "broken.json").read_text())
+    assert broken.keys() >= {"yes with returned goods", "no without a fault of its own (figures)"}
 
 
 def test_the_seeds_in_which_masses_once_ended_a_refusal_hold():

@@ -65,6 +65,9 @@ class Export:
     def unassigned(self, *states):
         return [each for each in self.imports if each.state in states and not each.is_assigned]
 
+    def imports_in(self, *states):
+        return [each for each in self.imports if each.state in states]
+
     def imports_of(self, truck, *states):
         return [each for each in self.imports if each.truck is truck and each.state in states]
 

@@ -70,7 +70,7 @@ def test_the_lead_names_the_truck_its_goods_its_way_and_the_signers():
     assert overview.crossed_ms == x.post.movement(x.mrn).custody.since_ms
     truck, goods, imported, way, closed, signers = lead(assessment)
     assert imported == "Import: none recorded."
-    assert closed == "Customs have closed the movement in the country of destination."
+    assert closed == "Customs have closed the movement."
     assert f"fleet/T-{x.mrn}" in truck
     assert goods.endswith("30,000\u00a0kg, goods (HS 843351).")
     assert way.startswith("Crossed from Bakhty (KZ) to Baketu (CN) on ")

@@ -95,7 +95,8 @@ def record_and_compare(gateways):
         for line in COMMANDS.strip().splitlines()
     ]
     assert "<DeclTotal>8745</DeclTotal>" in Path("draft.xml").read_text(encoding="utf-8")
-    assert printed[-1] == f"KZ-WHEAT-412, version 1: codes, quantities and values agree\n  import {NUMBER}: cleared\n"
+    agreement = "codes, quantities and invoice values agree"
+    assert printed[-1] == f"KZ-WHEAT-412, version 1: {agreement}\n  import {NUMBER}: cleared\n"
 
     # Without --ucr the number leads to the export, and nothing is recorded twice.
     again = json.loads(run("inbound", "record", "cn-receipts", *system("cn-gacc", gateways), "--json"))["results"]

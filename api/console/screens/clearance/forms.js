@@ -13,6 +13,7 @@ import { ASSIGNMENT } from "./assignment.js";
 import { loadChanges } from "./changes.js";
 import { importOption, NationalNumber, onlyOne } from "./import-fields.js";
 import { importsFor } from "./import-steps.js";
+import { keepingProcedure } from "./procedure.js";
 import { CANCELLATION } from "./refusal.js";
 
 const BASIS_KEY = "legal-basis";
@@ -125,7 +126,7 @@ export const FORMS = {
   correct_number: { fields: { wrong: { pattern: ASCII_IDENTIFIER }, number: NationalNumber } },
   request_invalidation: { omit: ["declarant"] },
   declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
-  amend_import: aboutImport("amend_import"),
+  amend_import: { ...aboutImport("amend_import"), statements: keepingProcedure },
   control_import: aboutImport("control_import", { control: {}, note: {} }),
   release_import: aboutImport("release_import", { guarantee: {}, note: {} }),
   clear_import: aboutImport("clear_import", { note: {} }),

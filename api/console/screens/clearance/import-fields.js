@@ -10,7 +10,7 @@ import { ASCII_IDENTIFIER } from "../../core/parse.js";
 import { CheckboxesField, ErrorNotice, html, SelectField, stateName, TextField } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { matches } from "../fleet/trips.js";
-import { importByKey, importKey, importsOfTruck } from "./import-steps.js";
+import { freedBy, importByKey, importKey, importsOfTruck } from "./import-steps.js";
 import { TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
 
 export const IMPORT = "#import";
@@ -106,10 +106,12 @@ export function TruckChoice({
 /** For a review: trucks by their plates, and a cancellation by its time. */
 export const inOfficersWords = (_payload, { record }) => ({
   movements: ({ movements, cancellation }) => {
-    if (!movements.length) return t("assignment.none");
-    const trucks = movements.map((mrn) => truckLabel(record.ucr, mrn)).join("; ");
+    const labels = (mrns) => mrns.map((mrn) => truckLabel(record.ucr, mrn)).join("; ");
+    if (!cancellation) return movements.length ? labels(movements) : t("assignment.none");
     // Lifting one truck's refusal signs the list of the others, which must not be taken for those that are freed.
-    return cancellation ? t("refusal.stay_refused", { trucks }) : trucks;
+    const list = movements.length ? t("refusal.stay_refused", { trucks: labels(movements) }) : t("assignment.none");
+    const freed = freedBy(record, importByKey(record, hex(cancellation)) ?? {}, movements);
+    return freed.length ? t("refusal.ends", { list, trucks: labels(freed) }) : list;
   },
   cancellation: ({ cancellation }) => {
     const cancelled = importByKey(record, hex(cancellation));

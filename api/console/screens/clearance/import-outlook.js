@@ -27,7 +27,10 @@ function verdictLines(trucks) {
 export function importOutlook(record, { verdicts = /** @type {any[]} */ ([]), more_verdicts = false }, numbers) {
   const states = record.imports
     .filter(({ number }) => numbers.includes(number))
-    .map(({ number, state }) => pair(`${t("declaration.import")} ${number}`, stateName("import", state)));
+    .map(({ number, state, procedure }) => {
+      const name = procedure ? t(`imports.procedure.${procedure.kind}`) : stateName("import", state);
+      return pair(`${t("declaration.import")} ${number}`, name);
+    });
   const lines = verdictLines(verdicts);
   const unsaid = states.filter((state) => !lines.some((line) => line.includes(state)));
   return {

@@ -81,6 +81,12 @@ export function freeing(record, mrns) {
   return [...refusals].map((refusal) => assignment(refusal, trucksOf(refusal).filter(staysRefused)));
 }
 
+/** The trucks that this new list of a cancellation would free. */
+export function freedBy(record, cancellation, mrns) {
+  const isNamedElsewhere = (mrn) => refusalsOf(record, mrn).some((each) => each !== cancellation);
+  return (cancellation.movements ?? []).filter((mrn) => !mrns.includes(mrn) && !isNamedElsewhere(mrn));
+}
+
 /** Record whatever is missing for a truck's goods to be released under this import, which also has the trucks `others`. */
 export function releasing(declared, mrn, others) {
   // A release would also decide on the import's other trucks, so this truck then waits with them.

@@ -1,5 +1,6 @@
 // The partner's import declarations for one export, and where their open figures differ from the export's.
 
+import { PROCEDURE_MARKS } from "../../../verify/tables.js";
 import { mass, money } from "../../core/format.js";
 import { t, word } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
@@ -14,7 +15,7 @@ const MAX_CODES_SHOWN = 5;
 function Figures({ figures }) {
   if (!figures) return "—";
   const line = ({ hs, extension, mass_g, quantities = [] }) =>
-    html`<div>${[hs, extension].filter(Boolean).join(" ")} · ${mass(mass_g) || quantities.map(quantityText).join("; ")}</div>`;
+    html`<div>${extension && !(extension in PROCEDURE_MARKS) ? `${hs} ${extension}` : hs} · ${mass(mass_g) || quantities.map(quantityText).join("; ")}</div>`;
   const { goods } = figures;
   return html`${goods.slice(0, MAX_CODES_SHOWN).map(line)}${goods.length > MAX_CODES_SHOWN && `… ${t("declaration.items", { items: goods.length })}`}`;
 }
@@ -68,7 +69,11 @@ function ImportActions({ view, declared }) {
     const kind = `declaration.${event}`;
     return html`<${Button} small data-action=${kind} title=${actionName(kind)} href=${href("sign", kind, view.subject, importKey(declared))}>${t(`imports.${event}`)}<//>`;
   };
-  return events.length > 0 && html`<div class="actions import-actions no-print">${events.map(button)}</div>`;
+  const isUnknown = declared.procedure?.kind === "unknown" && events.includes("amend_import");
+  const meaningHref = href("sign", "declaration.amend_import", view.subject, `procedure:${declared.number}`);
+  const meaning =
+    isUnknown && html`<${Button} small data-task="procedure" href=${meaningHref}>${t("imports.procedure")}<//>`;
+  return events.length > 0 && html`<div class="actions import-actions no-print">${meaning}${events.map(button)}</div>`;
 }
 
 export function Imports({ view }) {

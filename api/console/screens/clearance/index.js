@@ -184,6 +184,7 @@ function headline(view) {
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
   if (event === "assign_import") return questionText(record);
+  if (event === "cancel_import") return t("imports.procedure.question");
   if (event.startsWith("amend_import")) return t("imports.conflict");
   if (event.startsWith("release_import")) return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")

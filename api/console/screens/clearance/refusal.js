@@ -32,6 +32,7 @@ import {
   releasing,
   withNote,
 } from "./import-steps.js";
+import { PROCEDURE_FORM } from "./procedure.js";
 import { isOffered, truckLabel, trucksSource, useTrucks } from "./trucks.js";
 
 /** @import { FormDesign, ShortForm } from "../records/profiles.js" */
@@ -172,7 +173,7 @@ const LIFTING = {
   review: inOfficersWords,
 };
 
-export const SHORT_FORMS = { refuse: REFUSAL, free: LIFTING };
+export const SHORT_FORMS = { refuse: REFUSAL, free: LIFTING, procedure: PROCEDURE_FORM };
 
 function RefusedTrucks({ form, record, view }) {
   // Before version 5 of the contract, an import cannot name trucks.
@@ -185,7 +186,10 @@ function RefusedTrucks({ form, record, view }) {
 
 /** @type {FormDesign} The same decision as a truck's refusal, for an officer who starts from the import. */
 export const CANCELLATION = {
-  initial: ({ record, part }) => valuesFor(part ? importByKey(record, part) : onlyOne(inForce(record))),
+  initial: ({ record, part }) => {
+    const asked = inForce(record).find(({ procedure }) => procedure?.awaits_answer);
+    return valuesFor(part ? importByKey(record, part) : (asked ?? onlyOne(inForce(record))));
+  },
   fields: {
     number: ({ form, record }) =>
       html`<${ImportChoice} form=${form} record=${record} options=${inForce(record).map(importOption)} />`,

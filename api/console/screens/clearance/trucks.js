@@ -1,5 +1,6 @@
 // The trucks of an export, each with its imports, its verdict, and the button that refuses or frees its goods.
 
+import { RELEASED_STATES, RELEASING } from "../../../verify/tables.js";
 import { recall, useData, useSource } from "../../core/data.js";
 import { getAll } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -45,7 +46,18 @@ function useMayRefuse(view) {
   return contracts.some(({ name, version }) => name === "declaration" && version >= FIRST_ASSIGNING_VERSION);
 }
 
+/** The ledger calls every approval a release, which only some procedures are. */
+function ProcedureStatus({ declared: { state, procedure } }) {
+  const isOnlyApproved = RELEASED_STATES.includes(state) && !RELEASING.includes(procedure.kind);
+  const approved = html`<${Badge} tone=${procedure.awaits_answer ? "warning" : "neutral"}>${t("imports.procedure.approved")}<//>`;
+  return html`
+    ${isOnlyApproved ? approved : html`<${Status} of="import" state=${state} />`}
+    <span class="subline" data-procedure=${procedure.kind}>${t(`imports.procedure.${procedure.kind}`)}</span>
+  `;
+}
+
 export function ImportStatus({ declared }) {
+  if (declared.procedure) return html`<${ProcedureStatus} declared=${declared} />`;
   const isRefusal = isCancelled(declared) && declared.movements?.length > 0;
   if (!isRefusal) return html`<${Status} of="import" state=${declared.state} />`;
   return html`<${Badge} tone="danger">${t(declared.receipt?.code === "return" ? "refusal.returned" : "refusal.refused")}<//>`;
@@ -163,9 +175,15 @@ export function RefusedBadge({ record }) {
 /** In a list of declarations: refused goods with their first truck's verdict, or a cancellation that awaits its answer. */
 export function ExportWarning({ record }) {
   const refused = refusedTrucks(record);
-  const unanswered = allImports(record).find((each) => isCancelled(each) && each.question);
-  const mrn = refused[0] ?? unanswered?.question.only_truck;
-  if (!mrn) return unanswered && html`<span class="subline text-warning">${t("refusal.unanswered")}</span>`;
+  const unanswered = allImports(record).find(
+    (each) => (isCancelled(each) && each.question) || each.procedure?.awaits_answer,
+  );
+  const mrn = refused[0] ?? unanswered?.question?.only_truck ?? unanswered?.procedure?.refused_truck;
+  if (!mrn)
+    return (
+      unanswered &&
+      html`<span class="subline text-warning">${t(isCancelled(unanswered) ? "refusal.unanswered" : `imports.procedure.${unanswered.procedure.kind}`)}</span>`
+    );
   return html`
     ${refused.length > 0 && html`<span class="subline text-danger">${t("refusal.count", { n: refused.length })}</span>`}
     <${ListedVerdict} mrn=${mrn} revision=${`${refused.length}/${allImports(record).length}`} />

@@ -7,11 +7,23 @@ import { getAll, query as withQuery } from "../../core/gateway.js";
 import { language, t } from "../../core/i18n.js";
 import { chosenPost, usePost, withPost } from "../../core/post.js";
 import { href, setQuery } from "../../core/router.js";
-import { ActionButton, Button, Card, Empty, html, Loaded, Notice, Page, Table, Tabs } from "../../ui/index.js";
+import {
+  ActionButton,
+  Button,
+  Card,
+  Empty,
+  ErrorNotice,
+  html,
+  Loaded,
+  Notice,
+  Page,
+  Table,
+  Tabs,
+} from "../../ui/index.js";
 import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { PostPicker } from "../../ui/post.js";
-import { ListedVerdict, reasonsOf, verdictName } from "../movement/verdict.js";
+import { ListedVerdict, reasonsOf, VerdictWithReason, verdictName } from "../movement/verdict.js";
 import { mayPass, secondLanguage } from "./pass.js";
 import { MOVING, matches, stagesOf, tripColumns, useFleet } from "./trips.js";
 
@@ -20,6 +32,9 @@ const MAX_LISTED_TRIPS = 5_000;
 const MAX_PRINTED = 200;
 const BUNDLE_TIMEOUT_MS = 30 * 60_000;
 const HISTORY_DAYS = 7;
+const ENDED_DAYS = 30;
+// The verdicts of a whole period are too costly to poll often.
+const VERDICTS_REFRESH_MS = 300_000;
 const SOON_MS = 15 * 60_000;
 // Addresses of the earlier console that listed finished movements.
 const FINISHED = ["all", "discharged"];
@@ -88,12 +103,32 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
   const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
   return html`
     ${!complete && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
+    ${!caller.seesAll && html`<${EndedInTrouble} onBoard=${trips} />`}
     ${trips.length > 0 && html`<${Card} flush class="board-map"><${CorridorMap} corridors=${corridors} trucks=${rows} height=${230} /><//>`}
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />
     <div class="filters"><${TripFilter} text=${text} /></div>
     <${Card} flush>
       <${Table} keepsPlace label=${t("fleet.title")} csv=${withPost("fleet")} more=${!complete} columns=${columns} rows=${rows} pageSize=${25} empty=${empty}
         rowKey=${(trip) => trip.mrn} rowTone=${(trip) => trip.trouble && "danger"} />
+    <//>
+  `;
+}
+
+/** A trip leaves the board when it ends, but customs can still refuse its goods, or an agency withdraw a document. */
+function EndedInTrouble({ onBoard }) {
+  const period = periodOf({}, ENDED_DAYS);
+  const { data: trips = [], error } = useSource(tripsSource(timesOf(period), true), VERDICTS_REFRESH_MS);
+  const rows = trips.filter((trip) => trip.verdict?.in_order === "no" && !onBoard.some(({ mrn }) => mrn === trip.mrn));
+  if (!rows.length) return html`<${ErrorNotice} error=${error} />`;
+  const { vehicle, mrn, planned } = tripColumns();
+  const verdict = {
+    title: t("verdicts.title"),
+    cell: (trip) => html`<${VerdictWithReason} verdict=${trip.verdict} />`,
+  };
+  return html`
+    <${Card} id="ended-in-trouble" flush title=${t("fleet.ended")} count=${rows.length}>
+      <${Table} plain label=${t("fleet.ended")} columns=${[vehicle, mrn, planned, verdict]} rows=${rows} pageSize=${5} rowKey=${(trip) => trip.mrn} />
+      <p class="card-note">${t("fleet.ended.about", { days: ENDED_DAYS })}</p>
     <//>
   `;
 }
@@ -139,8 +174,7 @@ export function Trips({ query, caller }) {
   const times = timesOf(period);
   const filter = { ...times, post: usePost() };
   const onlyWarnings = Boolean(query.attention);
-  // That filter needs the verdicts of the whole period, which are too costly to poll often.
-  const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? 300_000 : 30_000);
+  const result = useSource(tripsSource(filter, onlyWarnings), onlyWarnings ? VERDICTS_REFRESH_MS : 30_000);
   const isWanted = (trip) => matches(trip, query.q ?? "") && (!onlyWarnings || trip.verdict.needs_attention);
   const loadAll = async () => (await getAll("v1/trips", "trips", filter)).filter(isWanted);
   const action = html`<${PostPicker} /><${Downloads} period=${period} post=${filter.post} trips=${result.data ?? []} />`;

@@ -5,7 +5,7 @@
 // **Movements** lists trucks in trouble first, and alerts you to new trouble. Trouble is a stop, a dispute, an open
 // finding, a missed time limit, a refused handover, a breach, or a journey that was aborted, sent back or unloaded with
 // differences. A suspended recognition does not count until it leads to one of these, but the truck's page shows it at
-// once.
+// once. Above them stand the ended trips of the last 30 days that are not in order, refreshed every five minutes.
 //
 // **Movement history** has the verdict of each truck's crossing certificate, with its worst reason, and can list only
 // the trucks that need attention. The verdicts on screen are refreshed every minute. A truck's page has all reasons.

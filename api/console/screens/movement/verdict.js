@@ -63,6 +63,10 @@ export const VerdictBadge = ({ verdict }) => html`<${Badge} tone=${verdictTone(v
 export function ListedVerdict({ mrn, revision }) {
   const { data: verdict, error } = useVerdict(mrn, revision, LIST_REFRESH_MS);
   if (!verdict) return error && html`<span class="subline">${t("verdicts.unavailable")}</span>`;
+  return html`<${VerdictWithReason} verdict=${verdict} />`;
+}
+
+export function VerdictWithReason({ verdict }) {
   if (isSimplyUnderWay(verdict)) return html`<span class="muted" data-under-way>${verdictName(verdict)}</span>`;
   const [reason] = reasonsOf(verdict);
   return html`

@@ -8,6 +8,9 @@ In the EAEU, goods in transit have the declaration R.048, like this model-writte
 An R.048 names no office of departure. So Comity takes the country of departure from the first of these that is known:
 `--set country=KZ`, the home authority, and the country in which the cited goods arrived. Otherwise it is inferred from
 the file, with a warning if the file leaves a doubt.
+
+An R.048 for goods that arrive from the network's other side is refused, because that side has declared them already.
+Record their onward transit on the truck's movement, with [`forward`](docs/reference/border-rules.md#transit).
 """
 
 from comity._api.documents.formats.interface import Format

@@ -11,12 +11,15 @@ service should confirm these points:
 - The wrapper of KEDEN is known only from third parties' programs.
 - The `eaeu-*` code tables are model-written, above all the `codeListId` values in `eaeu-code-lists`. The codes of
   official documents were compared with a copy of the EAEU classifier.
+- [What each procedure means](#the-procedure-of-an-r055) rests on the public classifier, and how a broker
+  [cites China's number](#a-brokers-own-file) is assumed.
 - The list of a draft's missing fields says what a declaration usually needs. It is not taken from the service's rules.
 - The mapping of R.048 rests on its schema and on a [model-written sample](docs/examples/transit-r048.xml).
 """
 
 from comity._api.documents.formats.interface import Format
 from comity._api.documents.formats.r055.numbers import NUMBERS
+from comity._api.documents.formats.r055.procedures import read_procedure
 from comity._api.documents.formats.r055.profile import PROFILE
 from comity._api.documents.formats.r055.reader import detect, read
 from comity._api.documents.formats.r055.schema import DOCUMENT_TABLE, MEMBER_STATES, WRITTEN_VERSIONS
@@ -36,4 +39,5 @@ FORMAT = Format(
     short_name="R.055",
     countries=MEMBER_STATES,
     numbers=NUMBERS,
+    read_procedure=read_procedure,
 )

@@ -28,6 +28,7 @@ from comity._api.gateway.models.records import (
 )
 from comity._api.gateway.records.lists import ListedRecords, listed_records, viewers_of
 from comity._api.gateway.records.summaries import Found, bare_row, describe, scales_to_check, visible_to
+from comity._api.gateway.records.totals import onward_loads_of
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -55,7 +56,7 @@ from comity._contracts.kernel.machine import OFFICER, Contract
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions, schema_name
 from comity._contracts.queries.figures.posts import concerns_post
-from comity._contracts.queries.figures.trade import BILATERAL, trade_share
+from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, trade_share
 from comity._contracts.queries.lists import (
     _AT_POST,
     _SHARES,
@@ -223,7 +224,14 @@ async def list_declarations(
         return amount is None or is_counted or trade_share(record, amount, heading) > 0
 
     page = await listed_records(gateway, name, facets, after, limit, wanted, newest_first=order == "newest")
-    views = [view | {"share_g": trade_share(each, amount, heading)} if amount else view for _, each, view in page.found]
+
+    async def with_share(record: Any, view: dict[str, Any]) -> dict[str, Any]:
+        if amount is None:
+            return view
+        onward = await onward_loads_of(gateway, record.ucr) if record.exits else NOTHING_ONWARD
+        return view | {"share_g": trade_share(record, amount, heading, flow, onward)}
+
+    views = [await with_share(record, view) for _, record, view in page.found]
     return list_response("declarations", views, page.next, filters, gateway.cursors)
 
 

@@ -4,8 +4,12 @@ import pytest
 
 from comity._api.protocol.early import is_early
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.official_documents.ids import document_id
+from tests.api.connect.inputs.office_support import open_office
 from tests.contracts import corridor as c
 from tests.contracts import today
+from tests.contracts.escort.v4.post_support import AGRO, KZ_SYSTEM
+from tests.contracts.escort.v5.border_support import PLANTS, WHEAT, Border
 
 STEPS = {event: (who, payload) for event, who, payload in c.DECLARATION_STEPS}
 ORDER = list(STEPS)
@@ -50,3 +54,23 @@ def test_a_decision_waits_for_a_later_version_but_not_for_an_earlier_one():
 
 def test_the_release_of_an_import_waits_for_its_number():
     assert judged(today.to("accept"), "release_import", today.PARTNER, {"number": c.make_cn_number(1)}) == "early"
+
+
+def test_a_release_waits_until_its_certificate_is_issued(tmp_path, monkeypatch):
+    post = Border(9, phytosanitary="10")
+    content = post.content(30, hs=WHEAT, documents=[{"kind": "phytosanitary", "number": "PH-1"}])
+    post.do("declaration.lodge", AGRO, c.UCR, {"home": "kz-kgd", "partner": "cn-gacc", "content": content})
+    post.do("declaration.register", KZ_SYSTEM, c.UCR)
+    post.do("declaration.accept", KZ_SYSTEM, c.UCR, {"number": c.make_kz_number(1)})
+    certificate = document_id("phytosanitary", "KZ", "PH-1")
+    issue = {"number": "PH-1", "partner": "cn-gacc", "ucr": c.UCR, "mass_g": 30_000_000}
+    with open_office(tmp_path, monkeypatch, 5, KZ_SYSTEM, world=post) as office:
+        assert office.send({"kind": "declaration.release", "subject": c.UCR}) == []
+        assert (len(office.waiting), office.dead) == (1, {})
+        issued = c.fake_statement(
+            "document.issue", PLANTS, certificate, issue, post.now_ms // 1000, key=c.key_of(PLANTS)
+        )
+        assert office.ledger.execute(issued) is Outcome.ACCEPTED
+        office.store.run("UPDATE inbox SET not_before_s = 0")
+        office.work()
+        assert (office.waiting, office.dead, post.declaration(c.UCR).status) == ({}, {}, "released")

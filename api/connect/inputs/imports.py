@@ -1,0 +1,133 @@
+"""Plans the statements about one of our own import declarations, and finds the export of a file without a link."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from comity._api.connect.config import Input
+from comity._api.connect.errors import BadMessageError, NotYetError
+from comity._api.connect.followers.records import Intent, Records
+from comity._api.connect.inputs.decision_subjects import with_subject
+from comity._api.connect.inputs.identity import Identity
+from comity._api.connect.links import UNLINKED, DeclarationLink, Links
+from comity._api.documents.inbound.citations import CITED_COUNTRY, CitationError, cited_export
+from comity._api.documents.inbound.inputs import DeclarationFile, Group
+from comity._api.documents.inbound.procedure import (
+    AMEND_ADVICE,
+    Result,
+    is_direct_return,
+    plan,
+    plan_approved_refusal,
+    plan_returned_truck,
+)
+from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION, listed_trucks
+from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING
+from comity._contracts.declaration.record import Declaration, declaration_key
+from comity._contracts.declaration.views import declaration_view
+from comity._contracts.escort.record import movement_key
+from comity._contracts.escort.views import movement_view
+
+_View = Mapping[str, Any]
+
+
+class ImportPlanner:
+    """Raises BadMessageError and NotYetError."""
+
+    def __init__(self, records: Records, links: Links) -> None:
+        self._records = records
+        self._links = links
+
+    def intents(
+        self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
+    ) -> Iterator[Intent]:
+        key = declaration_key(linked.ucr)
+        record: Declaration | None = self._records.get(key)
+        if record is None:
+            raise NotYetError(f"the ledger has no record {key}", key)
+        recorded = self._recorded_import(linked.ucr, group.number)
+        steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
+        if group.is_return:
+            linked = DeclarationLink(linked.ucr, linked.number)  # a return counts whatever version it was drafted from
+            if self._can_assign():
+                steps += plan_returned_truck(group, recorded)
+        for step in steps:
+            if step.result is Result.TO_RECORD:
+                label = "figures" if "figures" in step.payload else step.event
+                intent = identity.intent(f"declaration.{step.event}", linked.ucr, label, step.payload)
+                yield with_subject(self._records, self._links, intent, linked)
+            elif step.result is Result.WAITING:
+                raise NotYetError("the import declaration is cleared before its release has arrived", key)
+            elif step.result is Result.CONFLICT:
+                advice = "`amend = true` replaces them"
+                raise BadMessageError(step.detail.replace(AMEND_ADVICE, advice))
+        yield from self.refusal_intents(source, linked.ucr, group.number, identity)
+
+    def refusal_intents(self, source: Input, ucr: str, number: str, identity: Identity) -> Iterator[Intent]:
+        """Yield what follows the approved refusal of a whole load, if this input may sign it."""
+        steps = plan_approved_refusal(self._recorded_import(ucr, number))
+        intents = [
+            identity.intent(f"declaration.{step.event}", ucr, f"refusal {step.event}", step.payload) for step in steps
+        ]
+        if self._can_assign() and all(intent.kind in source.kinds for intent in intents):
+            yield from intents
+
+    def concerns_partner(self, re_export: DeclarationFile) -> bool:
+        """Return whether a re-export is about goods that the other side has declared."""
+        ucr = self._records.ucr_of(re_export.number) or self._links.cancelled_on(re_export.number)
+        record: Declaration | None = self._records.get(declaration_key(ucr)) if ucr else None
+        return bool(re_export.citation.numbers) if record is None else record.partner == self._records.authority
+
+    def is_return(self, ucr: str, number: object) -> bool:
+        recorded = self._recorded_import(ucr, str(number)) if ucr else None
+        return recorded is not None and is_direct_return(recorded)
+
+    def former_export(self, group: Group) -> str:
+        """Return the export on which this number was cancelled, unless the files use it anew: that may be elsewhere."""
+        ucr = self._links.cancelled_on(group.number)
+        if not ucr:
+            return ""
+        steps = plan(group, self._recorded_import(ucr, group.number))
+        return "" if any(step.event == "declare_import" for step in steps) else ucr
+
+    def unlinked_export(self, group: Group, file: DeclarationFile) -> str:
+        """Return the export of a file to which no UCR, draft or recorded number leads. A receipt may still link it."""
+        is_refusing = file.is_return or file.procedure.kind in POSSIBLY_REFUSING
+        if is_refusing and (ucr := self.former_export(group)):
+            return ucr
+        if file.citation.numbers:
+            return self._cited_export(file)
+        if file.number:
+            raise NotYetError(
+                f"the import {file.number} is not made from a draft that this connector knows, and cites no export: "
+                "the broker can cite the export's number, or an officer can use `comity inbound record --ucr`",
+                UNLINKED,
+            )
+        return ""
+
+    def _cited_export(self, file: DeclarationFile) -> str:
+        try:
+            return cited_export(file.citation, self._export_with_number, self._trucks_of)
+        except CitationError as error:
+            if error.may_fit_later:
+                raise NotYetError(str(error), declaration_key(error.ucr) if error.ucr else UNLINKED) from error
+            raise BadMessageError(str(error)) from error
+
+    def _export_with_number(self, number: str) -> _View | None:
+        ucr = self._records.ucr_of(number, CITED_COUNTRY)
+        record: Declaration | None = self._records.get(declaration_key(ucr)) if ucr else None
+        return None if record is None or record.partner != self._records.authority else declaration_view(record)
+
+    def _trucks_of(self, ucr: str) -> Iterator[_View]:
+        for mrn in listed_trucks(self._records.get(declaration_key(ucr))):
+            if (record := self._records.get(movement_key(mrn))) is not None:
+                yield movement_view(record)
+
+    def _recorded_import(self, ucr: str, number: str) -> _View | None:
+        record = self._records.get(declaration_key(ucr))
+        imports = [] if record is None else declaration_view(record)["imports"]
+        return next((each for each in imports if each["number"] == number), None)
+
+    def _can_assign(self) -> bool:
+        version = self._records.contract_version("declaration")
+        return version is None or version >= FIRST_ASSIGNING_VERSION

@@ -1,0 +1,66 @@
+"""Reads what an R.055 does with goods that have come from abroad.
+
+## The procedure of an R.055
+
+The code table `eaeu-procedures` says what a declaration's procedure means. **It rests on the public classifier of the
+EAEU (Decision 378, annex 1). Kazakhstan has not confirmed it, nor that its system reports the approval of each
+procedure as a release.**
+
+| the file's procedure | once customs have approved it |
+| --- | --- |
+| 40, 51, 53, 60, 91 | The goods are released. |
+| 70, 77, 78 | The goods are in a warehouse or a free zone, which is no release. |
+| 93, 94, or 31 towards the exporter's country | The goods are [refused](docs/reference/border-rules.md#imports). |
+| 31 towards a third country | Nothing is decided. |
+| any other, none, or several in one file | An officer is asked. |
+
+The previous procedure of the items shows goods that were declared before, so that they count once. If the items
+differ in it, they count as declared for the first time.
+
+To record an unknown procedure, add it to [your copy of the table](#code-tables) as `release`, `storage` or `refusal`,
+and record the file again with `--amend`. An officer can also say what it means in the console.
+"""
+
+from __future__ import annotations
+
+from comity._api.documents.formats.codes import CodeTables
+from comity._api.documents.formats.interface import NationalProcedure
+from comity._api.documents.formats.model import Declaration
+from comity._api.documents.formats.report import Report
+from comity._contracts.declaration import import_procedures as procedures
+
+PROCEDURE_TABLE = "eaeu-procedures"
+_NONE = "none"
+_RE_EXPORT = "re-export"
+_ITEM_PROCEDURE = "/CustomsProcedureDetails/CustomsProcedureCode"
+# By the meanings of the procedure and of the previous one.
+_PROCEDURES = {
+    (procedures.RELEASE, _NONE): procedures.RELEASE,
+    (procedures.RELEASE, procedures.STORAGE): procedures.FROM_STORAGE,
+    (procedures.RELEASE, procedures.RELEASE): procedures.OTHER,
+    (procedures.STORAGE, _NONE): procedures.STORAGE,
+    (procedures.STORAGE, procedures.STORAGE): procedures.OTHER,
+    (procedures.STORAGE, procedures.RELEASE): procedures.OTHER,
+    (procedures.REFUSAL, _NONE): procedures.REFUSAL,
+    (procedures.REFUSAL, procedures.STORAGE): procedures.REFUSAL,
+    (procedures.REFUSAL, procedures.RELEASE): procedures.LATE_REFUSAL,
+}
+
+
+def read_procedure(declaration: Declaration, report: Report, tables: CodeTables) -> NationalProcedure:
+    """`report` has the file's values, among them the items' own procedures, which the model lacks."""
+    table = tables.get(PROCEDURE_TABLE)
+    of_items = {value.text for value in report.values if value.path.endswith(_ITEM_PROCEDURE)}
+    codes = {declaration.procedure, *of_items} - {""}
+    meanings = set(map(table.to_standard, codes))
+    meaning = meanings.pop() if len(meanings) == 1 else ""
+    previous = table.to_standard(declaration.previous_procedure) if declaration.previous_procedure else _NONE
+    is_re_export = meaning == _RE_EXPORT
+    if is_re_export and declaration.destination_country:
+        meaning = procedures.REFUSAL
+    return NationalProcedure(
+        kind=_PROCEDURES.get((meaning, previous), procedures.UNKNOWN),
+        code=", ".join(sorted(codes)),
+        is_re_export=is_re_export,
+        destination_country=declaration.destination_country,
+    )

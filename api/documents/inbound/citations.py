@@ -1,0 +1,115 @@
+"""Finds the export of an import declaration that has no UCR, by the other country's customs number in it.
+
+### A broker's own file
+
+A broker who does not start from Comity's draft has no UCR. Its file is linked to an export if it cites exactly one of
+China's export numbers among its presented or preceding documents. A number can be mistyped, so a plate or a container
+in the file must also be one of that export: a container of its declaration, or a vehicle, trailer or container of its
+trucks. A connector knows a truck once it has loaded, and of a lot only the latest 64 that have arrived.
+
+Otherwise nothing is signed. While the export is unknown, or has goods still to load, the connector waits for it. In
+every other case an officer can check the file, and record it with `comity inbound record FILE --ucr UCR`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from comity._api.documents.formats.model import Declaration
+from comity._api.documents.formats.report import Report
+from comity._contracts.declaration.import_coverage import is_far_beyond
+from comity._contracts.kernel.identifiers import CnNumber, IdentifierError
+from comity._contracts.kernel.released_tables import parse_national_number_1
+from comity._contracts.kernel.typed_plates import typed_vehicle, without_chinese
+from comity._ledger.parsing.codes import normalise_code
+
+_View = Mapping[str, Any]
+
+CITED_COUNTRY = "CN"
+_CHINESE_NUMBER = re.compile(r"(?<![0-9])[0-9]{18}(?![0-9])")
+_DOCUMENT_NUMBER = re.compile(r"/(?:Presented|Preceding)DocDetails(?:\[[0-9]+\])?/DocId$")
+_PLATE = "/TransportMeansRegId"
+# Some systems put a tractor and its trailer into one element.
+_BETWEEN_PLATES = re.compile("[/,;]")
+_WHO_CAN_ACT = "The broker can correct the file, or an officer can record it with `comity inbound record --ucr`"
+
+
+@dataclass(frozen=True, slots=True)
+class Citation:
+    """The export numbers that a file cites, and its plates and containers in the form in which they are compared."""
+
+    numbers: tuple[str, ...] = ()
+    equipment: frozenset[str] = frozenset()
+
+
+class CitationError(Exception):
+    """A file's citation does not lead to one export. With `may_fit_later`, it may once the ledger has more."""
+
+    def __init__(self, reason: str, ucr: str = "", *, may_fit_later: bool = False) -> None:
+        super().__init__(f"{reason}. {_WHO_CAN_ACT}")
+        self.ucr = ucr
+        self.may_fit_later = may_fit_later
+
+
+def citation_in(declaration: Declaration, report: Report) -> Citation:
+    """`report` has the file's values, among them preceding documents and inland vehicles, which the model lacks."""
+    texts = ("".join(value.text.split()) for value in report.values if _DOCUMENT_NUMBER.search(value.path))
+    numbers = {number for text in texts for number in _CHINESE_NUMBER.findall(text) if _is_export_number(number)}
+    plates = (value.text for value in report.values if _PLATE in value.path and "@" not in value.path)
+    containers = (*declaration.containers, *(each for item in declaration.items for each in item.containers))
+    equipment = (*(part for text in plates for part in _BETWEEN_PLATES.split(text)), *containers)
+    return Citation(tuple(sorted(numbers)), frozenset(filter(_has_digit, map(_comparable, equipment))))
+
+
+def cited_export(
+    citation: Citation, export_of: Callable[[str], _View | None], trucks_of: Callable[[str], Iterable[_View]]
+) -> str:
+    """Return the UCR of the cited export, given its view by number and its trucks' by UCR. Raise CitationError."""
+    if len(citation.numbers) > 1:
+        raise CitationError(f"it cites several exports ({', '.join(citation.numbers):.200}), and an import has one")
+    (number,) = citation.numbers
+    if not citation.equipment:
+        raise CitationError(f"it cites the export {number}, but has no plate or container to confirm that number")
+    export = export_of(number)
+    if export is None:
+        raise CitationError(f"it cites the export {number}, which the ledger does not have", may_fit_later=True)
+    if any(_comparable(each) in citation.equipment for each in _equipment_of(export, trucks_of)):
+        return str(export["ucr"])
+    reason = f"it cites the export {number}, but none of its plates and containers is one of that export"
+    if _has_goods_to_load(export):
+        raise CitationError(f"{reason} so far", export["ucr"], may_fit_later=True)
+    raise CitationError(reason, export["ucr"])
+
+
+def _is_export_number(text: str) -> bool:
+    with suppress(IdentifierError):
+        number = parse_national_number_1(CITED_COUNTRY, text)
+        return isinstance(number, CnNumber) and not number.is_import
+    return False
+
+
+def _comparable(text: str) -> str:
+    """Reduce a plate or a container's number to what both countries' systems can write."""
+    with suppress(IdentifierError):
+        text = typed_vehicle(text, CITED_COUNTRY).partition("/")[2]
+    return "".join(filter(str.isalnum, without_chinese(normalise_code(text))))
+
+
+def _has_digit(text: str) -> bool:
+    return any(map(str.isdigit, text))
+
+
+def _equipment_of(export: _View, trucks_of: Callable[[str], Iterable[_View]]) -> Iterator[str]:
+    yield from export["content"]["containers"]
+    for movement in trucks_of(export["ucr"]):
+        yield from filter(None, (movement["vehicle"], movement["trailer"], *movement["containers"]))
+
+
+def _has_goods_to_load(export: _View) -> bool:
+    gross_mass_g = export["content"]["gross_mass_g"]
+    consignment = export.get("consignment")
+    return not consignment or is_far_beyond(gross_mass_g, gross_mass_g - consignment["to_come_g"])

@@ -1,0 +1,111 @@
+"""What an import declaration does with its goods. Verdicts, queues and figures ask here; no contract does.
+
+### The procedure of an import
+
+An import declaration may ask for something other than a release. The contracts have no field for that, and
+`release_import` records customs' approval of any procedure. So the first item of an import's figures says what is
+approved, by four letters in its `extension`. National codes in that field have digits.
+
+| `extension` | the view's `procedure` | the goods | counts as a release | counts in statistics |
+| --- | --- | --- | --- | --- |
+| any other | absent | are released | yes | yes |
+| `WHSE` | `storage` | enter a customs warehouse or a free zone | no | yes |
+| `XWHS` | `from_storage` | are released from one | yes | only if no entry is recorded |
+| `RFSL` | `refusal` | are destroyed, abandoned, or sent back to the exporter's country | no | no |
+| `LRFS` | `late_refusal` | end so after an earlier release | no | no |
+| `OTHR` | `other` | change their procedure in another way, or go to a third country | no | no |
+| `UNKN` | `unknown` | have a procedure that Comity does not know | no | no |
+
+`comity inbound` and the connector [read it from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
+A program that signs its own figures must set it, and must keep it in each `amend_import`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from typing import Any
+
+from comity._contracts.declaration.additions import (
+    CANCELLED,
+    MAX_IMPORTS_KEPT,
+    RELEASED,
+    RELEASED_ON_GUARANTEE,
+    ImportDeclaration,
+)
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.kernel.working_set import decode_part
+
+RELEASE = "release"
+STORAGE = "storage"
+FROM_STORAGE = "from_storage"
+REFUSAL = "refusal"
+LATE_REFUSAL = "late_refusal"
+OTHER = "other"
+UNKNOWN = "unknown"
+
+PROCEDURE_MARKS = {
+    "WHSE": STORAGE,
+    "XWHS": FROM_STORAGE,
+    "RFSL": REFUSAL,
+    "LRFS": LATE_REFUSAL,
+    "OTHR": OTHER,
+    "UNKN": UNKNOWN,
+}
+RELEASING = (RELEASE, FROM_STORAGE)
+POSSIBLY_REFUSING = (REFUSAL, LATE_REFUSAL, UNKNOWN)
+
+_DESCRIPTIONS = {
+    STORAGE: "entry into a warehouse or a free zone",
+    FROM_STORAGE: "out of a warehouse or a free zone",
+    REFUSAL: "destruction, abandonment or return",
+    LATE_REFUSAL: "destruction, abandonment or return of released goods",
+    OTHER: "neither a first release nor a refusal",
+    UNKNOWN: "an unknown procedure",
+}
+_MARK_BY_PROCEDURE = {procedure: mark for mark, procedure in PROCEDURE_MARKS.items()}
+
+
+def procedure_in(figures: Mapping[str, Any] | None) -> str:
+    """Return the procedure that an import's figures state."""
+    first_item: Mapping[str, Any] = next(iter((figures or {}).get("goods", ())), {})
+    return PROCEDURE_MARKS.get(first_item.get("extension", ""), RELEASE)
+
+
+def procedure_of(declared: ImportDeclaration) -> str:
+    return RELEASE if declared.figures is None else _stored_procedure(declared.figures)
+
+
+@lru_cache(2 * MAX_IMPORTS_KEPT)  # every truck of a lot reads every import
+def _stored_procedure(figures: bytes) -> str:
+    return procedure_in(decode_part(figures))
+
+
+def import_state_text(state: str, procedure: str) -> str:
+    """Describe an import for a reader, who would take the state `released` for a release."""
+    if procedure == RELEASE:
+        return state
+    is_only_approved = state in (RELEASED, RELEASED_ON_GUARANTEE) and procedure not in RELEASING
+    return f"{'approved' if is_only_approved else state} ({_DESCRIPTIONS[procedure]})"
+
+
+def with_procedure(figures: Mapping[str, Any], procedure: str) -> dict[str, Any]:
+    """Return figures that state this procedure, and no other."""
+    first_item, *other_items = figures["goods"]
+    if procedure != RELEASE:
+        first_item = {**first_item, "extension": _MARK_BY_PROCEDURE[procedure]}
+    elif procedure_in(figures) != RELEASE:
+        first_item = {name: value for name, value in first_item.items() if name != "extension"}
+    return {**figures, "goods": [first_item, *other_items]}
+
+
+def counted_procedures(present: Iterable[str]) -> tuple[str, ...]:
+    """Return the procedures whose figures add up to an export's imports, given those that it has."""
+    return (RELEASE, STORAGE) if STORAGE in present else RELEASING
+
+
+def counted_imports(record: Declaration) -> list[ImportDeclaration]:
+    """Return the imports in which each of an export's goods counts once."""
+    in_force = [each for each in record.imports if each.state != CANCELLED]
+    counted = counted_procedures(map(procedure_of, in_force))
+    return [each for each in in_force if procedure_of(each) in counted]

@@ -1,0 +1,127 @@
+"""`comity inbound` with a Kazakh broker's own files, and with lists that would free a truck."""
+
+import json
+from contextlib import nullcontext
+
+import pytest
+
+from comity._contracts.declaration.import_coverage import listed_trucks
+from comity._contracts.declaration.record import number_key
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION
+from tests.commands import run_command
+from tests.contracts.escort.v4.post_support import KZ
+from tests.contracts.lots.chinese_lot_support import ChineseLot, kazakh_number
+from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
+
+NUMBER = kazakh_number(1)
+
+
+class PostClient(LedgerClient):
+    def movement(self, mrn):
+        return {"record": self.ledger.view(mrn)}
+
+    def find(self, number, kind):
+        if kind == "ucr":
+            return [{"contract": "escort", "subject": mrn} for mrn in listed_trucks(self.ledger.declaration(number))]
+        exports = WorkingSet(self.ledger.state).row(number_key("CN", number)) or ()
+        return [*super().find(number, kind), *({"contract": "declaration", "subject": ucr} for ucr in exports)]
+
+
+@pytest.fixture
+def lot_of(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    run_command("keys", "new", "key")
+
+    def connected(trucks):
+        lot = ChineseLot(trucks)
+        client = PostClient(lot.post)
+        monkeypatch.setattr("comity._nodes.cli.declarations.inbound.open_client", lambda *_: nullcontext(client))
+        return lot
+
+    return connected
+
+
+def inbound(*arguments):
+    return run(*arguments, signer=KZ)
+
+
+def record(file, *options):
+    with open("import.xml", "wb") as written:
+        written.write(file)
+    return inbound("record", "import.xml", "--without-values", *options)
+
+
+def test_a_cited_destruction_refuses_its_truck_when_it_is_approved(lot_of):
+    lot = lot_of(1)
+    assert "its approval will refuse the goods" in record(lot.file(procedure=DESTRUCTION)).output
+    assert lot.verdicts() == ["yes"]
+    assert f"refuses the goods of {lot.trucks[0]}" in inbound("release", NUMBER).output
+    for again in (inbound("release", NUMBER), inbound("clear", NUMBER), record(lot.file(procedure=DESTRUCTION))):
+        assert again.exit_code == 0, again.output
+    assert (lot.imports(), lot.verdicts(), lot.partners_tasks()) == ([("cancelled", (*lot.trucks,))], ["no"], [])
+
+
+def test_a_release_that_came_before_its_file_is_corrected_by_it(lot_of):
+    lot = lot_of(1)
+    inbound("release", NUMBER, "--ucr", lot.ucr)
+    record(lot.file(procedure=DESTRUCTION))
+    assert (lot.verdicts(), lot.partners_tasks()) == (["no"], [])
+
+
+def test_a_mistyped_number_reaches_no_strangers_goods(lot_of):
+    lot = lot_of(1)
+    stranger = ChineseLot(post=lot.post, serial=2)
+    refused = record(lot.file(procedure=DESTRUCTION, cites=stranger.number))
+    assert (refused.exit_code, "none of its plates" in refused.output, stranger.imports()) == (1, True, [])
+    assert record(lot.file(cites=stranger.number), "--ucr", lot.ucr).exit_code == 0
+
+
+def test_an_unknown_procedure_is_settled_by_the_operators_table(lot_of, tmp_path):
+    lot = lot_of(1)
+    assert "its procedure (96) is not known" in record(lot.file(procedure="96")).output
+    assert "Does it refuse the goods?" in inbound("release", NUMBER).output
+    assert lot.verdicts() == ["not_yet"]
+    (tmp_path / "tables").mkdir()
+    (tmp_path / "tables/eaeu-procedures.csv").write_text("Code;Standard\n0;none\n96;release\n")
+    record(lot.file(procedure="96"), "--tables", "tables", "--amend")
+    assert record(lot.file(procedure="96")).exit_code == 0
+    assert (lot.verdicts(), lot.partners_tasks()) == (["yes"], [])
+
+
+def test_items_with_another_procedure_than_the_header_are_not_taken_for_a_release(lot_of):
+    lot = lot_of(1)
+    record(lot.file(procedure=DESTRUCTION).replace(b">93<", b">40<", 1))
+    inbound("release", NUMBER)
+    assert lot.verdicts() == ["not_yet"]
+
+
+@pytest.fixture
+def refused(lot_of):
+    """The first of two trucks is refused."""
+    lot = lot_of(2)
+    record(lot.file())
+    inbound("cancel", NUMBER, "--reason", "pests")
+    assert "warning" not in inbound("assign", NUMBER, lot.trucks[0]).output
+    return lot
+
+
+def test_without_a_terminal_a_second_list_warns_of_the_truck_that_it_frees(refused):
+    (warning,) = json.loads(inbound("assign", NUMBER, refused.trucks[1], "--json").stdout)["warnings"]
+    assert (refused.trucks[0] in warning, refused.verdicts()) == (True, ["yes", "no"])
+
+
+@pytest.mark.parametrize(("answer", "verdicts"), [(True, ["yes", "no"]), (False, ["no", "no"])])
+def test_at_a_terminal_it_asks_first(refused, monkeypatch, answer, verdicts):
+    asked = []
+    monkeypatch.setattr("comity._nodes.cli.declarations.inbound_recorder._has_terminal", lambda: True)
+    monkeypatch.setattr("click.confirm", lambda question, **_: asked.append(question) or answer)
+    inbound("assign", NUMBER, refused.trucks[1])
+    assert ([refused.trucks[0] in each for each in asked], refused.verdicts()) == ([True], verdicts)
+
+
+def test_a_flag_answers_that_question(refused):
+    assert inbound("assign", NUMBER, refused.trucks[1], "--keep-refused").exit_code == 0
+    assert refused.verdicts() == ["no", "no"]
+    assert "warning" not in inbound("assign", NUMBER, "--none", "--free").output
+    assert refused.verdicts() == ["yes", "yes"]
