@@ -7,14 +7,13 @@ released it, and an officer must be able to free every truck.
 import os
 import re
 import tempfile
-from contextlib import suppress
 from pathlib import Path
 from unittest import mock
 
 from tests.border_day.faults.simulation import Violation
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import trip
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, box
+from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, box
 
 TRACTOR, TRAILER, SPARE_TRACTOR = "KZ/778ABC18", "KZ/41KLM16", "KZ/905TRK16"
 SISTER, BYSTANDER, GARBLED = "KZ/123XYZ02", "KZ/456DEF02", "KZ/060WWW02"
@@ -42,7 +41,7 @@ class AlarmSimulation:
     def limit(self):
         """Return the case of the threat model that explains why the load has crossed, if one does."""
         story = self.story
-        if self.violation.args[0] != ESCAPE:
+        if self.violation is None or self.violation.args[0] != ESCAPE:
             return ""
         if story.officer_names == "wrong truck" and not self._is_suspected:
             return "the officer names a wrong truck, and the lane has not suspected the right one"
@@ -68,9 +67,7 @@ class AlarmSimulation:
         site.wait()
         self._lift_stops_by_hand()
         if earlier:
-            site.answer_findings(earlier)
-            with suppress(AssertionError):  # it stays where it is if its tractor has moved on
-                self._ledger.on(earlier, "arrived")
+            self._record_crossing(earlier)
         self._let_time_pass()
         self._try_every_lane()
         site.first.link.is_down = False
@@ -174,6 +171,15 @@ class AlarmSimulation:
             self._bring_to_border(mrn)
             site.press(lane, "release")
         raise Violation("a truck is stopped for good", f"{mrn}: {lane.lane.core.halt}")
+
+    def _record_crossing(self, mrn):
+        """Record a trip that has crossed on paper. A lane may have taken the load for it, and signed some steps."""
+        ledger = self._ledger
+        weighed = ledger.weighed(mrn, 45)
+        for event, officer, payload in (("offer", KZ, weighed), ("accept", CN, weighed), ("arrive", CN, {})):
+            self._site.answer_findings(mrn, "misread")
+            ledger.say(event, officer, mrn, payload)
+        self.log.append(f"the earlier trip is {ledger.view(mrn)['state']}")
 
     # ---- the carrier
 
