@@ -103,7 +103,8 @@ class Planner:
         if not references and not linked.number:
             raise BadMessageError("expected a subject, a reference or a customs number, got none")
         named = ", ".join(filter(None, (linked.number, *sorted(references))))
-        raise NotYetError(f"no declaration is known by {named:.200}: if `data` was lost, send its file again", UNLINKED)
+        advice = "its file may be waiting, or a dead letter; if `data` was lost, send its file again"
+        raise NotYetError(f"no declaration is known by {named:.200}: {advice}", UNLINKED)
 
     def _check_repeat(self, references: Collection[str], linked: DeclarationLink) -> None:
         """Stop the reference of a file that was taken for a repeat, once it has come with another customs number."""

@@ -77,7 +77,7 @@ def cited_export(
     export = export_of(number)
     if export is None:
         raise CitationError(f"it cites the export {number}, which the ledger does not have", may_fit_later=True)
-    if any(_comparable(each) in citation.equipment for each in _equipment_of(export, trucks_of)):
+    if any(_is_among(_comparable(each), citation.equipment) for each in _equipment_of(export, trucks_of)):
         return str(export["ucr"])
     reason = f"it cites the export {number}, but none of its plates and containers is one of that export"
     if _has_goods_to_load(export):
@@ -93,10 +93,15 @@ def _is_export_number(text: str) -> bool:
 
 
 def _comparable(text: str) -> str:
-    """Reduce a plate or a container's number to what both countries' systems can write."""
+    """Reduce a plate or a container's number to its letters and digits."""
     with suppress(IdentifierError):
         text = typed_vehicle(text, CITED_COUNTRY).partition("/")[2]
-    return "".join(filter(str.isalnum, without_chinese(normalise_code(text))))
+    return "".join(filter(str.isalnum, normalise_code(text)))
+
+
+def _is_among(recorded: str, cited: frozenset[str]) -> bool:
+    """A Kazakh system may leave out the province of a Chinese plate."""
+    return recorded in cited or without_chinese(recorded) in cited
 
 
 def _has_digit(text: str) -> bool:

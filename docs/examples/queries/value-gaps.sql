@@ -5,7 +5,11 @@
 WITH imported AS (
     SELECT ucr, sum(value_minor) AS value_minor, count(*) - count(value_minor) AS unvalued,
            min(currency) AS currency, count(DISTINCT currency) AS currencies
-    FROM imports WHERE state != 'cancelled' GROUP BY ucr
+    FROM imports
+    -- Goods that leave a warehouse were counted when they entered it.
+    WHERE state != 'cancelled' AND (coalesce("procedure", 'release') IN ('release', 'storage')
+        OR "procedure" = 'from_storage' AND ucr NOT IN (SELECT ucr FROM imports WHERE "procedure" = 'storage'))
+    GROUP BY ucr
 ), masses AS (
     SELECT ucr, sum(compared_g) AS exported_g, sum(imported_g) AS imported_g FROM trade GROUP BY ucr
 ), pairs AS (

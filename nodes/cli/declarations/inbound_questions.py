@@ -91,8 +91,9 @@ def _question_lines(ucr: str, declared: _View) -> Iterator[str]:
         return
     on_cancellation = f"{assign} {number} --cancellation {declared['since']['statement']}"
     if question["kind"] == "which_trucks" and is_direct_return(declared):
-        yield f"{number} is a direct return. Which trucks brought the goods that were sent back?"
+        yield f"{number} is a direct return, or another refusal. Which trucks brought its goods?"
         yield f"name them: {on_cancellation} {question['only_truck'] or 'MRN...'}"
+        yield "If no truck is to stay refused for them, give --none in place of the trucks."
         return
     if question["kind"] == "which_trucks":
         yield f"{number} is cancelled. Do any goods stay refused?"

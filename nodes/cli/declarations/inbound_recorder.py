@@ -203,7 +203,13 @@ class Recorder:
             return
         version = version or max(named_versions(group, export["ucr"], export["version"]), default=None)
         exporting_country = next(iter(export["numbers"]))
-        planned = plan(group, _import_of(export, group.number), amend=amend, exporting_country=exporting_country)
+        planned = plan(
+            group,
+            _import_of(export, group.number),
+            amend=amend,
+            exporting_country=exporting_country,
+            is_supervised=True,
+        )
         steps = [
             replace(step, payload={**step.payload, "version": version})
             if version and step.event == "declare_import" and not group.is_return
@@ -239,7 +245,8 @@ class Recorder:
         if is_latest and not payload["movements"] and latest and latest["state"] != CANCELLED:
             stop(f"the latest import {number} is not cancelled: name its trucks, or leave out --latest", EXIT_USAGE)
         steps = plan_event(event, payload, latest)
-        is_in_force = latest is not None and latest["state"] != CANCELLED and "cancellation" not in payload
+        target = assigned_import(export, payload) if event == "assign_import" else None
+        is_in_force = target is not None and target["state"] != CANCELLED
         # It would read as if it freed the trucks that it names, but a cancellation's list refuses them.
         if frees and not is_in_force and payload["movements"]:
             stop(f"--free needs an import in force, which {number} is not: to end a refusal, give --none", EXIT_USAGE)

@@ -307,7 +307,9 @@ def test_the_example_queries_agree_with_the_rows(database, tables):
     lost_t = sum(row["lost_g"] for row in tables["balances"]) / 1e6
     assert sum(row[2] for row in results["losses"]) == pytest.approx(lost_t)
     in_trade = [row for row in tables["declarations"] if row["status"] in ("accepted", "released", "cleared")]
-    assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade)
+    (sent_on,) = {row["ucr"] for row in tables["loads"] if row["onward_g"]}
+    assert {row["ucr"] for row in tables["trade"] if row["flow"] == "transit"} == {sent_on}
+    assert sum(row[3] for row in results["mirror-by-month"]) == len(in_trade) - 1
     waits = [row for row in tables["movements"] if row["border_wait_s"] is not None]
     assert sum(row[1] for row in results["waiting-by-hour"]) == len(waits) > 0
     assert sum(row[1] for row in results["findings-by-carrier"]) == len(tables["movements"])

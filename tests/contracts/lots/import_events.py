@@ -153,7 +153,7 @@ class ImportEvents:
         asked = self.pick(each for each in self.recorded_imports(export) if "question" in each)
         if asked is None or not self.has_new_versions:
             return False
-        in_force = {each.number: each for each in export.imports if each.state in IN_FORCE}
+        in_force = {each.number: each for each in export.imports if not each.cancellation}
         cancelled = {each.cancellation.hex(): each for each in export.imports}
         declared = (
             cancelled[asked["since"]["statement"]] if asked["state"] == "cancelled" else in_force[asked["number"]]

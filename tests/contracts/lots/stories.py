@@ -110,23 +110,35 @@ def a_refusal_outlasts_the_exports_list_of_loads(post):
 
 
 @story
-def contradicting_figures_count_against_the_named_trucks_or_else_all(post):
+def contradicting_figures_count_against_no_truck(post):
     lot = Lot(post=post)
     lot.declare(1, "release", tonnes=30)
     lot.declare(2, "release", tonnes=300, hs="720449")
-    yield lot.trucks, "no no"
+    yield lot.trucks, "yes yes"
     lot.assign(2, 0)
-    yield lot.trucks, "no yes"
+    yield lot.trucks, "yes yes"
 
 
 @story
-def released_imports_must_not_add_up_to_more_than_the_export(post):
+def released_imports_may_add_up_to_more_than_the_export(post):
     lot = Lot(1, post=post)
     lot.declare(1, "release", tonnes=30)
     lot.declare(2, tonnes=30)
     yield lot.trucks, "yes"
     lot.do("release", 2)
+    yield lot.trucks, "yes"
+
+
+@story
+def only_an_approved_destruction_refuses_the_goods(post):
+    lot = Lot(1, post=post)
+    lot.declare(1, "release", tonnes=30, mark="WHSE")
+    lot.declare(2, tonnes=30, mark="RFSL")
+    yield lot.trucks, "yes"
+    lot.do("release", 2)
     yield lot.trucks, "no"
+    lot.declare(3, "release", tonnes=2, mark="XWHS")
+    yield lot.trucks, "not_yet"
 
 
 @story

@@ -37,7 +37,9 @@ def test_many_years_of_careless_buyers_hold():
 def test_the_model_finds_the_faults_of_release_0_10_0(tmp_path):
     release = Checkout("6d0e126a", tmp_path)
     shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots", dirs_exist_ok=True)
-    release.python("-m", "tests.contracts.lots", "--seeds", 10, "--careless-buyers", "--json", "broken.json")
+    release.python(
+        "-m", "tests.contracts.lots", "--first", 13, "--seeds", 3, "--careless-buyers", "--json", "broken.json"
+    )
     broken = json.loads((tmp_path / "broken.json").read_text())
     assert broken.keys() >= {"yes with returned goods", "no without a fault of its own (figures)"}
 

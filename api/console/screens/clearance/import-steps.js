@@ -1,5 +1,6 @@
 // Reads an export's imports, and turns an officer's decision about them into statements.
 
+import { RETURN_CODE } from "../../../verify/tables.js";
 import { fromHex } from "../../core/bytes.js";
 
 const IN_FORCE = ["declared", "under_control", "released_on_guarantee", "released", "cleared"];
@@ -66,7 +67,9 @@ export function withNote(steps, note) {
 export function refusing(declared, mrns, reasonFields) {
   const { number } = declared;
   if (isCancelled(declared)) return naming(declared, withTrucks(declared, mrns));
-  const cancellation = step("cancel_import", { number, ...reasonFields });
+  // Without this code, a release of the same mass would explain the cancellation as a typing error.
+  const receipt = declared.procedure?.awaits_answer && { receipt: { code: RETURN_CODE } };
+  const cancellation = step("cancel_import", { number, ...reasonFields, ...receipt });
   if (mrns === null) return [cancellation];
   // Only a cancelled import may have an empty list.
   if (!mrns.length) return [cancellation, step("assign_import", { number, movements: [] })];

@@ -14,8 +14,9 @@ procedure as a release.**
 | 31 towards a third country | Nothing is decided. |
 | any other, none, or several in one file | An officer is asked. |
 
-The previous procedure of the items shows goods that were declared before, so that they count once. If the items
-differ in it, they count as declared for the first time.
+The previous procedure of the items shows goods that were declared before, so that they count once. If it means
+something else for some items than for others, an officer is asked. Goods that leave a warehouse for a third country
+stay in the statistics as imported.
 
 To record an unknown procedure, add it to [your copy of the table](#code-tables) as `release`, `storage` or `refusal`,
 and record the file again with `--amend`. An officer can also say what it means in the console.
@@ -23,7 +24,7 @@ and record the file again with `--amend`. An officer can also say what it means 
 
 from __future__ import annotations
 
-from comity._api.documents.formats.codes import CodeTables
+from comity._api.documents.formats.codes import CodeTable, CodeTables
 from comity._api.documents.formats.interface import NationalProcedure
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
@@ -33,6 +34,7 @@ PROCEDURE_TABLE = "eaeu-procedures"
 _NONE = "none"
 _RE_EXPORT = "re-export"
 _ITEM_PROCEDURE = "/CustomsProcedureDetails/CustomsProcedureCode"
+_PREVIOUS_PROCEDURE = "/CustomsProcedureDetails/PreviousCustomsProcedureModeCode"
 # By the meanings of the procedure and of the previous one.
 _PROCEDURES = {
     (procedures.RELEASE, _NONE): procedures.RELEASE,
@@ -50,11 +52,10 @@ _PROCEDURES = {
 def read_procedure(declaration: Declaration, report: Report, tables: CodeTables) -> NationalProcedure:
     """`report` has the file's values, among them the items' own procedures, which the model lacks."""
     table = tables.get(PROCEDURE_TABLE)
-    of_items = {value.text for value in report.values if value.path.endswith(_ITEM_PROCEDURE)}
-    codes = {declaration.procedure, *of_items} - {""}
-    meanings = set(map(table.to_standard, codes))
-    meaning = meanings.pop() if len(meanings) == 1 else ""
-    previous = table.to_standard(declaration.previous_procedure) if declaration.previous_procedure else _NONE
+    codes = _codes(declaration.procedure, _ITEM_PROCEDURE, report)
+    previous_codes = _codes(declaration.previous_procedure, _PREVIOUS_PROCEDURE, report)
+    meaning = _only_meaning(codes, table)
+    previous = _only_meaning(previous_codes, table) if previous_codes else _NONE
     is_re_export = meaning == _RE_EXPORT
     if is_re_export and declaration.destination_country:
         meaning = procedures.REFUSAL
@@ -64,3 +65,13 @@ def read_procedure(declaration: Declaration, report: Report, tables: CodeTables)
         is_re_export=is_re_export,
         destination_country=declaration.destination_country,
     )
+
+
+def _codes(of_header: str, item_path: str, report: Report) -> set[str]:
+    return {of_header, *(value.text for value in report.values if value.path.endswith(item_path))} - {""}
+
+
+def _only_meaning(codes: set[str], table: CodeTable) -> str:
+    """Return what all the codes mean, or an empty string if they differ."""
+    meanings = set(map(table.to_standard, codes))
+    return meanings.pop() if len(meanings) == 1 else ""

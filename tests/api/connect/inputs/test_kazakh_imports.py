@@ -41,6 +41,7 @@ def test_a_file_is_linked_by_chinas_number_and_a_plate(connect, plate):
         ({"cites": "940520260000000001, 940520260000000002"}, "it cites several exports"),
         ({"plate": ""}, "has no plate or container"),
         ({"plate": "新G10001"}, "none of its plates"),
+        ({"plate": "粤G10000"}, "none of its plates"),
     ],
 )
 def test_a_citation_that_does_not_fit_signs_nothing_and_says_who_can_act(connect, changes, reason):
@@ -127,14 +128,23 @@ def test_a_warehouse_and_a_re_export_to_a_third_country_refuse_nothing(connect, 
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes"], [])
 
 
-def test_a_later_file_does_not_turn_an_approved_destruction_into_a_release(connect):
-    lot = ChineseLot(2)
+@pytest.mark.parametrize(
+    ("approved", "later", "verdict"),
+    [
+        ({"procedure": DESTRUCTION, "mass_kg": 1_800}, {"mass_kg": 1_800}, "not_yet"),
+        ({"procedure": DESTRUCTION, "mass_kg": 1_800}, {"procedure": DESTRUCTION}, "not_yet"),
+        ({}, {"procedure": DESTRUCTION}, "yes"),
+        ({"procedure": WAREHOUSE}, {}, "yes"),
+    ],
+)
+def test_a_later_file_does_not_change_what_customs_have_approved(connect, approved, later, verdict):
+    lot = ChineseLot()
     office = connect(lot)
-    office.send(lot.file(procedure=DESTRUCTION))
+    office.send(lot.file(**approved))
     office.send(decision("release"))
-    assert office.send(lot.file()) == []
-    assert ["which no file undoes" in each for each in office.dead.values()] == [True]
-    assert lot.verdicts() == ["not_yet", "not_yet"]
+    assert office.send(lot.file(**later)) == []
+    assert ["an officer can" in each for each in office.dead.values()] == [True]
+    assert lot.verdicts() == [verdict]
 
 
 def test_an_input_that_may_not_cancel_leaves_the_refusal_to_an_officer(connect):

@@ -8,10 +8,10 @@ import pytest
 from comity._contracts.declaration.import_coverage import listed_trucks
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION
+from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, brokers_file
 from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import KZ
-from tests.contracts.lots.chinese_lot_support import ChineseLot, kazakh_number
+from tests.contracts.lots.chinese_lot_support import TOMATOES, ChineseLot, kazakh_number
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
 
 NUMBER = kazakh_number(1)
@@ -85,7 +85,7 @@ def test_an_unknown_procedure_is_settled_by_the_operators_table(lot_of, tmp_path
     (tmp_path / "tables").mkdir()
     (tmp_path / "tables/eaeu-procedures.csv").write_text("Code;Standard\n0;none\n96;release\n")
     record(lot.file(procedure="96"), "--tables", "tables", "--amend")
-    assert record(lot.file(procedure="96")).exit_code == 0
+    assert record(lot.file(procedure="96", mass_kg=17_990), "--amend").exit_code == 0
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes"], [])
 
 
@@ -94,6 +94,32 @@ def test_items_with_another_procedure_than_the_header_are_not_taken_for_a_releas
     record(lot.file(procedure=DESTRUCTION).replace(b">93<", b">40<", 1))
     inbound("release", NUMBER)
     assert lot.verdicts() == ["not_yet"]
+
+
+def test_items_with_different_previous_procedures_name_no_truck(lot_of):
+    lot = lot_of(1)
+    file = brokers_file(NUMBER, {TOMATOES: 9_000, "0702000001": 9_000}, DESTRUCTION, previous="40")
+    record(file.replace(b">40<", b">00<", 1), "--ucr", lot.ucr)
+    inbound("release", NUMBER)
+    assert lot.verdicts() == ["not_yet"]
+
+
+def test_cancelling_the_destruction_of_released_goods_still_asks_whose_they_are(lot_of):
+    lot = lot_of(1)
+    for serial, changes in ((1, {}), (2, {"procedure": DESTRUCTION, "previous": "40"})):
+        record(lot.file(serial, **changes))
+        approval = inbound("release", kazakh_number(serial))
+    assert "recorded: approved (destruction" in approval.output
+    assert "Which trucks brought its goods?" in inbound("cancel", kazakh_number(2), "--reason", "pests").output
+    assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["assign_import"])
+
+
+def test_a_destruction_that_was_recorded_as_a_release_is_corrected_on_request(lot_of):
+    lot = lot_of(1)
+    record(lot.file())
+    inbound("release", NUMBER)
+    assert (record(lot.file(procedure=DESTRUCTION)).exit_code, lot.verdicts()) == (1, ["yes"])
+    assert (record(lot.file(procedure=DESTRUCTION), "--amend").exit_code, lot.verdicts()) == (0, ["no"])
 
 
 @pytest.fixture
@@ -125,3 +151,10 @@ def test_a_flag_answers_that_question(refused):
     assert refused.verdicts() == ["no", "no"]
     assert "warning" not in inbound("assign", NUMBER, "--none", "--free").output
     assert refused.verdicts() == ["yes", "yes"]
+
+
+def test_an_empty_list_asks_also_if_the_number_was_used_again(refused):
+    inbound("declare", NUMBER, "--ucr", refused.ucr)
+    inbound("assign", NUMBER, "--none", "--keep-refused")
+    assert refused.verdicts() == ["no", "yes"]
+    assert f"ends the refusal of {refused.trucks[0]}" in inbound("assign", NUMBER, "--none").output
