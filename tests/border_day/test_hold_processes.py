@@ -31,7 +31,7 @@ class GatewayProcess:
     def __init__(self, config, address, officers_key):
         self.config = config
         self.url = f"http://{address}"
-        self._caller = ("--gateway", self.url, "--as", OFFICER, "--key", officers_key)
+        self.caller = ("--gateway", self.url, "--as", OFFICER, "--key", officers_key)
         self._process = None
 
     async def start(self):
@@ -50,7 +50,7 @@ class GatewayProcess:
         return ""
 
     async def command(self, *words):
-        result = await asyncio.to_thread(run_command, "movement", *words, *self._caller, "--json")
+        result = await asyncio.to_thread(run_command, "movement", *words, *self.caller, "--json")
         assert result.exit_code == 0, result.output
         return json.loads(result.stdout)
 
@@ -165,12 +165,17 @@ async def test_a_hold_and_its_lifting_reach_the_lanes_whichever_gateway_dies_and
             await asyncio.wait_for(yard.opened.wait(), PATIENCE_S)
 
 
-async def close_alarm_on_machine(file, plate):
+async def open_alarm(*place):
     async def listed():
-        return json.loads((await asyncio.to_thread(run_command, "bridge", "alarms", file, "--json")).stdout)["alarms"]
+        return json.loads((await asyncio.to_thread(run_command, "bridge", "alarms", *place, "--json")).stdout)["alarms"]
 
-    (alarm,) = await eventually("an open alarm", listed)
-    words = ("close-alarm", alarm["alarm"], file, "--truck", plate, "--unexpected", "--reason", "A source was found")
+    (row,) = await eventually("an open alarm", listed)
+    return row["alarm"]
+
+
+async def close_alarm_on_machine(file, plate):
+    alarm = await open_alarm(file)
+    words = ("close-alarm", alarm, file, "--truck", plate, "--unexpected", "--reason", "A source was found")
     await asyncio.to_thread(run_command, "bridge", *words, status=0)
 
 
@@ -187,7 +192,7 @@ async def test_the_trailer_of_an_alarm_that_was_closed_in_an_outage_is_stopped_e
         await cast.say(f"{KZ}/registrar", "registry.enrol", SECOND_EXIT, enrolment)
         loaded = await started_truck(cast, 1)
         # The other lane uses only the second gateway. The alarm's lane keeps no passes, so it knows of no trailer.
-        other = await stack.enter_async_context(site.lane(SECOND_EXIT, "other", site.gateways[1:]))
+        other = await stack.enter_async_context(site.lane(SECOND_EXIT, "other", site.gateways[1:], portal="optional"))
         async with site.lane(EXIT, "exit", portal="optional", opens_offline=False) as lane:
             for gateway in site.gateways:
                 gateway.kill()
@@ -212,6 +217,19 @@ async def test_the_trailer_of_an_alarm_that_was_closed_in_an_outage_is_stopped_e
         await site.drive_until_stopped(other, "other", moved)
         await site.gateways[1].command("resume", moved.mrn)
         await asyncio.wait_for(other.opened.wait(), PATIENCE_S)
+        other.weigh(0)
+        await release_harmless_truck(site.gateways[1], other, await started_truck(site.casts[1], 3))
+
+
+async def release_harmless_truck(gateway, lane, truck):
+    plate = truck.marks["plate"]
+    await lane.raise_alarm(plate)
+    alarm = await open_alarm(*gateway.caller)
+    words = ("close-alarm", alarm, *gateway.caller, "--truck", plate, "--harmless", "--reason", "Tiles")
+    await asyncio.to_thread(run_command, "bridge", *words, status=0)
+    await lane.read(**truck.marks)
+    lane.weigh(GROSS_KG)
+    await asyncio.wait_for(lane.opened.wait(), PATIENCE_S)
 
 
 async def start_with_trailer(cast, number, trailer):
