@@ -36,7 +36,7 @@ def alarm_at_lane(corridor, folder, trip, number, portal):
 
 def name_the_truck(page, plate, button):
     page.locator("nav a[href='#/lanes']").click()
-    page.locator("#gates ~ .lane-tiles").wait_for()
+    page.locator("#gates ~ .lane-board .lane-tiles").wait_for()
     page.click("[name=alarm-truck]")
     page.keyboard.type(plate)
     page.get_by_role("button", name=button).click()
