@@ -176,8 +176,13 @@ def _crossing(crossing: Overview, language: str) -> list[str]:
     if crossing.crossed_ms is None:
         return [*lines, translate(language, "answer.not_crossed", **way)]
     time = _time(crossing.crossed_ms, crossing.entry_post.utc_offset_min or 0)
+    return [*lines, translate(language, "answer.crossed", **way, time=time), *ending_lines(crossing, language)]
+
+
+def ending_lines(crossing: Overview, language: str = "en") -> list[str]:
+    """Say how a trip that has crossed was ended, if it was."""
     closed = [translate(language, "answer.closed")] if crossing.is_closed else []
-    return [*lines, translate(language, "answer.crossed", **way, time=time), *closed, *onward_lines(crossing, language)]
+    return [*closed, *onward_lines(crossing, language)]
 
 
 def onward_lines(crossing: Overview, language: str = "en") -> list[str]:

@@ -69,6 +69,7 @@ PASS_NOT_CHECKED = (
     "what happened since it was signed: a gate without a network learns of a suspension when the pass has expired",
     "whether it was shown before, here or at another gate: keep a list of the passes let through until they expire",
 )
+FURTHER_DANGERS = f"further dangerous goods: a pass lists at most {MAX_DANGERS}; read the declarations"
 _VEHICLE_NOT_CHECKED = "that the vehicle before you is the one in the pass: read its plate, and give it with --vehicle"
 _LOAD_NOT_CHECKED = (
     "that its containers and seals are those in the pass: read them, and give them with --container, --seal"
@@ -499,7 +500,7 @@ def _check_pass_facts(checks: CheckList, crossing: CrossingPass, context: Contex
     if facts.baseline is not None:
         not_checked.append("the mass and the trailer, which a lane compares")
     if len(facts.dangerous) == MAX_DANGERS:
-        not_checked.append(f"further dangerous goods: a pass lists at most {MAX_DANGERS}; read the declarations")
+        not_checked.append(FURTHER_DANGERS)
     if context.vehicle is None:
         not_checked.append(_VEHICLE_NOT_CHECKED)
     else:

@@ -45,8 +45,17 @@ async def report_ended_servers(
         for process in [each for each in watched if not each.running]:
             watched.remove(process)
             say(f"{time.strftime('%H:%M:%S')}  {process.name} {process.ending}. Its log: {process.log}")
-            for authority in running.network.authorities:
-                validators = running.validators_of(authority.name)
-                if process.name in validators and not any(each.name in validators for each in watched):
-                    say(f"{time.strftime('%H:%M:%S')}  {authority.name} has no validator left: nothing becomes final.")
+            if cause := _why_stopped(running, process.name, {each.name for each in watched}):
+                say(f"{time.strftime('%H:%M:%S')}  {cause}: nothing becomes final.")
         await asyncio.sleep(_WATCH_EVERY_S)
+
+
+def _why_stopped(running: RunningNetwork, ended: str, alive: set[str]) -> str | None:
+    """Return why the end of this server has stopped the ledger, if it has."""
+    sides = {each.name: running.validators_of(each.name) for each in running.network.authorities}
+    for authority, validators in sides.items():
+        if ended in validators and alive.isdisjoint(validators):
+            return f"{authority} has no validator left"
+    everyone = {name for validators in sides.values() for name in validators}
+    has_majority = 2 * len(everyone & alive) > len(everyone)
+    return "no majority of the validators is left" if ended in everyone and not has_majority else None

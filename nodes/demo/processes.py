@@ -23,7 +23,8 @@ STOP_GRACE_S = 15.0
 LOG_TAIL_BYTES = 2000
 # The shell leaves a guard behind, and then becomes the node. The guard reads a pipe to which nobody writes, and which
 # the system closes when we end in any way. It kills only its own group, so a reused process id cannot mislead it.
-_GUARD = "/bin/sh -c 'read -r _; kill -s KILL 0' comity-guard"
+# It outlasts SIGTERM, in case the node does too.
+_GUARD = "/bin/sh -c 'trap \"\" TERM; read -r _; kill -s KILL 0' comity-guard"
 _GUARDED = ("/bin/sh", "-c", f'exec 3<&0 </dev/null; ({_GUARD} <&3 &); exec "$@" 3<&-', "sh")
 
 

@@ -9,6 +9,8 @@ import click
 
 from comity._api.documents.assessment_text import Answer
 from comity._api.messages.formatting import labelled, translate
+from comity._contracts.proofs.freshness.check import NO_TREE
+from comity._contracts.proofs.proof_verifiers import FURTHER_DANGERS
 from comity._contracts.proofs.retired_keys import NOT_CHECKED, PASS_NOT_CHECKED
 from comity._contracts.proofs.verifier_types import Verification
 from comity._ledger.safe_text import escape_controls
@@ -28,12 +30,15 @@ def echo_answer(answer: Answer) -> None:
         click.echo(f"    - {plain(line)}")
 
 
-def echo_backdating_risk(found: Verification, language: str) -> None:
-    """Warn if retired keys signed the file. Unlike the other limits of a proof, this one is particular to the file."""
+def echo_particular_limits(found: Verification, language: str) -> None:
+    """Warn of the limits that other proofs of this kind do not have, such as a signature by retired keys."""
     for limit, code in ((NOT_CHECKED, "check.not.backdated"), (PASS_NOT_CHECKED, "check.not.backdated_pass")):
         if found.assessment.authentic and any(limit in line for line in found.not_checked):
             warning = labelled(language, translate(language, "verify.notChecked"), translate(language, code))
             click.secho(f"\n  {warning}", fg="yellow")
+    for limit in (NO_TREE, FURTHER_DANGERS):
+        if limit in found.not_checked:
+            click.secho(f"\n  {labelled(language, translate(language, 'verify.notChecked'), limit)}", fg="yellow")
 
 
 def echo_proven_boxes(found: Verification, language: str) -> None:

@@ -234,12 +234,12 @@ def report(
 
 
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
-    from comity._api.documents.assessment_text import answers, lead, onward_lines
+    from comity._api.documents.assessment_text import answers, ending_lines, lead
     from comity._api.messages.formatting import translate
     from comity._nodes.cli.proofs.answers import (
         echo_answer,
-        echo_backdating_risk,
         echo_fields,
+        echo_particular_limits,
         echo_proven_boxes,
         plain,
     )
@@ -253,9 +253,9 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         age = timedelta(seconds=max(0, int(time.time()) - each.as_of_ms // 1000))
         click.echo(f"    {plain(translate(language, 'answer.source_age', source=each.source, age=str(age)))}")
     has_boxes = bool(found.assessment.pdf) and found.assessment.authentic
-    # The boxes say the same as these sentences, except where the goods went on to.
-    onward = [line for crossing in found.assessment.crossings for line in onward_lines(crossing, language)]
-    sentences = lead(found.assessment, language) if verbose or not has_boxes else onward
+    # The boxes say the same as these sentences, except how the trip ended.
+    endings = [line for crossing in found.assessment.crossings for line in ending_lines(crossing, language)]
+    sentences = lead(found.assessment, language) if verbose or not has_boxes else endings
     if sentences:
         click.echo()
     for line in sentences:
@@ -263,7 +263,7 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
     if has_boxes:
         echo_proven_boxes(found, language)
     if not verbose:
-        echo_backdating_risk(found, language)
+        echo_particular_limits(found, language)
     checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
     if checks:
         click.echo(f"\n  {translate(language, 'answer.checks')}")

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 import psutil
 import pytest
 
-from comity._nodes.demo.processes import comity_command, is_alive
+from comity._nodes.demo.processes import NodeProcess, NodeProcesses, comity_command, is_alive
 from tests.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
@@ -101,3 +101,14 @@ def test_a_running_network_names_ended_servers_refuses_a_second_start_and_ends_o
         assert_clean_end(up, servers)
         assert up.stdout.read() == "Ending.\n"
     assert (tmp_path / "network").exists()
+
+
+def test_the_guard_ends_a_server_that_has_ignored_the_request_to_stop(tmp_path):
+    log = tmp_path / "log"
+    server = NodeProcess("stubborn", ("/bin/sh", "-c", 'trap "" TERM; sleep 0.5; echo ready; exec sleep 600'), log)
+    with NodeProcesses([server]):
+        server.start()
+        wait_until(lambda: "ready" in log.read_text(), "the server's start")
+        server.terminate()
+        server._release_guard()  # as the system does when the command is killed
+        wait_until(lambda: not server.running, "the server's end")
