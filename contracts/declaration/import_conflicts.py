@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
@@ -58,4 +59,5 @@ def _is_confirmed(record: Declaration, conflict: ImportConflict) -> bool:
     last_step_ms = max(declared.since_ms for declared in conflict.imports)
     remarks = (note for note in record.notes if note.authority == record.partner and note.kind == "remark")
     texts = (note.text for note in remarks if note.recorded_ms >= last_step_ms)
-    return any(declared.number in text for text in texts for declared in conflict.imports)
+    quoted = re.compile("|".join(f"(?<![0-9]){re.escape(each.number)}(?![0-9])" for each in conflict.imports))
+    return any(map(quoted.search, texts))

@@ -9,8 +9,8 @@ approved, by four letters in its `extension`. National codes in that field have 
 | `extension` | the view's `procedure` | the goods | counts as a release | counts in statistics |
 | --- | --- | --- | --- | --- |
 | any other | absent | are released | yes | yes |
-| `WHSE` | `storage` | enter a customs warehouse or a free zone | no | yes |
-| `XWHS` | `from_storage` | are released from one | yes | only if no entry is recorded |
+| `WHSE` | `storage` | enter a customs warehouse or a free zone | no | unless more has left one |
+| `XWHS` | `from_storage` | are released from one | yes | if more has left than entered |
 | `RFSL` | `refusal` | are destroyed, abandoned, or sent back to the exporter's country | no | no |
 | `LRFS` | `late_refusal` | end so after an earlier release | no | no |
 | `OTHR` | `other` | change their procedure in another way, or go to a third country | no | no |
@@ -22,6 +22,7 @@ A program that signs its own figures must set it, and must keep it in each `amen
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Any
@@ -33,6 +34,7 @@ from comity._contracts.declaration.additions import (
     RELEASED_ON_GUARANTEE,
     ImportDeclaration,
 )
+from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.working_set import decode_part
 
@@ -99,13 +101,21 @@ def with_procedure(figures: Mapping[str, Any], procedure: str) -> dict[str, Any]
     return {**figures, "goods": [first_item, *other_items]}
 
 
-def counted_procedures(present: Iterable[str]) -> tuple[str, ...]:
-    """Return the procedures whose figures add up to an export's imports, given those that it has."""
-    return (RELEASE, STORAGE) if STORAGE in present else RELEASING
+def counted_procedures(figures: Iterable[Mapping[str, Any] | None]) -> tuple[str, ...]:
+    """Return the procedures whose figures add up to an export's imports, given the figures of those in force.
+
+    Stored goods are declared on entry and again on release, and either may be unrecorded. So the larger total counts.
+    """
+    masses = Counter[str]()
+    for each in filter(None, figures):
+        masses[procedure_in(each)] += sum(item_quantities(item).get(KILOGRAM, 0) for item in each["goods"])
+    counts_entries = STORAGE in masses and masses[STORAGE] >= masses[FROM_STORAGE]
+    return (RELEASE, STORAGE) if counts_entries else RELEASING
 
 
 def counted_imports(record: Declaration) -> list[ImportDeclaration]:
     """Return the imports in which each of an export's goods counts once."""
     in_force = [each for each in record.imports if each.state != CANCELLED]
-    counted = counted_procedures(map(procedure_of, in_force))
+    of_storage = (each.figures_payload() for each in in_force if procedure_of(each) in (STORAGE, FROM_STORAGE))
+    counted = counted_procedures(of_storage)
     return [each for each in in_force if procedure_of(each) in counted]

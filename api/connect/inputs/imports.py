@@ -11,7 +11,7 @@ from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.inputs.decision_subjects import with_subject
 from comity._api.connect.inputs.identity import Identity
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
-from comity._api.documents.inbound.citations import CITED_COUNTRY, CitationError, cited_export
+from comity._api.documents.inbound.citations import CITED_COUNTRY, CitationError, check_citation, cited_export
 from comity._api.documents.inbound.inputs import DeclarationFile, Group
 from comity._api.documents.inbound.procedure import (
     AMEND_ADVICE,
@@ -45,6 +45,8 @@ class ImportPlanner:
         record: Declaration | None = self._records.get(key)
         if record is None:
             raise NotYetError(f"the ledger has no record {key}", key)
+        if group.declaration is not None and group.declaration.citation.numbers:
+            self._check_citation(group.declaration, record)
         recorded = self._recorded_import(linked.ucr, group.number)
         steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
         if group.is_return:
@@ -111,6 +113,12 @@ class ImportPlanner:
         except CitationError as error:
             if error.may_fit_later:
                 raise NotYetError(str(error), declaration_key(error.ucr) if error.ucr else UNLINKED) from error
+            raise BadMessageError(str(error)) from error
+
+    def _check_citation(self, file: DeclarationFile, record: Declaration) -> None:
+        try:
+            check_citation(file.citation, declaration_view(record), self._export_with_number)
+        except CitationError as error:
             raise BadMessageError(str(error)) from error
 
     def _export_with_number(self, number: str) -> _View | None:

@@ -2,13 +2,17 @@
 
 ### A broker's own file
 
-A broker who does not start from Comity's draft has no UCR. Its file is linked to an export if it cites exactly one of
+An R.055 has no UCR. Unless it keeps the id of a connector's draft, it is linked to an export if it cites exactly one of
 China's export numbers among its presented or preceding documents. A number can be mistyped, so a plate or a container
 in the file must also be one of that export: a container of its declaration, or a vehicle, trailer or container of its
 trucks. A connector knows a truck once it has loaded, and of a lot only the latest 64 that have arrived.
 
-Otherwise nothing is signed. While the export is unknown, or has goods still to load, the connector waits for it. In
-every other case an officer can check the file, and record it with `comity inbound record FILE --ucr UCR`.
+The import's own number is in `CustomsDeclarationIdDetails`. If that number is recorded for one export, and the file
+cites another, one of the two is wrong.
+
+If the file does not fit, nothing is signed. While the export is unknown, or has goods still to load, the connector
+waits for it. In every other case an officer can check the file, and record it with
+`comity inbound record FILE --ucr UCR`.
 """
 
 from __future__ import annotations
@@ -83,6 +87,15 @@ def cited_export(
     if _has_goods_to_load(export):
         raise CitationError(f"{reason} so far", export["ucr"], may_fit_later=True)
     raise CitationError(reason, export["ucr"])
+
+
+def check_citation(citation: Citation, export: _View, export_of: Callable[[str], _View | None]) -> None:
+    """Raise CitationError if a file that something else links to this export cites another one instead."""
+    if not set(citation.numbers).isdisjoint(export["numbers"].values()):
+        return
+    for number in citation.numbers:
+        if export_of(number) is not None:
+            raise CitationError(f"it cites the export {number}, but its own number or id is that of {export['ucr']}")
 
 
 def _is_export_number(text: str) -> bool:

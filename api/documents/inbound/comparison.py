@@ -15,7 +15,13 @@ from typing import Any
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import Difference, compare, declared_totals, six_digit_codes
-from comity._contracts.declaration.import_procedures import RELEASE, RELEASING, counted_procedures, procedure_in
+from comity._contracts.declaration.import_procedures import (
+    FROM_STORAGE,
+    RELEASE,
+    STORAGE,
+    counted_procedures,
+    procedure_in,
+)
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.declaration.quantities import HS_DIGITS, add_up, from_millionths, item_totals
 
@@ -55,7 +61,7 @@ def comparison_report(
     `export` is the content in the form of a payload, opened where possible. Values are in whole units of a currency.
     """
     in_force = [each for each in imports if each.state != CANCELLED]
-    counted = counted_procedures(procedure_in(each.figures) for each in in_force)
+    counted = counted_procedures(each.figures for each in in_force)
     current = [each for each in in_force if procedure_in(each.figures) in counted]
     figures = [each.figures for each in current if each.figures is not None]
     gaps = [
@@ -68,7 +74,7 @@ def comparison_report(
     gaps += [
         UncomparedItem("all", "other_procedure", f"{each.number} imports no further goods, so the totals leave it out")
         for each in in_force
-        if each not in current and (not current or procedure_in(each.figures) not in RELEASING)
+        if each not in current and procedure_in(each.figures) not in (STORAGE, FROM_STORAGE)
     ]
     if not in_force:
         gaps.append(UncomparedItem("all", "no_import", "no import declaration is recorded"))

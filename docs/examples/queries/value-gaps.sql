@@ -2,14 +2,16 @@
 -- Sealed values need an envelope key. Amounts are in the currency's smallest unit.
 -- Freight and insurance explain some difference. Unlike the audit's annex, this needs total values and net masses,
 -- and never compares a partial import.
-WITH imported AS (
+WITH stored AS (
+    -- Goods in a warehouse are declared on entry and again on release. The larger total counts.
+    SELECT ucr, CASE WHEN sum(CASE "procedure" WHEN 'storage' THEN 1 ELSE -1 END * coalesce(net_mass_g, 0)) < 0
+                          OR max("procedure") = 'from_storage' THEN 'from_storage' ELSE 'storage' END AS counted
+    FROM imports WHERE "procedure" IN ('storage', 'from_storage') GROUP BY ucr
+), imported AS (
     SELECT ucr, sum(value_minor) AS value_minor, count(*) - count(value_minor) AS unvalued,
            min(currency) AS currency, count(DISTINCT currency) AS currencies
-    FROM imports
-    -- Goods that leave a warehouse were counted when they entered it.
-    WHERE state != 'cancelled' AND (coalesce("procedure", 'release') IN ('release', 'storage')
-        OR "procedure" = 'from_storage' AND ucr NOT IN (SELECT ucr FROM imports WHERE "procedure" = 'storage'))
-    GROUP BY ucr
+    FROM imports LEFT JOIN stored USING (ucr)
+    WHERE state != 'cancelled' AND coalesce("procedure", 'release') IN ('release', counted) GROUP BY ucr
 ), masses AS (
     SELECT ucr, sum(compared_g) AS exported_g, sum(imported_g) AS imported_g FROM trade GROUP BY ucr
 ), pairs AS (

@@ -59,8 +59,6 @@ def _finish(recorder: Recorder, as_json: bool) -> None:
         report = {"results": recorder.results, "questions": recorder.questions, "warnings": recorder.warnings}
         click.echo(json.dumps(report, indent=2, ensure_ascii=False))
         return
-    for warning in recorder.warnings:
-        click.echo(f"warning: {warning}", err=True)
     for question in recorder.questions:
         click.echo(question, err=True)
 
@@ -103,8 +101,8 @@ def record(
     records nothing twice. Values are sealed for the two authorities. A direct return (trade mode 4500) is recorded as a
     cancellation. An R.055 is recorded with its procedure, which takes effect with `comity inbound release`.
 
-    The export is named by --ucr, by the UCR that a draft from `comity export` carries, or by the import's number once
-    that is on the ledger. An R.055 may instead cite China's number, together with a plate or container of that export.
+    The export is named by --ucr, by the UCR that a DecMessage from `comity export` carries, or by the import's number
+    once that is on the ledger. An R.055 may instead cite China's number, with a plate or container of that export.
 
     Exit status: 0 everything is recorded or decides nothing, 1 something was refused or is unknown, 2 usage error or an
     unreadable file (nothing is signed), 3 try again later.

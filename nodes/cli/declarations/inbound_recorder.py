@@ -16,7 +16,7 @@ from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
-from comity._api.documents.inbound.citations import Citation, CitationError, cited_export
+from comity._api.documents.inbound.citations import Citation, CitationError, check_citation, cited_export
 from comity._api.documents.inbound.figures import has_values, open_part, seal_figures
 from comity._api.documents.inbound.inputs import (
     DeclarationFile,
@@ -193,6 +193,8 @@ class Recorder:
             if ucr and named and ucr != named:
                 raise _UnknownExportError(f"the declaration names the UCR {named}, but --ucr is {ucr}")
             export = self._export(group.number, ucr or named, group.declaration.citation if group.declaration else None)
+            if group.declaration is not None:
+                self._check_citation(group.declaration, export, is_named=bool(ucr))
         except _UnknownExportError as error:
             steps = [
                 undecided(each) or Step(each.name, Result.UNKNOWN_DECLARATION, str(error)) for each in group.receipts
@@ -273,7 +275,7 @@ class Recorder:
         if frees is None and not self._quiet and _has_terminal():
             frees = click.confirm(f"This list ends the refusal of {trucks}. Free them?", default=None, err=True)
         elif frees is None:
-            self.warnings.append(f"this list ends the refusal of {trucks}: to keep them refused, name them again")
+            self._warn(f"once recorded, this list ends the refusal of {trucks}: --keep-refused keeps them on it")
         if frees is False:
             earlier = (assigned_import(export, payload) or {})["movements"]
             return {**payload, "movements": sorted({*earlier, *payload["movements"]})}
@@ -343,6 +345,21 @@ class Recorder:
         if cancelled is None:
             raise _UnknownExportError(f"the ledger has no import declaration {number}: name its export with --ucr")
         return cancelled
+
+    def _check_citation(self, file: DeclarationFile, export: _View, *, is_named: bool) -> None:
+        """Whoever names the export with --ucr has decided, and is only warned."""
+        try:
+            check_citation(file.citation, export, self._export_with_number)
+        except CitationError as error:
+            if not is_named:
+                raise _UnknownExportError(str(error)) from error
+            self._warn(f"{file.name} cites another export than {export['ucr']}")
+
+    def _warn(self, warning: str) -> None:
+        """Print it before anything is signed, because a dry run ends at the first statement."""
+        self.warnings.append(warning)
+        if not self._quiet:
+            click.echo(f"warning: {warning}", err=True)
 
     def _export_with_number(self, number: str) -> _View | None:
         """A search also finds an export that once had the number by mistake."""

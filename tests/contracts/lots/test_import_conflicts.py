@@ -59,7 +59,11 @@ def test_only_the_importing_sides_note_confirms_a_true_difference(lot):
 
 @pytest.mark.parametrize(
     "note",
-    [{"kind": "laboratory", "result": "satisfactory", "note": number(2)}, {"kind": "remark", "note": "Sampled."}],
+    [
+        {"kind": "laboratory", "result": "satisfactory", "note": number(2)},
+        {"kind": "remark", "note": "Sampled."},
+        {"kind": "remark", "note": f"{number(2)}9 is right."},
+    ],
 )
 def test_a_note_on_another_matter_confirms_neither_these_figures_nor_later_ones(lot, note):
     lot.post.do("declaration.note", CN, lot.ucr, note)

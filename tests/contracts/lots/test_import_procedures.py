@@ -77,6 +77,8 @@ def test_a_release_from_a_warehouse_counts_if_the_entry_is_not_recorded():
     lot = Lot(1)
     lot.declare(1, "release", tonnes=10, mark="XWHS")
     assert imported_g(lot) == grams(10)
+    lot.declare(2, "release", tonnes=5, mark="WHSE")
+    assert imported_g(lot) == grams(10)
 
 
 @pytest.mark.parametrize(

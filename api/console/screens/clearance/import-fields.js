@@ -35,9 +35,13 @@ export function NationalNumber({ form, schema, isNeeded = false }) {
     pattern=${ASCII_IDENTIFIER} hint=${example && t("form.example", { text: example })} />`;
 }
 
+/** The ledger's state `released` would mislead for another procedure. */
+export const importName = ({ state, procedure }) =>
+  procedure ? t(`imports.procedure.${procedure.kind}`) : stateName("import", state);
+
 export const importOption = (declared) => ({
   value: importKey(declared),
-  label: [declared.number, stateName("import", declared.state), dateTime(declared.since.time_ms)].join(" · "),
+  label: [declared.number, importName(declared), dateTime(declared.since.time_ms)].join(" · "),
 });
 
 /** `resets` names the answers that hold for one import only. */

@@ -1,9 +1,9 @@
 // Puts the gateway's prediction of a decision on imports into words: the import's state, and the trucks' verdicts.
 
 import { pair, t } from "../../core/i18n.js";
-import { stateName } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { reasonsOf, verdictName } from "../movement/verdict.js";
+import { importName } from "./import-fields.js";
 
 const MAX_PLATES_NAMED = 5;
 
@@ -27,10 +27,7 @@ function verdictLines(trucks) {
 export function importOutlook(record, { verdicts = /** @type {any[]} */ ([]), more_verdicts = false }, numbers) {
   const states = record.imports
     .filter(({ number }) => numbers.includes(number))
-    .map(({ number, state, procedure }) => {
-      const name = procedure ? t(`imports.procedure.${procedure.kind}`) : stateName("import", state);
-      return pair(`${t("declaration.import")} ${number}`, name);
-    });
+    .map((declared) => pair(`${t("declaration.import")} ${declared.number}`, importName(declared)));
   const lines = verdictLines(verdicts);
   const unsaid = states.filter((state) => !lines.some((line) => line.includes(state)));
   return {

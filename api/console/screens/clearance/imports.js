@@ -72,7 +72,7 @@ function ImportActions({ view, declared }) {
   const isUnknown = declared.procedure?.kind === "unknown" && events.includes("amend_import");
   const meaningHref = href("sign", "declaration.amend_import", view.subject, `procedure:${declared.number}`);
   const meaning =
-    isUnknown && html`<${Button} small data-task="procedure" href=${meaningHref}>${t("imports.procedure")}<//>`;
+    isUnknown && html`<${Button} small data-task="procedure" href=${meaningHref}>${t("task.procedure")}<//>`;
   return events.length > 0 && html`<div class="actions import-actions no-print">${meaning}${events.map(button)}</div>`;
 }
 

@@ -184,7 +184,10 @@ function headline(view) {
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
   if (event === "assign_import") return questionText(record);
-  if (event === "cancel_import") return t("imports.procedure.question");
+  if (event === "cancel_import") {
+    const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
+    return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
+  }
   if (event.startsWith("amend_import")) return t("imports.conflict");
   if (event.startsWith("release_import")) return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")

@@ -71,6 +71,15 @@ def test_a_file_waits_for_its_export_and_for_its_truck(connect, changes, reason)
     assert reason in said
 
 
+def test_a_file_with_the_number_of_another_exports_import_changes_nothing(connect):
+    lot = ChineseLot()
+    other = ChineseLot(post=lot.post, serial=2)
+    office = connect(lot)
+    office.send(lot.file())
+    assert office.send(other.file(procedure=DESTRUCTION)) == []
+    assert [f"is that of {lot.ucr}" in each for each in office.dead.values()] == [True]
+
+
 def test_a_container_of_the_declaration_links_a_file_in_advance(connect):
     lot = ChineseLot(containers=[c.BOX], is_shipped=False)
     container = f"<cacdo:ContainerListDetails><cacdo:ContainerDetails><casdo:ContainerId>{c.BOX}</casdo:ContainerId>"

@@ -74,7 +74,16 @@ def test_a_mistyped_number_reaches_no_strangers_goods(lot_of):
     stranger = ChineseLot(post=lot.post, serial=2)
     refused = record(lot.file(procedure=DESTRUCTION, cites=stranger.number))
     assert (refused.exit_code, "none of its plates" in refused.output, stranger.imports()) == (1, True, [])
-    assert record(lot.file(cites=stranger.number), "--ucr", lot.ucr).exit_code == 0
+    assert "cites another export" in record(lot.file(cites=stranger.number), "--ucr", lot.ucr).output
+    assert lot.imports() == [("declared", None)]
+
+
+def test_a_mistyped_import_number_reaches_no_strangers_goods_either(lot_of):
+    lot = lot_of(1)
+    record(lot.file())
+    inbound("release", NUMBER)
+    refused = record(ChineseLot(post=lot.post, serial=2).file(procedure=DESTRUCTION), "--amend")
+    assert (refused.exit_code, f"is that of {lot.ucr}" in refused.output, lot.verdicts()) == (1, True, ["yes"])
 
 
 def test_an_unknown_procedure_is_settled_by_the_operators_table(lot_of, tmp_path):
