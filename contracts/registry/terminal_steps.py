@@ -29,7 +29,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 
 STEPS = ("weigh_in", "load", "seal", "reach_border", "offer", "accept", "arrive", "weigh_out", "control")
-_OF_CUSTOMS = frozenset(("offer", "accept", "control"))
+CUSTOMS_STEPS = frozenset(("offer", "accept", "control"))
 
 
 class Standing(IntEnum):
@@ -57,6 +57,6 @@ def standing_of(working: WorkingSet, participant_id: str) -> Standing:
     participant = load_participant(working, participant_id)
     if participant is None or TERMINAL not in participant.roles or OFFICER in participant.roles:
         return Standing.CUSTOMS  # besides terminals, only authorities report readings
-    if not _OF_CUSTOMS.isdisjoint(participant.steps):
+    if not CUSTOMS_STEPS.isdisjoint(participant.steps):
         return Standing.CUSTOMS
     return Standing.UNRESTRICTED if is_unrestricted(working, participant) else Standing.YARD

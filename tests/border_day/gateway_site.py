@@ -16,7 +16,7 @@ from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.files.storage import threads
 from comity._api.gateway.routes.records import alarm_holds
-from comity._nodes.cli.bridges import alarms
+from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
 from tests.api.gateway.local_post_support import local_post
 from tests.border_day.outage import PassGate, PassLedger, PassLink
@@ -149,7 +149,8 @@ class Site:
         with ExitStack() as stack:
             session = Session(stack.enter_context(self.gateway.client()), officer, None, as_json=False)
             clock = SimpleNamespace(sleep=lambda _: self.wait(1), time=self._now_s, time_ns=self._now_ns)
-            stack.enter_context(mock.patch.object(alarms, "open_session", return_value=nullcontext(session)))
+            for module in (alarms, outage):
+                stack.enter_context(mock.patch.object(module, "open_session", return_value=nullcontext(session)))
             stack.enter_context(mock.patch.object(alarms, "time", clock))
             stack.enter_context(mock.patch.object(Session, "send", self._sign))
             return run_command("bridge", *words, status=status)

@@ -14,7 +14,7 @@ from comity._api.protocol.lanes import alarm_hold_id
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, box
+from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, WHY, box
 from tests.contracts.escort.v8 import customs_support
 
 SPARE = "KZ/905TRK16"
@@ -73,6 +73,90 @@ def test_confirming_the_finding_or_resuming_opens_no_barrier_and_lifting_the_hol
     site.gateway.set_hold(mrn, False)
     site.wait()
     assert (site.held_names(), site.passes(site.second, mrn)) == (set(), True)
+
+
+@pytest.mark.parametrize("is_closed_without_truck", [False, True])
+@pytest.mark.parametrize("event", ["answer", "resume"])
+def test_confirming_the_finding_holds_a_truck_that_no_closure_has_named(site, event, is_closed_without_truck):
+    mrn = trip(site.ledger, "started")
+    closing = raise_alarm(site, PLATE)
+    if is_closed_without_truck:
+        site.command(*closing, "--no-truck", status=0)
+    answer = {"findings": [1], "verdict": "confirmed", **WHY} if event == "answer" else {}
+    confirmation = site.gateway.submit(site.gateway.sign(event, mrn, **answer))
+    site.wait()
+    assert (site.ledger.open(mrn), site.passes(site.second, mrn)) == ([], False)
+    site.gateway.set_hold(mrn, False)
+    site.gateway.submit(confirmation)
+    site.wait()
+    assert site.passes(site.second, mrn)
+
+
+def test_a_tractor_that_the_lane_had_stored_does_not_stand_in_for_the_truck(site):
+    mrn = trip(site.ledger, "started")
+    site.wait()
+    site.first.link.is_down = True
+    change_tractor(site, mrn)
+    site.wait(600)
+    site.command(*raise_alarm(site, is_cut_off=True), "--truck", mrn, status=0)
+    site.wait(1)
+    reconnect(site)
+    assert site.held_names() >= {SPARE, TRAILER, mrn}
+
+
+def test_freeing_the_tractor_on_the_lanes_machine_still_passes_the_trailer_on(site):
+    mrn = trip(site.ledger, "started")
+    site.command(*raise_alarm(site, is_cut_off=True), "--truck", PLATE, status=0)
+    site.wait(1)
+    site.command("lift", PLATE, site.first.file, status=0)
+    site.wait(1)
+    change_tractor(site, mrn)
+    reconnect(site)
+    assert site.held_names() >= {TRAILER, mrn}
+
+
+def test_a_hold_is_passed_on_while_the_validators_do_not_answer_and_is_extended_later(site):
+    customs_support.lane(site.ledger, site.first.who, "reach_border", "offer")
+    mrn = trip(site.ledger, "sealed")
+    site.command(*raise_alarm(site, is_cut_off=True), "--truck", PLATE, "--unexpected", status=0)
+    site.wait(1)
+    with mock.patch.object(alarm_holds, "_trucks_meant", side_effect=TimeoutError):
+        reconnect(site)
+    assert site.held_names() == {PLATE}
+    site.wait()
+    assert site.held_names() == {PLATE, TRAILER, mrn}
+
+
+def test_lifting_the_hold_on_a_finished_trip_leaves_its_vehicle_held(site):
+    earlier = trip(site.ledger, "started")
+    site.command(*raise_alarm(site), "--truck", TRAILER, status=0)
+    site.wait()
+    site.answer_findings(earlier, "misread")
+    site.ledger.on(earlier, "discharged")
+    site.gateway.set_hold(earlier, False)
+    assert site.held_names() == {PLATE, TRAILER}
+
+
+@pytest.mark.parametrize("is_cut_off", [False, True])
+def test_a_plate_without_a_trip_is_freed_at_the_gateway(site, is_cut_off):
+    site.command(*raise_alarm(site, is_cut_off=is_cut_off), "--truck", SPARE, "--unexpected", status=0)
+    site.wait(1)
+    reconnect(site)
+    site.command("lift", SPARE, *GATEWAY, status=0)
+    site.wait()
+    assert (site.held_names(), [lane.lane.core.state.holds for lane in site.lanes]) == (set(), [{}, {}])
+
+
+def test_one_press_lifts_the_holds_of_many_alarms(site):
+    mrn = trip(site.ledger, "started")
+    for _ in range(6):
+        site.command(*raise_alarm(site, ""), "--truck", PLATE, status=0)
+        site.wait(10)
+    site.answer_findings(mrn, "misread")
+    site.drive_in(site.second, mrn)
+    assert not site.opens(site.second)
+    site.press(site.second, "release")
+    assert site.held_names() == set()
 
 
 def test_freeing_the_tractor_frees_no_trailer(site):
@@ -237,6 +321,16 @@ def test_only_a_customs_lanes_hold_for_an_alarm_reaches_the_other_lanes(site, st
     hold = reported_hold(PLATE, **({"closure": {"id": "1", "since_ms": 1}} if closure else {}))
     site.gateway.ask("lanes/status", terminal, "PUT", json=status_of(mrn) | {"other_holds": [hold]})
     assert site.passes(site.second, mrn) != is_taken
+
+
+def test_a_yard_that_was_enrolled_without_steps_holds_no_truck_elsewhere(site):
+    terminal = site.ledger.enrol("kz/lane/third", "terminal")
+    status = status_of(site.sister) | {
+        "step": "load",
+        "other_holds": [reported_hold(PLATE, closure={"id": "1", "since_ms": 1})],
+    }
+    site.gateway.ask("lanes/status", terminal, "PUT", json=status)
+    assert site.held_names() == set()
 
 
 def test_a_lane_cannot_choose_the_id_or_the_author_of_a_hold_or_use_up_the_officers_room(site, monkeypatch):

@@ -489,4 +489,6 @@ def principal_of(participant: Participant, kid: bytes) -> Principal:
     since_ms = 0 if key is None else key.valid_from_ms
     kinds = participant.document_kinds if AGENCY in roles else ()
     groups = frozenset(agency_group(participant.authority, kind) for kind in kinds)
-    return Principal(participant.id, participant.authority, roles, sees_all, kid, since_ms, groups)
+    return Principal(
+        participant.id, participant.authority, roles, sees_all, kid, since_ms, groups, tuple(participant.steps)
+    )

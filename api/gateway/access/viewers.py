@@ -29,6 +29,7 @@ class Principal:
     kid: bytes
     since_ms: int = 0
     groups: frozenset[str] = frozenset()  # names that a record may list instead of the caller's id
+    steps: tuple[str, ...] = ()  # for which a terminal is enrolled
 
     def has_key_newer_than(self, time_ms: int) -> bool:
         """Return whether the caller is a truck or electronic seal whose key became valid after `time_ms`."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Self
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import BaseModel, ConfigDict, Field, model_validator
 
 from comity._api.gateway.models.records import Model
 from comity._api.protocol.lanes import (
@@ -150,16 +150,23 @@ class LiveLanes(Model):
 class OrderRequest(BaseModel):
     model_config = ConfigDict(extra="forbid")
 
-    terminal: Name
-    lane: Name
-    visit: Number
+    terminal: Name = ""
+    lane: Name = ""
+    visit: Number = 0
     movement: Mrn = ""
     order: Order
-    truck: Text = Field("", description="With `close_alarm`: the plate or MRN of the truck to hold, as it was typed.")
+    truck: Text = Field("", description="The plate or MRN to hold with `close_alarm`, or to free with `release`.")
     unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
     harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
     reason: Annotated[str, Field(max_length=MAX_REASON_CHARS)] = Field("", description="For the lane's log.")
     dry_run: bool = Field(False, description="With `close_alarm`: only say what it would do.")
+
+    @model_validator(mode="after")
+    def _names_its_visit(self) -> Self:
+        lifts_by_name = self.order == "release" and self.truck
+        if not lifts_by_name and not self.model_fields_set.issuperset(("terminal", "lane", "visit")):
+            raise ValueError("expected terminal, lane and visit")
+        return self
 
 
 class AlarmTrip(Model):

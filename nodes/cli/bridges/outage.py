@@ -11,8 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, using_data
+from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.offline import stop
+from comity._nodes.cli.session import open_session
 from comity._nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
@@ -81,17 +84,27 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
 
 @click.command()
 @_truck
-@_files
-def lift(truck: str, files: tuple[Path, ...]) -> None:
+@click.argument("files", nargs=-1, type=_FILE)
+@gateway_option(required=False)
+@signer_options
+def lift(
+    truck: str, files: tuple[Path, ...], gateway: str | None, participant_id: str | None, key: KeyLocation | None
+) -> None:
     """Lift the stop of TRUCK at the lanes in FILES. They then judge it like any other truck.
 
     If none of them has such a stop, they ignore their side's holds on TRUCK instead. That is for an outage.
+
+    Without FILES, an officer lifts at the gateway the holds of alarms on that plate, container or MRN alone. That is
+    for a name without a trip, such as a mistyped one.
 
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
     """
     from comity._api.bridge.lane.shell.stops import Stops
 
     identifier = _identifier(truck)
+    if not files:
+        _lift_at_gateway(identifier, gateway, participant_id, key)
+        return
     lanes = [*map(local_lane, files)]
     had_stop = had_hold = False
     for config in lanes:
@@ -110,9 +123,17 @@ def lift(truck: str, files: tuple[Path, ...]) -> None:
                     click.echo(f"lane {config.rules.name}: keeps the hold of {hold.by}")
                 else:
                     Stops(config.data).lift_hold(hold_id)
-                    click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it in the console too")
+                    click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it at the gateway too")
     if not (had_stop or had_hold):
         stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
+
+
+def _lift_at_gateway(name: str, gateway: str | None, participant_id: str | None, key: KeyLocation | None) -> None:
+    if gateway is None:
+        raise click.UsageError("give the lanes' FILES, or --gateway")
+    with open_session(gateway, participant_id, key, as_json=False) as session:
+        session.client._order_lane({"order": "release", "truck": name})
+    click.echo(f"no alarm holds {name} any more")
 
 
 def _holds(config: LaneConfig) -> dict[str, Hold]:

@@ -21,11 +21,8 @@ def is_mrn(name: str) -> bool:
 
 
 def holds_for(closed: ClosedAlarm, names: Sequence[str], by: str, now_ms: int) -> dict[str, Hold]:
-    """Return a hold for each name of a truck. The gateways work out the rest of the truck from the first."""
-    return {
-        alarm_hold_id(closed.id, name): Hold((name,), by, now_ms, alarm=closed if name == names[0] else None)
-        for name in names
-    }
+    """Return a hold for each name of a truck. All are passed on, since any of them may be out of date or get lifted."""
+    return {alarm_hold_id(closed.id, name): Hold((name,), by, now_ms, alarm=closed) for name in names}
 
 
 def close(lane: LaneContext, order: OfficersOrder) -> bool:
@@ -47,7 +44,7 @@ def close(lane: LaneContext, order: OfficersOrder) -> bool:
 def report_further_trips(lane: LaneContext, news: SideHolds) -> None:
     """Give the finding to each trip that a gateway has just added to this lane's hold. Call it before `take_holds`."""
     state = lane.state
-    closures = [hold.alarm for hold in state.holds.values() if hold.alarm]
+    closures = [*dict.fromkeys(hold.alarm for hold in state.holds.values() if hold.alarm)]
     for hold_id in sorted(news.holds.keys() - {*state.holds, *state.lifted_holds}) if closures else ():
         for mrn in filter(is_mrn, news.holds[hold_id].names):
             for closed in closures:

@@ -10,11 +10,13 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
+import structlog
+
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
-from comity._api.gateway.models.lanes import OrderRequest, ReportedHold
+from comity._api.gateway.models.lanes import LaneClosure, OrderRequest, ReportedHold
 from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
@@ -28,12 +30,14 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.queries.endings import has_ended
-from comity._contracts.registry.terminal_steps import Standing, standing_of
+from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS, Standing, standing_of
 
 # A lane must get its answer even if the validators give none.
 _TAKE_OVER_TIMEOUT_S: Final = 3.0
 # Lanes must not use up the room that officers need.
 _ROOM_FOR_LANES: Final = MAX_HOLDS // 2
+
+log = structlog.get_logger("comity.api.gateway.alarm_holds")
 
 
 class Truck(NamedTuple):
@@ -159,7 +163,7 @@ def _trip_row(trip: Movement) -> dict[str, Any]:
 # ---- a lane that was cut off
 
 
-async def take_over_holds(gateway: Gateway, lane: Principal, reported: Sequence[ReportedHold]) -> bool:
+async def take_over_holds(gateway: Gateway, lane: Principal, step: str, reported: Sequence[ReportedHold]) -> bool:
     """Hold at every lane the trucks of the alarms that were closed at a customs lane. Return whether any is new.
 
     The lane keeps a hold that cannot be taken over now, and reports it again.
@@ -167,19 +171,46 @@ async def take_over_holds(gateway: Gateway, lane: Principal, reported: Sequence[
     closures = [(hold.closure, hold.names[0]) for hold in reported if hold.closure and len(hold.names) == 1]
     if not closures:
         return False
-    holds = gateway.lane_board.holds
-    is_new = False
-    with suppress(Problem, StorageUnavailable, TimeoutError):
+    is_customs_lane = not CUSTOMS_STEPS.isdisjoint(lane.steps)
+    placed = []
+    try:
         async with asyncio.timeout(_TAKE_OVER_TIMEOUT_S):
-            if await evaluate(gateway, lambda working, _: standing_of(working, lane.id)) is Standing.YARD:
-                return False
-            for closure, name in closures:
-                stored = {hold.id for hold in await holds.known()}
-                if alarm_hold_id(closure.id, name) not in stored and len(stored) < _ROOM_FOR_LANES:
+            if not lane.steps and step in CUSTOMS_STEPS:
+                standing = await evaluate(gateway, lambda working, _: standing_of(working, lane.id))
+                is_customs_lane = standing is not Standing.YARD
+            for closure, name in closures if is_customs_lane else ():
+                if await _may_place(gateway, lane, closure.id, name):
                     names = await _names_to_take_over(gateway, name, closure.since_ms)
-                    await write_for_lanes(holds.place_for_alarm, closure.id, names, lane.id)
-                    is_new = True
-    return is_new
+                    await write_for_lanes(gateway.lane_board.holds.place_for_alarm, closure.id, names, lane.id)
+                    placed.append(name)
+    except (Problem, StorageUnavailable, TimeoutError) as error:
+        log.warning("alarm_hold_not_extended", terminal=lane.id, error=type(error).__name__)
+        placed += await _hold_as_reported(gateway, lane, closures) if is_customs_lane else []
+    return bool(placed)
+
+
+async def _hold_as_reported(
+    gateway: Gateway, lane: Principal, closures: Sequence[tuple[LaneClosure, str]]
+) -> list[str]:
+    """Hold the names without the ledger. They get other ids, so that the lane goes on asking for the whole truck."""
+    placed = []
+    with suppress(Problem, StorageUnavailable):
+        for closure, name in closures:
+            provisional_id = f"{closure.id} as reported"
+            if await _may_place(gateway, lane, provisional_id, name):
+                await write_for_lanes(gateway.lane_board.holds.place_for_alarm, provisional_id, [name], lane.id)
+                placed.append(name)
+    return placed
+
+
+async def _may_place(gateway: Gateway, lane: Principal, closure_id: str, name: str) -> bool:
+    """Return whether a lane's hold is new here, and there is room for it."""
+    stored = {hold.id for hold in await gateway.lane_board.holds.known()}
+    if alarm_hold_id(closure_id, name) in stored:
+        return False
+    if len(stored) >= _ROOM_FOR_LANES:
+        log.error("alarm_hold_refused", terminal=lane.id, error="too many trucks are held: lift some holds")
+    return len(stored) < _ROOM_FOR_LANES
 
 
 async def _names_to_take_over(gateway: Gateway, name: str, since_ms: int) -> list[str]:

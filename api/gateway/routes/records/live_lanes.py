@@ -28,13 +28,14 @@ from comity._api.gateway.routes.common import (
     read_model,
     require_own_role,
 )
+from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity._api.gateway.truck_holds import holds_naming, identifiers_of, names_of
-from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
+from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.record import Movement, load_movement
@@ -94,7 +95,8 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
     require_own_role(gateway, caller, TERMINAL)
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
     answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
-    if await take_over_holds(gateway, caller, [hold for hold in status.other_holds if hold.id not in answer["lifted"]]):
+    unknown_here = [hold for hold in status.other_holds if hold.id not in answer["lifted"]]
+    if await take_over_holds(gateway, caller, status.step, unknown_here):
         # The truck may stand in this very lane, behind another tractor.
         answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
     return json_response(answer, 200, NO_STORE)
@@ -128,7 +130,7 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
     description=(
         "For officers of this gateway's authority. The lane's `results` then say whether it was carried out. "
         "`close_alarm` holds the `truck` at once, at every lane of this side. It takes a `movement` as a confirmed "
-        "`truck`."
+        "`truck`. `release` with a `truck` needs no lane, and lifts the holds of alarms on exactly that name."
     ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
@@ -142,11 +144,23 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
         order["reason"] = given.reason
     if given.order == "close_alarm":
         return json_response(await close_alarm(gateway, given, order), 200, NO_STORE)
-    if given.truck or given.unexpected or given.harmless or given.dry_run:
+    if given.unexpected or given.harmless or given.dry_run or (given.truck and given.order != "release"):
         raise Problem("bad_request", "truck, unexpected, harmless and dry_run: expected only with close_alarm")
+    if given.truck:
+        return json_response(await _lift_by_name(gateway, caller, given.truck), 200, NO_STORE)
     names = await _names_on_record(gateway, given.movement) if given.order == "release" and given.movement else []
     order_id = await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names)
     return json_response({"id": order_id}, 200, NO_STORE)
+
+
+async def _lift_by_name(gateway: Gateway, officer: Principal, name: str) -> dict[str, Any]:
+    """Lift the holds of alarms on a name that may have no trip and be in no lane, such as a mistyped plate."""
+    holds = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, [name])
+    of_alarms = [hold.lifting_id for hold in holds if is_alarm_hold(hold.id)]
+    if not of_alarms:
+        raise Problem("not_found", f"no alarm holds {name!r:.60}")
+    await write_for_lanes(gateway.lane_board.holds.lift, of_alarms, officer.id)
+    return {"id": ""}
 
 
 async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
@@ -186,7 +200,7 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     if wanted.held:
         await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id)
     else:
-        placed = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, identifiers_of(record))
+        placed = holds_on((await read_for_lanes(gateway.lane_board.hold_overview)).holds, record)
         await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 
