@@ -23,6 +23,7 @@ from comity._api.documents.attachments.kinds import ENVELOPE, GOODS, references_
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.gateway.access.access import CACHE_TTL_S, AccessControl, Principal
 from comity._api.gateway.access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
+from comity._api.gateway.alarm_findings import AlarmFindings
 from comity._api.gateway.backup_times import export_backup_times
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.cache.proofs import ProofCache
@@ -156,6 +157,7 @@ class Gateway:
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
         self.submit = SignedHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
+        self._alarm_findings = AlarmFindings(config.authority, self.lane_board.holds, pool, access)
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
@@ -255,7 +257,7 @@ class Gateway:
 
     async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the statement may be forwarded: right ledger, files present, codes listed, capacity
-        free.
+        free, and the truck held if it confirms an alarm.
         """
         # An old entry whose random cti looks bound still gets its receipt.
         if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
@@ -264,6 +266,7 @@ class Gateway:
         await self.listing.require(signed)
         if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:
             raise Problem("overloaded", "too many statements are waiting for their answer", retry_after_ms=1_000)
+        await self._alarm_findings.hold_before_forwarding(signed.raw)
 
     def _only_reserve_in_flight(self) -> bool:
         """Return whether the remaining capacity for in-flight statements is reserved for customs."""

@@ -212,9 +212,7 @@ class LaneBoard:
             shown = holds_naming(holds, [*known_as, *on_record, *seen])
             shown += [hold for hold in holds if not hold.movement and not is_alarm_hold(hold.id)]
             known = {hold.id for hold in holds}
-            # A card lists only so many, and each alarm leaves several.
-            meant = {*listed, *(hold.id for hold in holds_naming(holds, on_record) if is_alarm_hold(hold.id))}
-            hold_ids = [hold.lifting_id for hold in holds if hold.id in meant and hold in shown]
+            hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and hold in shown]
             hold_ids += [hold_id for hold_id in listed if hold_id not in known]
             self.holds.lift(hold_ids, order["by"])
 

@@ -42,3 +42,7 @@ def is_alarm_hold(hold_id: str) -> bool:
 def alarm_finding(source: str) -> str:
     """Return how a lane words the finding for an alarm of this system."""
     return f"alarm of {source}"
+
+
+def is_alarm_finding(seen: object) -> bool:
+    return isinstance(seen, str) and seen.startswith(alarm_finding(""))

@@ -2,6 +2,7 @@
 
 import errno
 import os
+from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -9,7 +10,9 @@ import pytest
 from comity._api.bridge.lane.core import reports
 from comity._api.bridge.lane.shell import state_file
 from comity._api.gateway import truck_holds
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.routes.records import alarm_holds
+from comity._api.gateway.truck_holds import TruckHolds
 from comity._api.protocol.lanes import alarm_hold_id
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
@@ -92,6 +95,54 @@ def test_confirming_the_finding_holds_a_truck_that_no_closure_has_named(site, ev
     assert site.passes(site.second, mrn)
 
 
+def confirmation_for_truck_in_lane(site):
+    mrn = trip(site.ledger, "started")
+    raise_alarm(site, PLATE)
+    site.drive_in(site.second, mrn)
+    assert not site.opens(site.second)
+    return mrn, site.gateway.sign("answer", mrn, findings=[1], verdict="confirmed", **WHY)
+
+
+def test_a_lane_that_sees_the_confirmation_before_its_next_report_keeps_the_truck(site):
+    _, confirmation = confirmation_for_truck_in_lane(site)
+    site.gateway.submit(confirmation)
+    site.ledger.now_ms += 2_000
+    with mock.patch.object(site.second, "run_once", site.second.work):
+        assert not site.run(site.second)
+
+
+def test_a_finding_stays_open_if_its_hold_cannot_be_stored(site):
+    mrn, confirmation = confirmation_for_truck_in_lane(site)
+    failing = mock.patch.object(TruckHolds, "place_for_alarm", side_effect=StorageUnavailable("notices", "full"))
+    with failing, pytest.raises(AssertionError, match="storage-unavailable"):
+        site.gateway.submit(confirmation)
+    assert (site.ledger.open(mrn), site.opens(site.second)) == (["reported"], False)
+
+
+def test_discharging_a_truck_that_has_turned_back_holds_it_on_its_next_trip(site):
+    mrn = trip(site.ledger, "started")
+    raise_alarm(site, PLATE)
+    site.ledger.do("turn_back", KZ, mrn, WHY)
+    site.gateway.submit(site.gateway.sign("discharge", mrn, **WHY))
+    assert not site.passes(site.second, trip(site.ledger, "started"))
+
+
+def test_repeating_a_confirmation_holds_no_new_tractor(site):
+    mrn, confirmation = confirmation_for_truck_in_lane(site)
+    site.gateway.submit(confirmation)
+    site.gateway.set_hold(mrn, False)
+    change_tractor(site, mrn)
+    site.gateway.submit(confirmation)
+    assert site.held_names() == set()
+
+
+def test_a_forged_confirmation_holds_nobody(site):
+    _, confirmation = confirmation_for_truck_in_lane(site)
+    # The ledger of this test checks no signatures.
+    site.gateway.submit(SimpleNamespace(raw=confirmation.raw[:-8] + bytes(8)))
+    assert site.held_names() == set()
+
+
 def test_a_tractor_that_the_lane_had_stored_does_not_stand_in_for_the_truck(site):
     mrn = trip(site.ledger, "started")
     site.wait()
@@ -147,16 +198,17 @@ def test_a_plate_without_a_trip_is_freed_at_the_gateway(site, is_cut_off):
     assert (site.held_names(), [lane.lane.core.state.holds for lane in site.lanes]) == (set(), [{}, {}])
 
 
-def test_one_press_lifts_the_holds_of_many_alarms(site):
+def test_a_second_press_lifts_the_holds_for_which_the_card_had_no_room(site):
     mrn = trip(site.ledger, "started")
     for _ in range(6):
         site.command(*raise_alarm(site, ""), "--truck", PLATE, status=0)
         site.wait(10)
     site.answer_findings(mrn, "misread")
     site.drive_in(site.second, mrn)
-    assert not site.opens(site.second)
-    site.press(site.second, "release")
-    assert site.held_names() == set()
+    for _ in range(2):
+        assert not site.opens(site.second)
+        site.press(site.second, "release")
+    assert (site.held_names(), site.opens(site.second)) == (set(), True)
 
 
 def test_freeing_the_tractor_frees_no_trailer(site):

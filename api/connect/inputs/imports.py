@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from comity._api.connect.config import Input
@@ -11,11 +12,18 @@ from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.inputs.decision_subjects import with_subject
 from comity._api.connect.inputs.identity import Identity
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
-from comity._api.documents.inbound.citations import CITED_COUNTRY, CitationError, check_citation, cited_export
+from comity._api.documents.inbound.citations import (
+    CITED_COUNTRY,
+    CitationError,
+    check_citation,
+    check_refusing_file,
+    cited_export,
+)
 from comity._api.documents.inbound.inputs import DeclarationFile, Group
 from comity._api.documents.inbound.procedure import (
     AMEND_ADVICE,
     Result,
+    cancellation_payload,
     is_direct_return,
     plan,
     plan_approved_refusal,
@@ -45,7 +53,7 @@ class ImportPlanner:
         record: Declaration | None = self._records.get(key)
         if record is None:
             raise NotYetError(f"the ledger has no record {key}", key)
-        if group.declaration is not None and group.declaration.citation.numbers:
+        if group.declaration is not None:
             self._check_citation(group.declaration, record)
         recorded = self._recorded_import(linked.ucr, group.number)
         steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
@@ -84,6 +92,10 @@ class ImportPlanner:
         recorded = self._recorded_import(ucr, str(number)) if ucr else None
         return recorded is not None and is_direct_return(recorded)
 
+    def marked_cancellation(self, intent: Intent) -> Intent:
+        recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))
+        return replace(intent, payload=cancellation_payload(intent.payload, recorded))
+
     def former_export(self, group: Group) -> str:
         """Return the export on which this number was cancelled, unless the files use it anew: that may be elsewhere."""
         ucr = self._links.cancelled_on(group.number)
@@ -117,7 +129,10 @@ class ImportPlanner:
 
     def _check_citation(self, file: DeclarationFile, record: Declaration) -> None:
         try:
-            check_citation(file.citation, declaration_view(record), self._export_with_number)
+            export = declaration_view(record)
+            check_citation(file.citation, export, self._export_with_number)
+            if file.procedure.kind in POSSIBLY_REFUSING:
+                check_refusing_file(file.citation, export, self._trucks_of)
         except CitationError as error:
             raise BadMessageError(str(error)) from error
 

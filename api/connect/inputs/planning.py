@@ -167,6 +167,8 @@ class Planner:
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
                 if step.kind in _AFTER_APPROVAL and self._imports.is_return(linked.ucr, unbound.payload.get("number")):
                     continue
+                if step.kind == _CANCEL_IMPORT:
+                    unbound = self._imports.marked_cancellation(unbound)
                 if "number" in values:
                     self._check_number(unbound, record, str(values["number"]), steps)
                 yield with_subject(

@@ -8,7 +8,8 @@ in the file must also be one of that export: a container of its declaration, or 
 trucks. A connector knows a truck once it has loaded, and of a lot only the latest 64 that have arrived.
 
 The import's own number is in `CustomsDeclarationIdDetails`. If that number is recorded for one export, and the file
-cites another, one of the two is wrong.
+cites another, one of the two is wrong. A file that may refuse goods must cite the export, or have a plate or a
+container of it, even if its own number is recorded.
 
 If the file does not fit, nothing is signed. While the export is unknown, or has goods still to load, the connector
 waits for it. In every other case an officer can check the file, and record it with
@@ -81,7 +82,7 @@ def cited_export(
     export = export_of(number)
     if export is None:
         raise CitationError(f"it cites the export {number}, which the ledger does not have", may_fit_later=True)
-    if any(_is_among(_comparable(each), citation.equipment) for each in _equipment_of(export, trucks_of)):
+    if _shares_equipment(citation, export, trucks_of):
         return str(export["ucr"])
     reason = f"it cites the export {number}, but none of its plates and containers is one of that export"
     if _has_goods_to_load(export):
@@ -91,11 +92,28 @@ def cited_export(
 
 def check_citation(citation: Citation, export: _View, export_of: Callable[[str], _View | None]) -> None:
     """Raise CitationError if a file that something else links to this export cites another one instead."""
-    if not set(citation.numbers).isdisjoint(export["numbers"].values()):
+    if _cites(citation, export):
         return
     for number in citation.numbers:
         if export_of(number) is not None:
             raise CitationError(f"it cites the export {number}, but its own number or id is that of {export['ucr']}")
+
+
+def check_refusing_file(citation: Citation, export: _View, trucks_of: Callable[[str], Iterable[_View]]) -> None:
+    """Raise CitationError if nothing but its own number, which can be mistyped, lets a file refuse these goods."""
+    if not _cites(citation, export) and not _shares_equipment(citation, export, trucks_of):
+        raise CitationError(
+            f"its procedure may refuse the goods of {export['ucr']}, but it neither cites that export nor has one of "
+            "its plates or containers"
+        )
+
+
+def _cites(citation: Citation, export: _View) -> bool:
+    return not set(citation.numbers).isdisjoint(export["numbers"].values())
+
+
+def _shares_equipment(citation: Citation, export: _View, trucks_of: Callable[[str], Iterable[_View]]) -> bool:
+    return any(_is_among(_comparable(each), citation.equipment) for each in _equipment_of(export, trucks_of))
 
 
 def _is_export_number(text: str) -> bool:

@@ -105,6 +105,8 @@ def lift(
     if not files:
         _lift_at_gateway(identifier, gateway, participant_id, key)
         return
+    if click.get_current_context().get_parameter_source("gateway") is click.core.ParameterSource.COMMANDLINE:
+        raise click.UsageError("give either the lanes' FILES or --gateway")
     lanes = [*map(local_lane, files)]
     had_stop = had_hold = False
     for config in lanes:

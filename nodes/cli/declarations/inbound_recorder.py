@@ -16,7 +16,13 @@ from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
-from comity._api.documents.inbound.citations import Citation, CitationError, check_citation, cited_export
+from comity._api.documents.inbound.citations import (
+    Citation,
+    CitationError,
+    check_citation,
+    check_refusing_file,
+    cited_export,
+)
 from comity._api.documents.inbound.figures import has_values, open_part, seal_figures
 from comity._api.documents.inbound.inputs import (
     DeclarationFile,
@@ -39,7 +45,7 @@ from comity._api.documents.inbound.versions import named_versions
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.freed_trucks import assigned_import, freed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
-from comity._contracts.declaration.import_procedures import REFUSAL
+from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
 from comity._contracts.kernel.outcome import Outcome
@@ -350,6 +356,8 @@ class Recorder:
         """Whoever names the export with --ucr has decided, and is only warned."""
         try:
             check_citation(file.citation, export, self._export_with_number)
+            if file.procedure.kind in POSSIBLY_REFUSING and not is_named:
+                check_refusing_file(file.citation, export, self._trucks_of)
         except CitationError as error:
             if not is_named:
                 raise _UnknownExportError(str(error)) from error

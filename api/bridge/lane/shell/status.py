@@ -95,9 +95,10 @@ def _order_of(sent: Mapping[str, Any]) -> OfficersOrder:
 def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
     """Have a lane ask all its gateways for holds, because an officer may have used any of them."""
 
-    async def refresh_holds() -> None:
-        due = [each for each in reporters if not each.is_current and not each.is_down_alone]
-        results = await asyncio.gather(*(reporter.refresh_holds() for reporter in due), return_exceptions=True)
+    async def refresh_holds(*, even_if_current: bool = False) -> None:
+        due = [each for each in reporters if (even_if_current or not each.is_current) and not each.is_down_alone]
+        reports = (reporter.refresh_holds(even_if_current=even_if_current) for reporter in due)
+        results = await asyncio.gather(*reports, return_exceptions=True)
         for error in filter(None, results):
             if not (isinstance(error, ClientError) and any(reporter.is_current for reporter in reporters)):
                 raise error
@@ -133,9 +134,9 @@ class StatusReporter:
         failed_ms = self._failed_ms
         return failed_ms is not None and any(peer.is_current and peer._reached_ms <= failed_ms for peer in self.peers)
 
-    async def refresh_holds(self) -> None:
+    async def refresh_holds(self, *, even_if_current: bool = False) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""
-        if not self.is_current:
+        if even_if_current or not self.is_current:
             try:
                 await self.report(self.status())
             except ProblemError as error:

@@ -34,7 +34,7 @@ from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
-from comity._api.gateway.truck_holds import holds_naming, identifiers_of, names_of
+from comity._api.gateway.truck_holds import identifiers_of, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
@@ -155,8 +155,8 @@ async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -
 
 async def _lift_by_name(gateway: Gateway, officer: Principal, name: str) -> dict[str, Any]:
     """Lift the holds of alarms on a name that may have no trip and be in no lane, such as a mistyped plate."""
-    holds = holds_naming((await read_for_lanes(gateway.lane_board.hold_overview)).holds, [name])
-    of_alarms = [hold.lifting_id for hold in holds if is_alarm_hold(hold.id)]
+    holds = (await read_for_lanes(gateway.lane_board.hold_overview)).holds
+    of_alarms = [hold.lifting_id for hold in holds if is_alarm_hold(hold.id) and name in hold.names]
     if not of_alarms:
         raise Problem("not_found", f"no alarm holds {name!r:.60}")
     await write_for_lanes(gateway.lane_board.holds.lift, of_alarms, officer.id)

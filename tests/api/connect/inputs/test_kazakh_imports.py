@@ -179,3 +179,34 @@ def test_a_list_that_frees_a_truck_is_logged(connect, caplog):
     assert "ends the refusal" not in caplog.text
     assert office.send(decision("assign", movements=lot.trucks[1:]) | {"subject": lot.ucr}) == ["assign_import"]
     assert f"ends the refusal of {lot.trucks[0]}," in caplog.text
+
+
+@pytest.mark.parametrize("later", ["40", DESTRUCTION])
+def test_a_later_file_does_not_say_what_an_approved_unknown_procedure_was(connect, later):
+    lot = ChineseLot()
+    office = connect(lot)
+    office.send(lot.file(procedure="96"))
+    office.send(decision("release"))
+    assert office.send(lot.file(procedure=later)) == []
+    assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["cancel_import"])
+
+
+@pytest.mark.parametrize("cites", ["", "940520260000000009"])
+def test_a_destruction_with_a_strangers_import_number_signs_nothing(connect, cites):
+    lot = ChineseLot()
+    other = ChineseLot(post=lot.post, serial=2)
+    office = connect(lot)
+    office.send(lot.file())
+    assert office.send(other.file(procedure=DESTRUCTION, cites=cites)) == []
+    office.send(decision("release"))
+    assert lot.verdicts() == ["yes"]
+
+
+def test_cancelling_the_destruction_of_released_goods_is_not_taken_for_a_typing_error(connect):
+    lot = ChineseLot()
+    office = connect(lot)
+    for serial, changes in ((1, {}), (2, {"procedure": DESTRUCTION, "previous": "40"})):
+        office.send(lot.file(serial, **changes))
+        office.send(decision("release", serial))
+    assert office.send(decision("cancel", 2, reason="pests")) == ["cancel_import"]
+    assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["assign_import"])

@@ -94,8 +94,24 @@ def test_an_unknown_procedure_is_settled_by_the_operators_table(lot_of, tmp_path
     (tmp_path / "tables").mkdir()
     (tmp_path / "tables/eaeu-procedures.csv").write_text("Code;Standard\n0;none\n96;release\n")
     record(lot.file(procedure="96"), "--tables", "tables", "--amend")
-    assert record(lot.file(procedure="96", mass_kg=17_990), "--amend").exit_code == 0
+    assert record(lot.file(procedure="96")).exit_code == 0
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes"], [])
+
+
+def test_an_unknown_procedure_that_replaces_a_release_is_no_release(lot_of):
+    lot = lot_of(1)
+    record(lot.file())
+    inbound("release", NUMBER)
+    assert record(lot.file(procedure="96", mass_kg=17_000), "--amend").exit_code == 0
+    assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["cancel_import"])
+
+
+def test_a_mistyped_number_of_the_import_destroys_no_strangers_goods(lot_of):
+    lot = lot_of(1)
+    inbound("release", NUMBER, "--ucr", lot.ucr)
+    refused = record(ChineseLot(post=lot.post, serial=2).file(procedure=DESTRUCTION, cites=""))
+    assert "neither cites that export" in refused.output
+    assert lot.verdicts() == ["yes"]
 
 
 def test_items_with_another_procedure_than_the_header_are_not_taken_for_a_release(lot_of):
