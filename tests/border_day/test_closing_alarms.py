@@ -95,6 +95,22 @@ def test_confirming_the_finding_holds_a_truck_that_no_closure_has_named(site, ev
     assert site.passes(site.second, mrn)
 
 
+def test_an_alarm_is_on_record_before_its_truck_can_start(site):
+    mrn = trip(site.ledger, "sealed")
+    raise_alarm(site, PLATE)
+    assert site.ledger.open(mrn) == ["reported"]
+
+
+def test_a_settled_alarm_suspects_no_similar_plate_once_its_own_trip_has_ended(site):
+    mrn = trip(site.ledger, "started")
+    site.command(*raise_alarm(site, PLATE), "--truck", PLATE, "--harmless", *REASON, status=0)
+    site.wait()
+    site.ledger.on(mrn, "discharged")
+    neighbour = trip(site.ledger, "started", vehicle=NEAR, trailer=None)
+    site.wait(60, 60, 60)
+    assert site.passes(site.first, neighbour)
+
+
 def confirmation_for_truck_in_lane(site):
     mrn = trip(site.ledger, "started")
     raise_alarm(site, PLATE)

@@ -70,6 +70,7 @@ from comity._contracts.escort.record import (
     ARRIVED,
     DISPUTED,
     HELD,
+    SEALED,
     Movement,
     active_terminal_authorities,
     movement_authors,
@@ -455,6 +456,8 @@ def named_by_movement(movement: Movement) -> Viewers:
     """Return the viewers that the record itself names. Its declarants, who see it too, are in other records."""
     members, speakers = movement_members(movement), movement_authors(movement)
     terminals_of = active_terminal_authorities(movement) | _sides_that_may_weigh_again(movement)
+    if movement.state == SEALED:  # a lane must be able to record an alarm before the start lets the truck cross
+        terminals_of |= {movement.plan.departure}
     if movement.timeline is not None and (clearances := movement.timeline.supplement.additions.clearances):
         speakers |= {each.lane for each in clearances}
         if movement.timeline.milestone == ARRIVED:  # any lane may weigh it out

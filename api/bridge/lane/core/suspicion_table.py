@@ -53,6 +53,7 @@ class Suspicion:
     heard_during: str = ""  # the visit or movement that it stops if its plate fits no open movement
     claimed_by: tuple[str, ...] = ()  # the movements that have got their own from this one
     named: tuple[str, ...] = ()  # the movements that have got their own from the closure, and need no second
+    has_fitted: bool = False  # its plate was that of an open movement, so it is no misreading once that has closed
     looked_up_ms: int = 0
     unrecorded_ms: int = 0  # since when the lane knows that it is on no record
 

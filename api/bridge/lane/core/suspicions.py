@@ -35,6 +35,7 @@ from comity._api.bridge.lane.core.answer_subjects import (
     possible_visits,
 )
 from comity._api.bridge.lane.core.context import LaneContext
+from comity._api.bridge.lane.core.plates import Relation, fitting
 from comity._api.bridge.lane.core.readings import ALARM, YES
 from comity._api.bridge.lane.core.suspicion_table import ON_MOVEMENT, Event, Stage, Suspicion
 from comity._api.bridge.lane.core.visit import READING, Visit
@@ -116,6 +117,8 @@ def claim(lane: LaneContext, suspicion: Suspicion, mrn: str) -> None:
     """Give a movement its own suspicion. The original stays for a while, because it may be about another truck."""
     if suspicion.heard_during == EMPTY_LANE:  # this movement may close before the next truck comes
         suspicion.heard_during = ""
+    if suspicion.stage is Stage.PLATE and fitting(suspicion.subject.removeprefix(READING), lane.in_use.plates):
+        suspicion.has_fitted = True
     if mrn not in suspicion.claimed_by:
         suspicion.claimed_by += (mrn,)
         _pass_on(lane, suspicion, mrn)
@@ -141,6 +144,8 @@ def claim_for(lane: LaneContext, visit: Visit) -> None:
 
 
 def _claim_if_concerned(lane: LaneContext, suspicion: Suspicion, visit: Visit, *, is_present: bool) -> None:
+    if suspicion.has_fitted and lane.concerns(suspicion.subject, visit) < Relation.LIKELY:
+        return
     plates = plates_named(lane, suspicion.subject)
     if (suspicion.stage is Stage.PLATE and visit.vehicle in plates) or lane.concerns(suspicion.subject, visit):
         claim(lane, suspicion, visit.movement)

@@ -429,7 +429,7 @@ async def test_a_terminal_sees_the_movements_that_wait_for_its_side_and_no_other
     offer = ("escort.offer", "kz/terminal/gate-1", MRNS[0])
     for side, who in GATES.items():
         terminal = await _asks(asking, who)
-        sees = side in SEEN_BY[state].split()
+        sees = side in SEEN_BY[state].split() or (side, state) == ("kz", "sealed")  # for an alarm's finding
         assert await asking.access.may_see_movement(terminal, MRNS[0]) is sees
         assert await asking.access.may_see_record(terminal, "escort", MRNS[0]) is sees
         assert await asking.access.may_see_statement(terminal, *offer) is sees
