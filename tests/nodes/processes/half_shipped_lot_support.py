@@ -1,4 +1,4 @@
-"""A lot that is half shipped before an upgrade, with a refused import and a truck that both sides hold."""
+"""A lot that is half shipped before an upgrade, with a permit, a refused import and a truck that both sides hold."""
 
 import itertools
 
@@ -7,8 +7,11 @@ from comity.client import connect
 from comity.verify import verify
 from tests.contracts import corridor as c
 from tests.contracts.crossings import registrar_of
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY, Post, present
+from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, Post, grams, present
 from tests.contracts.lots.lot_support import Lot
+
+AGENCY = "kz/agency/plants"
+CERTIFICATE = "phytosanitary/KZ/1"
 
 
 class PostOnNetwork(Post):
@@ -19,18 +22,21 @@ class PostOnNetwork(Post):
         self._trust = network.authorities[0].policy.with_suffix(".trust")
         self._numbers = itertools.count(700_001)
         self._steps = {}
-        self._keys = {
+        self.keys = {
             f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
         }
         for name, (_, roles) in c.CAST.items():
-            if name in self._keys:  # the traffic has enrolled the systems
+            if name in self.keys:  # the traffic has enrolled the systems
                 continue
-            self._keys[name] = PrivateKey.generate(EDDSA)
-            enrolment = {"key": self._keys[name].public.cose_key, "roles": list(roles)}
-            self.do("registry.enrol", registrar_of(name), name, enrolment)
+            self._enrol(name, roles=list(roles))
+        self._enrol(AGENCY, roles=["agency"], document_kinds=["phytosanitary"])
+
+    def _enrol(self, name, **enrolment):
+        self.keys[name] = PrivateKey.generate(EDDSA)
+        self.do("registry.enrol", registrar_of(name), name, {"key": self.keys[name].public.cose_key, **enrolment})
 
     def _connect(self, who):
-        return connect(self._url, participant=who, key=self._keys[who], trust=self._trust)
+        return connect(self._url, participant=who, key=self.keys[who], trust=self._trust)
 
     def say(self, event, who, subject, payload=None):
         kind = event if "." in event else f"escort.{event}"
@@ -42,6 +48,19 @@ class PostOnNetwork(Post):
             return connection.client.movement(subject)["record"]["state"]
 
     do = say
+
+    def declare(self, tonnes):
+        covered = {"holders": [AGRO], "goods": [{"hs": MACHINES}], "mass_g": grams(150)}
+        self.do("document.issue", AGENCY, CERTIFICATE, {"number": "1", "partner": "cn-gacc", **covered})
+        self.do("document.recognise", CN_SYSTEM, CERTIFICATE)
+        return super().declare(tonnes, documents=[{"kind": "01207", "number": "1", "certificate": "phytosanitary"}])
+
+    def further_trip(self):
+        return self.trip(super().declare(), "started")
+
+    def used_g(self):
+        with self._connect(KZ) as connection:
+            return connection.document(CERTIFICATE).get().used
 
     def recognise(self, ucr):
         self.do("declaration.recognise", CN, ucr, c.decision(1, number=c.make_cn_number(int(ucr[-6:]))))
@@ -58,6 +77,7 @@ def ship_half(network, url):
     lot.trucks.append(lot.post.trip(lot.ucr, "at_border"))
     for officer in (KZ, CN):
         assert lot.post.say("incident", officer, lot.trucks[-1], {"code": "customs_hold"}) == "held"
+    assert lot.post.used_g() == grams(90)
     return lot
 
 
@@ -70,3 +90,4 @@ def ship_the_rest(lot):
     lot.trucks.append(post.trip(lot.ucr, "discharged"))
     lot.assign(2, 1)
     assert [post.verdict(mrn) for mrn in lot.trucks] == ["yes", "no", "yes", "yes"]
+    assert post.used_g() == grams(120)

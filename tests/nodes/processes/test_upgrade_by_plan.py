@@ -1,5 +1,6 @@
 """The real previous release is upgraded under traffic, one side first, by doing only what the plan prints."""
 
+import asyncio
 import json
 import re
 import shlex
@@ -18,6 +19,7 @@ from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.commands import run_command
 from tests.nodes.network import sources_in
 from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
+from tests.nodes.processes.open_alarm_support import AlarmLane
 from tests.nodes.releases_support import network_made_by, sources
 from tests.releases import RELEASES
 from tests.waiting import PATIENCE_S, wait_until
@@ -136,10 +138,7 @@ def try_too_early(border):
     china("withdraw", f"{CN}/early", "--reason", "too early")
 
 
-@pytest.mark.processes
-def test_both_sides_follow_the_plan_and_the_border_never_stops(border):
-    border.goes_on(STEPS_PER_PASS)
-    lot = ship_half(border.network, border.urls[KZ])
+def follow_both_plans(border):
     assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-gateway-1"]
     assert f"release {PREVIOUS}: {CN}-1, {CN}-2" in run_command("status", "--gateway", border.urls[KZ]).stdout
     if NEW_VERSIONS:
@@ -151,5 +150,16 @@ def test_both_sides_follow_the_plan_and_the_border_never_stops(border):
     border.goes_on(2 * STEPS_PER_PASS)
     listed = json.loads(run_command("governance", "list", "--gateway", border.urls[CN], "--json").stdout)
     assert {each["name"]: each["version"] for each in listed["contracts"]} == default_versions()
-    ship_the_rest(lot)
+
+
+@pytest.mark.processes
+async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp_path):
+    await asyncio.to_thread(border.goes_on, STEPS_PER_PASS)
+    lot = await asyncio.to_thread(ship_half, border.network, border.urls[KZ])
+    lane = AlarmLane(border.network, border.urls[KZ], lot.post.keys, tmp_path)
+    async with lane.alarming_under(border.earlier):
+        await asyncio.to_thread(follow_both_plans, border)
+    await asyncio.to_thread(ship_the_rest, lot)
+    source = await asyncio.to_thread(lot.post.further_trip)
+    assert (await lane.upgrade_and_close(source))["hold"]["alarm"]
     assert not any('"event": "halted"' in each.with_name("log.jsonl").read_text() for each in border.configs.values())
