@@ -105,17 +105,19 @@ def counted_procedures(figures: Iterable[Mapping[str, Any] | None]) -> tuple[str
     """Return the procedures whose figures add up to an export's imports, given the figures of those in force.
 
     Stored goods are declared on entry and again on release, and either may be unrecorded. So the larger total counts.
+    Goods that have only changed their procedure may enter a warehouse too, and were counted before.
     """
     masses = Counter[str]()
     for each in filter(None, figures):
         masses[procedure_in(each)] += sum(item_quantities(item).get(KILOGRAM, 0) for item in each["goods"])
-    counts_entries = STORAGE in masses and masses[STORAGE] >= masses[FROM_STORAGE]
+    has_entries = STORAGE in masses or (OTHER in masses and RELEASE in masses)
+    counts_entries = has_entries and masses[STORAGE] + masses[OTHER] >= masses[FROM_STORAGE]
     return (RELEASE, STORAGE) if counts_entries else RELEASING
 
 
 def counted_imports(record: Declaration) -> list[ImportDeclaration]:
     """Return the imports in which each of an export's goods counts once."""
     in_force = [each for each in record.imports if each.state != CANCELLED]
-    of_storage = (each.figures_payload() for each in in_force if procedure_of(each) in (STORAGE, FROM_STORAGE))
-    counted = counted_procedures(of_storage)
+    has_storage = any(procedure_of(each) in (STORAGE, FROM_STORAGE) for each in in_force)
+    counted = counted_procedures(each.figures_payload() for each in in_force) if has_storage else RELEASING
     return [each for each in in_force if procedure_of(each) in counted]

@@ -76,6 +76,12 @@ def comparison_report(
         for each in in_force
         if each not in current and procedure_in(each.figures) not in (STORAGE, FROM_STORAGE)
     ]
+    compared_codes = {code for each in figures for code in _six_digit_codes(each)}
+    gaps += [
+        UncomparedItem("all", "other_procedure", f"{each.number} is left out as stored goods, but has other codes")
+        for each in in_force
+        if procedure_in(each.figures) in (STORAGE, FROM_STORAGE) and _six_digit_codes(each.figures) - compared_codes
+    ]
     if not in_force:
         gaps.append(UncomparedItem("all", "no_import", "no import declaration is recorded"))
     if figures:
@@ -97,6 +103,10 @@ def comparison_report(
         "differences": differences,
         "not_compared": [asdict(each) for each in gaps],
     }
+
+
+def _six_digit_codes(figures: _Declared | None) -> set[str]:
+    return {item["hs"][:6] for item in (figures or {}).get("goods", ())}
 
 
 def _import_view(side: ImportSide) -> dict[str, str]:

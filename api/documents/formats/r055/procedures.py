@@ -15,8 +15,9 @@ procedure as a release.**
 | any other, none, or several in one file | An officer is asked. |
 
 The previous procedure of the items shows goods that were declared before, so that they count once. If it means
-something else for some items than for others, an officer is asked. Goods that leave a warehouse for a third country
-stay in the statistics as imported.
+something else for some items than for others, an officer is asked. Goods that are refused or re-exported from a
+warehouse stay in the statistics as imported. A certificate adds up all releases, so goods that are released both before
+and after a warehouse get a notice of too much mass.
 
 To record an unknown procedure, add it to [your copy of the table](#code-tables) as `release`, `storage` or `refusal`,
 and record the file again with `--amend`. An officer can also say what it means in the console.
@@ -57,13 +58,15 @@ def read_procedure(declaration: Declaration, report: Report, tables: CodeTables)
     meaning = _only_meaning(codes, table)
     previous = _only_meaning(previous_codes, table) if previous_codes else _NONE
     is_re_export = meaning == _RE_EXPORT
-    if is_re_export and declaration.destination_country:
+    # A broker may have left the country of the import in that field.
+    destination = "" if declaration.destination_country == declaration.country else declaration.destination_country
+    if is_re_export and destination:
         meaning = procedures.REFUSAL
     return NationalProcedure(
         kind=_PROCEDURES.get((meaning, previous), procedures.UNKNOWN),
         code=", ".join(sorted(codes)),
         is_re_export=is_re_export,
-        destination_country=declaration.destination_country,
+        destination_country=destination,
     )
 
 

@@ -1,14 +1,17 @@
 """`comity inbound` with a Kazakh broker's own files, and with lists that would free a truck."""
 
 import json
+import re
 from contextlib import nullcontext
 
 import pytest
 
+from comity._api.documents.inbound.comparison import ImportSide, comparison_report
 from comity._contracts.declaration.import_coverage import listed_trucks
+from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, brokers_file
+from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, brokers_file
 from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import KZ
 from tests.contracts.lots.chinese_lot_support import TOMATOES, ChineseLot, kazakh_number
@@ -183,3 +186,37 @@ def test_an_empty_list_asks_also_if_the_number_was_used_again(refused):
     inbound("assign", NUMBER, "--none", "--keep-refused")
     assert refused.verdicts() == ["no", "yes"]
     assert f"ends the refusal of {refused.trucks[0]}" in inbound("assign", NUMBER, "--none").output
+
+
+def approve(lot, *procedures):
+    for serial, (procedure, previous) in enumerate(procedures, 1):
+        record(lot.file(serial, procedure, **({"previous": previous} if previous else {})))
+        inbound("release", kazakh_number(serial))
+
+
+@pytest.mark.parametrize(
+    "procedures",
+    [[("53", ""), ("70", "53"), ("40", "70")], [("70", ""), ("53", "70"), ("70", "53"), ("40", "70")]],
+)
+def test_goods_that_are_released_before_and_after_a_warehouse_count_once(lot_of, procedures):
+    lot = lot_of(1)
+    approve(lot, *procedures)
+    assert [each.number for each in counted_imports(lot.post.declaration(lot.ucr))] == [NUMBER]
+
+
+def test_compare_says_when_other_goods_leave_the_warehouse(lot_of):
+    lot = lot_of(1)
+    approve(lot, ("70", ""))
+    link = {"cites": lot.number, "plate": lot.plates[0]}
+    record(brokers_file(kazakh_number(2), {"8471300000": 18_000}, "40", previous="70", **link))
+    export = lot.post.declaration(lot.ucr)
+    sides = [ImportSide(each.number, each.state, each.figures_payload()) for each in export.imports]
+    gaps = comparison_report(lot.ucr, 1, export.content.payload(), sides)["not_compared"]
+    assert [gap["reason"] for gap in gaps].count("other_procedure") == 1
+
+
+def test_a_re_export_to_the_importing_country_is_an_unknown_procedure(lot_of):
+    lot = lot_of(1)
+    file = lot.file(procedure=RE_EXPORT)
+    destination = re.compile(rb"(DestinationCountry.*?>)CN<", re.DOTALL)
+    assert "is not known" in record(destination.sub(rb"\1KZ<", file, 1)).output
