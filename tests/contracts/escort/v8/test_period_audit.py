@@ -25,9 +25,11 @@ def test_a_later_period_lists_the_truck_once(cause):
     p = Border(8, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     mrn, _ = p.trip(ucr, "discharged"), p.trip(p.declare(), "discharged")
-    cigarettes = {"number": c.make_cn_number(900), "figures": {"goods": [{"hs": "2402200000", "mass_g": 60_000_000}]}}
+    number = c.make_cn_number(900)
+    figures = {"goods": [{"hs": "1001990000", "mass_g": 30_000_000}]}
+    p.do("declaration.declare_import", CN, ucr, {"number": number, "figures": figures})
     causes = {
-        "import": ("declaration.declare_import", CN, ucr, cigarettes),
+        "import": ("declaration.cancel_import", CN, ucr, {"number": number, "reason": "sent back"}),
         "document": ("document.withdraw", PLANTS, certificate, {"reason": "pests"}),
     }
     assert listed(p, *causes[cause]) == [mrn]
