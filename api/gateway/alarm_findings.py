@@ -1,10 +1,11 @@
-"""Holds the truck of an alarm's finding before a statement can confirm that finding.
+"""Holds the truck of an alarm's finding when customs confirm that finding or end its trip.
 
-The alarm may still be open, or closed for another truck. Then only the finding stops this one, and confirming ends it.
+The alarm may still be open, or closed for another truck. Then only the finding stops this truck, and only on this trip.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from comity._api.gateway.access.access import AccessControl
@@ -21,10 +22,31 @@ from comity._contracts.escort.timeline import CONFIRMED
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import Statement, parse_statement, parse_statement_header, verify_statement
 
-# Those that can confirm findings. Without a verdict or a list of findings, they confirm all.
-_CONFIRMING_KINDS: Final = frozenset(
-    f"escort.{event}" for event in ("answer", "resume", "discharge", "rule", "give_up", "end")
+_CONFIRMING_EVENTS: Final = ("answer", "resume", "resolve")
+_ENDING_EVENTS: Final = (
+    "abort",
+    "discharge",
+    "end",
+    "forward",
+    "give_up",
+    "refuse_start",
+    "resolve_overdue",
+    "rule",
+    "send_back",
+    "take_back",
+    "turn_back",
+    "unload",
 )
+# After a statement of these kinds, an open finding may no longer stop its truck.
+RELEASING_KINDS: Final = frozenset(f"escort.{event}" for event in (*_CONFIRMING_EVENTS, *_ENDING_EVENTS))
+
+
+def _movement_keys(statement: Statement) -> list[str]:
+    """Return the keys of the subject and of a ruling's other movements. No contract has checked the payload yet."""
+    listed = statement.payload.get("also")
+    entries = listed if isinstance(listed, list | tuple) else ()
+    mrns = [statement.sub, *(entry.get("mrn") for entry in entries if isinstance(entry, Mapping))]
+    return [movement_key(mrn) for mrn in mrns if isinstance(mrn, str)]
 
 
 class AlarmFindings:
@@ -34,35 +56,34 @@ class AlarmFindings:
         self._pool = pool
         self._access = access
 
-    async def hold_before_forwarding(self, raw: bytes) -> None:
-        """Raise a Problem if the hold cannot be stored, so that the finding stays open."""
-        if parse_statement_header(raw)[1] not in _CONFIRMING_KINDS:
-            return
+    async def trips_released_by(self, raw: bytes) -> list[Movement]:
+        """Return the trips whose alarm's finding this statement would take out of force, or has."""
+        if parse_statement_header(raw)[1] not in RELEASING_KINDS:
+            return []
         try:
             statement = parse_statement(raw)
         except LedgerError:  # the validators reject it
-            return
-        key = movement_key(statement.sub)
-        stored = (await self._pool.records([key])).get(key)
-        if stored is None:
-            return
-        record = decode_movement(stored)
-        if self._would_confirm_alarm(statement, record) and await self._is_from_own_customs(statement):
-            try:
-                await write_for_lanes(
-                    self._holds.place_for_alarm, statement.id_hex, identifiers_of(record), statement.iss
-                )
-            except StorageUnavailable as error:
-                raise disk_problem(error) from error
+            return []
+        if statement.payload.get("verdict", CONFIRMED) != CONFIRMED or not await self._is_from_own_customs(statement):
+            return []
+        stored = await self._pool.records(_movement_keys(statement))
+        records = map(decode_movement, filter(None, stored.values()))
+        return [record for record in records if self._concerns_alarm(statement, record)]
 
-    def _would_confirm_alarm(self, statement: Statement, record: Movement) -> bool:
-        payload = statement.payload
-        if payload.get("verdict", CONFIRMED) != CONFIRMED or payload.get("result", "abandoned") != "abandoned":
-            return False
-        named = payload.get("findings")
+    async def hold(self, statement: Statement, trips: list[Movement]) -> None:
+        """Raise a Problem if the holds cannot be stored."""
+        names = [name for trip in trips for name in identifiers_of(trip)]
+        try:
+            await write_for_lanes(self._holds.place_for_alarm, statement.id_hex, names, statement.iss)
+        except StorageUnavailable as error:
+            raise disk_problem(error) from error
+
+    def _concerns_alarm(self, statement: Statement, record: Movement) -> bool:
+        named = statement.payload.get("findings")
         return any(
             finding.authority == self._authority and is_alarm_finding(finding.seen)
-            for finding in timeline_of(record).open_findings()
+            for finding in timeline_of(record).findings
+            if not finding.verdict or finding.answer_statement == statement.id
             if not isinstance(named, list | tuple) or finding.number in named
         )
 

@@ -156,8 +156,8 @@ class Gateway:
         )
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
-        self.submit = SignedHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
         self._alarm_findings = AlarmFindings(config.authority, self.lane_board.holds, pool, access)
+        self.submit = SignedHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
@@ -257,7 +257,7 @@ class Gateway:
 
     async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the statement may be forwarded: right ledger, files present, codes listed, capacity
-        free, and the truck held if it confirms an alarm.
+        free, and the truck held if it takes an alarm's finding out of force.
         """
         # An old entry whose random cti looks bound still gets its receipt.
         if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
@@ -266,7 +266,10 @@ class Gateway:
         await self.listing.require(signed)
         if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:
             raise Problem("overloaded", "too many statements are waiting for their answer", retry_after_ms=1_000)
-        await self._alarm_findings.hold_before_forwarding(signed.raw)
+        trips = await self._alarm_findings.trips_released_by(signed.raw)
+        # Anybody can repeat an old statement, which then decides nothing.
+        if trips and not await self._is_on_log(signed.id):
+            await self._alarm_findings.hold(parse_statement(signed.raw), trips)
 
     def _only_reserve_in_flight(self) -> bool:
         """Return whether the remaining capacity for in-flight statements is reserved for customs."""

@@ -7,6 +7,7 @@ import asyncio
 import structlog
 
 from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.alarm_findings import RELEASING_KINDS, AlarmFindings
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
@@ -37,6 +38,7 @@ class SignedHolds:
         self._authority = authority
         self._board = board
         self._holds = board.holds
+        self._alarm_findings = AlarmFindings(authority, board.holds, pool, access)
         self._pool = pool
         self._access = access
         self._forward = forward
@@ -56,17 +58,16 @@ class SignedHolds:
 
         kind = parse_statement_header(raw)[1]
         is_hold = kind == _INCIDENT and parse_statement(raw).payload.get("code") == CUSTOMS_HOLD
-        self._forward(statement_id, raw, answered if is_hold or kind in (_RESUME, _UNDO) else callback)
+        self._forward(statement_id, raw, answered if is_hold or kind in (_UNDO, *RELEASING_KINDS) else callback)
 
     async def _follow(self, statement: Statement, answer: Accepted, callback: Callback) -> None:
-        key = movement_key(statement.sub)
         result: Answer = answer
         try:
-            async with self._in_order:
-                signer = await self._access.principal(statement.iss, statement.kid)
-                raw = (await self._pool.records([key])).get(key)
-                if raw and signer and signer.authority == self._authority:
-                    await write_for_lanes(self._apply, statement, answer, decode_movement(raw))
+            # A finding may have been recorded after the check that preceded the forwarding.
+            if not answer.duplicate and (trips := await self._alarm_findings.trips_released_by(statement.raw)):
+                await self._alarm_findings.hold(statement, trips)
+            if statement.kind in (_INCIDENT, _RESUME, _UNDO):
+                await self._place_or_lift(statement, answer)
         except (Problem, StorageUnavailable) as error:
             log.error("hold_not_updated", movement=statement.sub, error=str(error))
             # A hold that was not lifted still shows. One that was not stored would end with the other side's `resume`.
@@ -75,6 +76,14 @@ class SignedHolds:
                 result = Unavailable(problem.code, _NOT_STORED, problem.retry_after_ms or DEFAULT_RETRY_AFTER_MS)
         finally:
             callback(result)
+
+    async def _place_or_lift(self, statement: Statement, answer: Accepted) -> None:
+        key = movement_key(statement.sub)
+        async with self._in_order:
+            signer = await self._access.principal(statement.iss, statement.kid)
+            raw = (await self._pool.records([key])).get(key)
+            if raw and signer and signer.authority == self._authority:
+                await write_for_lanes(self._apply, statement, answer, decode_movement(raw))
 
     def _apply(self, statement: Statement, answer: Accepted, record: Movement) -> None:
         """Anybody who has an old statement can send it again, which must not undo what an officer has done here."""

@@ -12,7 +12,7 @@ from urllib.parse import quote
 from structlog.testing import capture_logs
 
 from comity._api.bridge.health import DeviceHealth
-from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.files.storage import threads
 from comity._api.gateway.routes.records import alarm_holds
@@ -63,6 +63,7 @@ class SiteLane(PassGate):
     def start(self):
         super().start()
         self.reporter = StatusReporter(self.lane, self.link, DeviceHealth(), [], id)
+        report_to_all(self.lane, [self.reporter])
         self.file = written(self.folder.parent)
         self.file.write_text(self.file.read_text().replace('data = "lane"', f'data = "{self.folder.name}"'))
 

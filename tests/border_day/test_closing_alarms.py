@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 from types import SimpleNamespace
 from unittest import mock
 
@@ -9,7 +10,9 @@ import pytest
 
 from comity._api.bridge.lane.core import reports
 from comity._api.bridge.lane.shell import state_file
+from comity._api.client.errors import Unavailable, Unreachable
 from comity._api.gateway import truck_holds
+from comity._api.gateway.alarm_findings import RELEASING_KINDS
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.truck_holds import TruckHolds
@@ -17,8 +20,9 @@ from comity._api.protocol.lanes import alarm_hold_id
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, WHY, box
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, WHY, box
 from tests.contracts.escort.v8 import customs_support
+from tests.releases import ROOT
 
 SPARE = "KZ/905TRK16"
 REASON = ("--reason", "Potash fertiliser")
@@ -127,6 +131,67 @@ def test_a_lane_that_sees_the_confirmation_before_its_next_report_keeps_the_truc
         assert not site.run(site.second)
 
 
+@pytest.mark.parametrize("has_gateway_answered", [False, True])
+def test_a_lane_that_sees_the_confirmation_and_cannot_fetch_the_holds_keeps_the_truck(site, has_gateway_answered):
+    _, confirmation = confirmation_for_truck_in_lane(site)
+    site.gateway.submit(confirmation)
+    site.ledger.now_ms += 2_000
+    error = Unavailable("storage_unavailable", {}) if has_gateway_answered else Unreachable("reset")
+    with (
+        mock.patch.object(site.second, "run_once", site.second.work),
+        mock.patch.object(site.second.link, "_report_lane", side_effect=error),
+    ):
+        assert not site.opens(site.second)
+
+
+@pytest.mark.parametrize("is_subject", [False, True])
+def test_a_ruling_holds_the_truck_of_an_alarm(site, is_subject):
+    mrn = trip(site.ledger, "started")
+    raise_alarm(site, PLATE)
+    subject, other = (mrn, site.sister) if is_subject else (site.sister, mrn)
+    when = {"happened_ms": site.ledger.now_ms}
+    ruling = {"result": "departing", "also": [{"mrn": other, **when}], **when, **WHY}
+    site.ledger.do("rule", CN, subject, ruling)
+    site.gateway.submit(site.gateway.sign("rule", subject, **ruling))
+    assert (site.ledger.open(mrn), site.held_names()) == ([], {PLATE, TRAILER, mrn})
+
+
+@pytest.mark.parametrize(
+    ("stage", "event", "signer", "payload"),
+    [("sealed", "end", KZ_SYSTEM, {"result": "cancelled"}), ("started", "turn_back", KZ, {})],
+)
+def test_ending_the_trip_of_an_alarm_holds_its_truck_on_the_next(site, stage, event, signer, payload):
+    mrn = trip(site.ledger, stage)
+    raise_alarm(site, PLATE)
+    site.gateway.submit(site.gateway.sign(event, mrn, signer, **payload, **WHY))
+    assert not site.passes(site.second, trip(site.ledger, "started"))
+
+
+def test_every_step_that_can_end_a_trip_is_checked_for_an_alarm():
+    definitions = "".join(path.read_text() for path in (ROOT / "tests/contracts/released").glob("escort-*.txt"))
+    events = re.findall(r"^row (?:planned|departing|offered|received) (\w+) to .*(?:ended|closed)", definitions, re.M)
+    unchecked = {event for event in events if f"escort.{event}" not in RELEASING_KINDS}
+    # These report what has happened to a truck or take a record back, and are no decision to end its trip.
+    assert unchecked == {"accept", "arrive", "incident", "offer", "undo"}
+
+
+def test_a_finding_that_arrives_just_before_a_resumption_holds_its_truck(site):
+    mrn = trip(site.ledger, "started")
+    site.ledger.do("incident", KZ, mrn, {"code": "customs_hold"})
+    both = site.gateway.sign("read", mrn, GATE, found=["alarm of portal"]).raw + site.gateway.sign("resume", mrn).raw
+    site.gateway.request("POST", "statements?wait=committed", media_type="application/cbor-seq", content=both)
+    assert (site.ledger.open(mrn), site.held_names()) == ([], {PLATE, TRAILER, mrn})
+
+
+def test_repeating_an_old_resumption_holds_no_truck_of_a_later_alarm(site):
+    mrn = trip(site.ledger, "started")
+    site.gateway.submit(site.gateway.sign("incident", mrn, code="customs_hold"))
+    resumption = site.gateway.submit(site.gateway.sign("resume", mrn))
+    raise_alarm(site, PLATE)
+    site.gateway.submit(resumption)
+    assert (site.ledger.open(mrn), site.held_names()) == (["reported"], set())
+
+
 def test_a_finding_stays_open_if_its_hold_cannot_be_stored(site):
     mrn, confirmation = confirmation_for_truck_in_lane(site)
     failing = mock.patch.object(TruckHolds, "place_for_alarm", side_effect=StorageUnavailable("notices", "full"))
@@ -209,6 +274,8 @@ def test_a_plate_without_a_trip_is_freed_at_the_gateway(site, is_cut_off):
     site.command(*raise_alarm(site, is_cut_off=is_cut_off), "--truck", SPARE, "--unexpected", status=0)
     site.wait(1)
     reconnect(site)
+    with mock.patch.dict(os.environ, COMITY_GATEWAY=GATEWAY[1]):
+        assert "give either" in site.command("lift", SPARE, status=2).output
     site.command("lift", SPARE, *GATEWAY, status=0)
     site.wait()
     assert (site.held_names(), [lane.lane.core.state.holds for lane in site.lanes]) == (set(), [{}, {}])

@@ -17,6 +17,7 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   the terminals of the departure side until the border, those of both sides there, and those of the destination side
   after the handover. While a finding about its mass, a plate or something unread stops it, the terminals of that side
   see it for a second reading. So does a lane that an officer has named.
+- While a movement is sealed and has not started, the terminals of the departure side see it, to record an alarm.
 - A lane sees the movements for which the contract has allowed it to open its barrier. The destination side's terminals
   see such a movement until it is unloaded, so that any of them can weigh the empty truck.
 - To prepare for an outage, the terminals on a movement's route get its plates while it is open, and its pass from the

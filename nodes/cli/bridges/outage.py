@@ -94,7 +94,7 @@ def lift(
 
     If none of them has such a stop, they ignore their side's holds on TRUCK instead. That is for an outage.
 
-    Without FILES, an officer lifts at the gateway the holds of alarms on that plate, container or MRN alone. That is
+    With --gateway instead of FILES, an officer lifts the holds of alarms on that plate, container or MRN alone. That is
     for a name without a trip, such as a mistyped one.
 
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
@@ -102,11 +102,14 @@ def lift(
     from comity._api.bridge.lane.shell.stops import Stops
 
     identifier = _identifier(truck)
-    if not files:
+    # A context's gateway does not count, or a forgotten file would free the truck at every lane.
+    source = click.get_current_context().get_parameter_source("gateway")
+    names_gateway = source is click.core.ParameterSource.COMMANDLINE
+    if bool(files) == names_gateway:
+        raise click.UsageError("give either the lanes' FILES or --gateway")
+    if gateway is not None and names_gateway:
         _lift_at_gateway(identifier, gateway, participant_id, key)
         return
-    if click.get_current_context().get_parameter_source("gateway") is click.core.ParameterSource.COMMANDLINE:
-        raise click.UsageError("give either the lanes' FILES or --gateway")
     lanes = [*map(local_lane, files)]
     had_stop = had_hold = False
     for config in lanes:
@@ -130,9 +133,7 @@ def lift(
         stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
-def _lift_at_gateway(name: str, gateway: str | None, participant_id: str | None, key: KeyLocation | None) -> None:
-    if gateway is None:
-        raise click.UsageError("give the lanes' FILES, or --gateway")
+def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: KeyLocation | None) -> None:
     with open_session(gateway, participant_id, key, as_json=False) as session:
         session.client._order_lane({"order": "release", "truck": name})
     click.echo(f"no alarm holds {name} any more")

@@ -99,8 +99,9 @@ def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
         due = [each for each in reporters if (even_if_current or not each.is_current) and not each.is_down_alone]
         reports = (reporter.refresh_holds(even_if_current=even_if_current) for reporter in due)
         results = await asyncio.gather(*reports, return_exceptions=True)
+        has_recent_holds = not even_if_current and any(reporter.is_current for reporter in reporters)
         for error in filter(None, results):
-            if not (isinstance(error, ClientError) and any(reporter.is_current for reporter in reporters)):
+            if not (isinstance(error, ClientError) and has_recent_holds):
                 raise error
 
     lane.refresh_holds = refresh_holds
@@ -132,7 +133,8 @@ class StatusReporter:
     def is_down_alone(self) -> bool:
         """Whether it has failed while another gateway answered. A failure in a common outage says nothing of now."""
         failed_ms = self._failed_ms
-        return failed_ms is not None and any(peer.is_current and peer._reached_ms <= failed_ms for peer in self.peers)
+        others = (peer for peer in self.peers if peer is not self)
+        return failed_ms is not None and any(peer.is_current and peer._reached_ms <= failed_ms for peer in others)
 
     async def refresh_holds(self, *, even_if_current: bool = False) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""
@@ -140,7 +142,8 @@ class StatusReporter:
             try:
                 await self.report(self.status())
             except ProblemError as error:
-                if error.code not in _WITHOUT_HOLDS:
+                may_have_new_hold = even_if_current and error.code == "storage_unavailable"
+                if may_have_new_hold or error.code not in _WITHOUT_HOLDS:
                     raise
             self._answered_ms = self._lane.clock_ms()
 
