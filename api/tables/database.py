@@ -107,8 +107,7 @@ class TablesDatabase:
                     self.sql.execute(f'ALTER TABLE "{table.name}" ADD COLUMN "{name}" {_SQL_TYPES[kind]}')
                     unfilled.setdefault(table.name, []).append(name)
         # A release may judge the same records differently.
-        for name, column in (("movements", "in_order"), ("trade", "flow")):
-            unfilled[name] = list(dict.fromkeys((*unfilled.get(name, ()), column)))
+        unfilled["movements"] = list(dict.fromkeys((*unfilled.get("movements", ()), "in_order")))
         self.set(unfilled_columns=json.dumps(unfilled))
         if self.setting("layout") == 1:
             migrate_rows(self)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Iterator
+from typing import Any
 
 from comity._api.tables import contents
 from comity._api.tables.database import TablesDatabase, quoted
@@ -19,13 +20,28 @@ _WITH_FILES = ("versions", "goods", "imports")
 def take_from_replay(database: TablesDatabase, replayed: TablesDatabase) -> None:
     """Copy the added tables and columns, and the rows that were set aside. Call it in a transaction."""
     if database.has_previous_layout:
-        for table in map(TABLES.__getitem__, ADDED_TABLES):
-            database.write(table, (dict(zip(table.names, row, strict=True)) for row in replayed.rows(table)))
+        # A release may count the same records differently, or set aside what an earlier one has counted.
+        for table in map(TABLES.__getitem__, (*ADDED_TABLES, "trade")):
+            _replace_rows(database, replayed, table)
+        for ucr, number in _keys_only_in(database, replayed, TABLES["imports"]):
+            contents.delete_import(database, ucr, number)
     if database.unfilled_columns.keys() & {"versions", "goods"}:
         contents.read_files_again(database)
     contents.copy_imports(database, replayed)
     database.fill_columns(replayed)
     _restore_set_aside(database, replayed)
+
+
+def _keys_only_in(database: TablesDatabase, other: TablesDatabase, table: Table) -> list[tuple[Any, ...]]:
+    query = f'SELECT {quoted(table.key)} FROM "{table.name}"'
+    other_keys = set(other.sql.execute(query))
+    return [key for key in database.sql.execute(query) if key not in other_keys]
+
+
+def _replace_rows(database: TablesDatabase, replayed: TablesDatabase, table: Table) -> None:
+    for key in _keys_only_in(database, replayed, table):
+        database.delete(table, **dict(zip(table.key, key, strict=True)))
+    database.write(table, (dict(zip(table.names, row, strict=True)) for row in replayed.rows(table)))
 
 
 def _restore_set_aside(database: TablesDatabase, replayed: TablesDatabase) -> None:

@@ -6,7 +6,8 @@
 - An export of a period has all versions, goods and imports of the declarations that were lodged in it.
 - In `trade`, `flow` is `bilateral` or `transit`. `declarations` is 0 for a heading that only the importer uses.
   `transit_g` is the part of `declared_g` that is transit. In a `bilateral` row it is 0, unless some trucks of a lot
-  went on to a third country. So bilateral trade is the sum of `declared_g - transit_g`.
+  went on to a third country. So bilateral trade is the sum of `declared_g - transit_g`. The row's other masses
+  include those trucks too, so compare them with `declared_g` itself.
 - In `imports`, [`procedure`](docs/reference/declarations.md#the-procedure-of-an-import) says what the state `released`
   has approved.
 - In `controls`, an order has no `result`, and a control that could not be done has `not_done`.

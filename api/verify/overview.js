@@ -4,7 +4,7 @@
 import { accountOf, deliveredEarly } from "./account.js";
 import { importStatus } from "./imports.js";
 import { readDeclaration } from "./later_events.js";
-import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
+import { crossedAt, grossMassOf, isForwarded, itemsOf } from "./legs.js";
 import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES } from "./tables.js";
 
 const MAX_ITEMS_NAMED = 3;
@@ -21,6 +21,7 @@ export function overviewOf(genesis, movement, declarations) {
     }
   const crossed_ms = movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms;
   const corridor = corridorOf(genesis.parameters);
+  const onward = movement.timeline && isForwarded(movement.timeline) ? movement.extension.onward : null;
   return {
     mrn: movement.mrn,
     vehicle: vehicleAt(movement, crossed_ms),
@@ -34,7 +35,7 @@ export function overviewOf(genesis, movement, declarations) {
     crossed_ms,
     is_closed: movement.state === "discharged" && movement.isAbroad,
     masses_g: movement.timeline ? massesOf(movement.timeline) : {},
-    onward_country: movement.extension.onward?.[0] ?? null,
+    onward_country: onward?.[0] ?? null,
   };
 }
 

@@ -2377,6 +2377,7 @@ export const NATIONAL_CHAPTERS = [
 export const PROCEDURE_MARKS = {
   "WHSE": "storage",
   "XWHS": "from_storage",
+  "BWHS": "back_to_storage",
   "RFSL": "refusal",
   "LRFS": "late_refusal",
   "OTHR": "other",
@@ -3142,6 +3143,7 @@ export const TOPICS = {
       "late_refusal": "pending",
       "unknown": "pending",
       "storage": "notice",
+      "back_to_storage": "notice",
       "other": "notice",
       "release": null,
       "from_storage": null

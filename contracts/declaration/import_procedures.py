@@ -11,13 +11,16 @@ approved, by four letters in its `extension`. National codes in that field have 
 | any other | absent | are released | yes | yes |
 | `WHSE` | `storage` | enter a customs warehouse or a free zone | no | unless more has left one |
 | `XWHS` | `from_storage` | are released from one | yes | if more has left than entered |
+| `BWHS` | `back_to_storage` | enter one after a release | no | no, and nor does what leaves it |
 | `RFSL` | `refusal` | are destroyed, abandoned, or sent back to the exporter's country | no | no |
 | `LRFS` | `late_refusal` | end so after an earlier release | no | no |
 | `OTHR` | `other` | change their procedure in another way, or go to a third country | no | no |
 | `UNKN` | `unknown` | have a procedure that Comity does not know | no | no |
 
 `comity inbound` and the connector [read it from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
-A program that signs its own figures must set it, and must keep it in each `amend_import`.
+A program that signs its own figures must set it, and must keep it in each `amend_import`. A cancellation
+erases the figures. So when it cancels an approved refusal, it must add `"receipt": {"code": "return"}`, or an earlier
+release makes that cancellation look like the correction of a typing error.
 """
 
 from __future__ import annotations
@@ -41,6 +44,7 @@ from comity._contracts.kernel.working_set import decode_part
 RELEASE = "release"
 STORAGE = "storage"
 FROM_STORAGE = "from_storage"
+BACK_TO_STORAGE = "back_to_storage"
 REFUSAL = "refusal"
 LATE_REFUSAL = "late_refusal"
 OTHER = "other"
@@ -49,6 +53,7 @@ UNKNOWN = "unknown"
 PROCEDURE_MARKS = {
     "WHSE": STORAGE,
     "XWHS": FROM_STORAGE,
+    "BWHS": BACK_TO_STORAGE,
     "RFSL": REFUSAL,
     "LRFS": LATE_REFUSAL,
     "OTHR": OTHER,
@@ -60,6 +65,7 @@ POSSIBLY_REFUSING = (REFUSAL, LATE_REFUSAL, UNKNOWN)
 _DESCRIPTIONS = {
     STORAGE: "entry into a warehouse or a free zone",
     FROM_STORAGE: "out of a warehouse or a free zone",
+    BACK_TO_STORAGE: "entry of released goods into a warehouse or a free zone",
     REFUSAL: "destruction, abandonment or return",
     LATE_REFUSAL: "destruction, abandonment or return of released goods",
     OTHER: "neither a first release nor a refusal",
@@ -105,14 +111,14 @@ def counted_procedures(figures: Iterable[Mapping[str, Any] | None]) -> tuple[str
     """Return the procedures whose figures add up to an export's imports, given the figures of those in force.
 
     Stored goods are declared on entry and again on release, and either may be unrecorded. So the larger total counts.
-    Goods that have only changed their procedure may enter a warehouse too, and were counted before.
+    If released goods have gone back into a warehouse, what leaves it may have been counted, so it never counts.
     """
     masses = Counter[str]()
     for each in filter(None, figures):
         masses[procedure_in(each)] += sum(item_quantities(item).get(KILOGRAM, 0) for item in each["goods"])
-    has_entries = STORAGE in masses or (OTHER in masses and RELEASE in masses)
-    counts_entries = has_entries and masses[STORAGE] + masses[OTHER] >= masses[FROM_STORAGE]
-    return (RELEASE, STORAGE) if counts_entries else RELEASING
+    has_more_entries = STORAGE in masses and masses[STORAGE] >= masses[FROM_STORAGE]
+    has_counted_exits = BACK_TO_STORAGE in masses and (RELEASE in masses or STORAGE in masses)
+    return (RELEASE, STORAGE) if has_more_entries or has_counted_exits else RELEASING
 
 
 def counted_imports(record: Declaration) -> list[ImportDeclaration]:

@@ -115,7 +115,7 @@ class ImportQuestionView(TypedDict):
 class ImportProcedureView(TypedDict):
     """What an import declaration asks for, if that is not a first release. Its `state` says whether it is approved."""
 
-    kind: str  # `storage`, `from_storage`, `refusal`, `late_refusal`, `other` or `unknown`
+    kind: str  # `storage`, `from_storage`, `back_to_storage`, `refusal`, `late_refusal`, `other` or `unknown`
     awaits_answer: bool  # it may refuse goods: the partner cancels it, and names the trucks that stay refused
     refused_truck: str | None  # the export's only truck, if the approval refuses its whole load
 

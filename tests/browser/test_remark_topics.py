@@ -84,7 +84,7 @@ def lot_with_open_questions():
 @shows("import_procedure")
 def lot_with_every_procedure():
     lot = Lot(post=NamedPost())
-    for serial, mark in enumerate(("WHSE", "XWHS", "RFSL", "LRFS", "OTHR", "UNKN")):
+    for serial, mark in enumerate(("WHSE", "XWHS", "BWHS", "RFSL", "LRFS", "OTHR", "UNKN")):
         lot.declare(serial, "release", tonnes=30, mark=mark)
     return lot.post.certificate(lot.trucks[0])
 

@@ -256,16 +256,20 @@ async def test_goods_that_customs_send_on_to_a_third_country_are_transit(tmp_pat
         )
         return mrn
 
-    whole, inland, lot, undone = (p.declare(tonnes, hs=f"84{n}000") for n, tonnes in enumerate((30, 30, 90, 30), 1))
+    declared = (p.declare(tonnes, hs=f"84{n}000") for n, tonnes in enumerate((30, 30, 90, 30, 30), 1))
+    whole, inland, lot, undone, overruled = declared
     send_on(whole, "VN", 44.9)
     send_on(inland, "CN")
     send_on(lot, "VN")
     p.trip(lot, "discharged")
+    voided = send_on(overruled, "VN")
     mrn = send_on(undone, "VN")
     before_undoing = p.entries()
     p.do("undo", CN, mrn, {"statement": p.movement(mrn).since_statement, **WHY})
+    p.wait(60)
+    p.rule(voided, "handed_over")
 
-    expected = [{"8420": 30, "8430": 60, "8440": 30}, {"8410": 30, "8430": 30}]
+    expected = [{"8420": 30, "8430": 60, "8440": 30, "8450": 30}, {"8410": 30, "8430": 30}]
     async with gateway_of(p) as ask:
         for is_transit, tonnes in enumerate(expected):
             query = {"transit": bool(is_transit), **MONTHS}
@@ -287,6 +291,7 @@ async def test_goods_that_customs_send_on_to_a_third_country_are_transit(tmp_pat
             ("8420", "bilateral", 0),
             ("8430", "bilateral", 30),
             ("8440", "bilateral", 0),
+            ("8450", "bilateral", 0),
         ]
 
 

@@ -71,7 +71,7 @@ class Judge:
             whole = Plan(plan.next, whole.done + plan.done, plan.subject or whole.subject, plan.unchanged)
             if plan.next is not None:
                 break
-        imports = (document for document in documents if isinstance(document, DeclarationFile))
+        imports = (each for each in map(self.planner.reading_of, documents) if isinstance(each, DeclarationFile))
         return replace(whole, warnings=tuple(without_values(warning) for file in imports for warning in file.warnings))
 
     def sign(self, intent: Intent) -> SignedIntent | None:

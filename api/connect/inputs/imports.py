@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any
@@ -16,7 +17,7 @@ from comity._api.documents.inbound.citations import (
     CITED_COUNTRY,
     CitationError,
     check_citation,
-    check_refusing_file,
+    check_own_number,
     cited_export,
 )
 from comity._api.documents.inbound.inputs import DeclarationFile, Group
@@ -38,6 +39,8 @@ from comity._contracts.escort.views import movement_view
 
 _View = Mapping[str, Any]
 
+_log = logging.getLogger("comity.api.connect._inputs.imports")
+
 
 class ImportPlanner:
     """Raises BadMessageError and NotYetError."""
@@ -54,7 +57,7 @@ class ImportPlanner:
         if record is None:
             raise NotYetError(f"the ledger has no record {key}", key)
         if group.declaration is not None:
-            self._check_citation(group.declaration, record)
+            self._check_citation(group.declaration, group.number, record)
         recorded = self._recorded_import(linked.ucr, group.number)
         steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
         if group.is_return:
@@ -71,7 +74,18 @@ class ImportPlanner:
             elif step.result is Result.CONFLICT:
                 advice = "`amend = true` replaces them"
                 raise BadMessageError(step.detail.replace(AMEND_ADVICE, advice))
+            elif step.result is Result.SUPERSEDED and group.declaration and step.file == group.declaration.name:
+                self._report_unrecorded(group.declaration, linked.ucr, group.number)
         yield from self.refusal_intents(source, linked.ucr, group.number, identity)
+
+    def _report_unrecorded(self, file: DeclarationFile, ucr: str, number: str) -> None:
+        """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
+        if self.is_return(ucr, number):
+            return
+        reason = f"the import {number} is cancelled: if it is declared again, record that, and resend this file"
+        if file.procedure.kind in POSSIBLY_REFUSING:
+            raise BadMessageError(f"its procedure may refuse goods, but {reason}")
+        _log.warning("%s: a file is not recorded, because %s", ucr, reason)
 
     def refusal_intents(self, source: Input, ucr: str, number: str, identity: Identity) -> Iterator[Intent]:
         """Yield what follows the approved refusal of a whole load, if this input may sign it."""
@@ -127,12 +141,11 @@ class ImportPlanner:
                 raise NotYetError(str(error), declaration_key(error.ucr) if error.ucr else UNLINKED) from error
             raise BadMessageError(str(error)) from error
 
-    def _check_citation(self, file: DeclarationFile, record: Declaration) -> None:
+    def _check_citation(self, file: DeclarationFile, number: str, record: Declaration) -> None:
         try:
             export = declaration_view(record)
             check_citation(file.citation, export, self._export_with_number)
-            if file.procedure.kind in POSSIBLY_REFUSING:
-                check_refusing_file(file.citation, export, self._trucks_of)
+            check_own_number(file.citation, number, file.procedure.kind, export, self._trucks_of)
         except CitationError as error:
             raise BadMessageError(str(error)) from error
 

@@ -79,10 +79,14 @@ class Planner:
     def link(self, file: UnchangedFile) -> None:
         self._links.add(file.references, file.link)
 
+    def reading_of(self, document: Document) -> Document:
+        """Return a re-export of the partner's goods as the import that it is recorded as, and any other as it is."""
+        as_import = document.as_import if isinstance(document, Export) else None
+        return as_import if as_import is not None and self._imports.concerns_partner(as_import) else document
+
     def _intents(self, source: Input, document: Document, identity: Identity) -> Iterator[Intent | UnchangedFile]:
+        document = self.reading_of(document)
         if isinstance(document, Export):
-            if document.as_import is not None and self._imports.concerns_partner(document.as_import):
-                return self._import_declaration(source, document.as_import, identity)
             return self._exports.intents(source, document.file, identity)
         if isinstance(document, DeclarationFile):
             return self._import_declaration(source, document, identity)

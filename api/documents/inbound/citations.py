@@ -8,8 +8,8 @@ in the file must also be one of that export: a container of its declaration, or 
 trucks. A connector knows a truck once it has loaded, and of a lot only the latest 64 that have arrived.
 
 The import's own number is in `CustomsDeclarationIdDetails`. If that number is recorded for one export, and the file
-cites another, one of the two is wrong. A file that may refuse goods must cite the export, or have a plate or a
-container of it, even if its own number is recorded.
+cites another, one of the two is wrong. Even if its own number is recorded, a file must cite the export or have a
+plate or a container of it, if it may refuse goods, changes the recorded procedure, or cites an unknown export.
 
 If the file does not fit, nothing is signed. While the export is unknown, or has goods still to load, the connector
 waits for it. In every other case an officer can check the file, and record it with
@@ -27,6 +27,7 @@ from typing import Any
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
 from comity._contracts.declaration.import_coverage import is_far_beyond
+from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, procedure_in
 from comity._contracts.kernel.identifiers import CnNumber, IdentifierError
 from comity._contracts.kernel.released_tables import parse_national_number_1
 from comity._contracts.kernel.typed_plates import typed_vehicle, without_chinese
@@ -99,13 +100,21 @@ def check_citation(citation: Citation, export: _View, export_of: Callable[[str],
             raise CitationError(f"it cites the export {number}, but its own number or id is that of {export['ucr']}")
 
 
-def check_refusing_file(citation: Citation, export: _View, trucks_of: Callable[[str], Iterable[_View]]) -> None:
-    """Raise CitationError if nothing but its own number, which can be mistyped, lets a file refuse these goods."""
+def check_own_number(
+    citation: Citation, number: str, procedure: str, export: _View, trucks_of: Callable[[str], Iterable[_View]]
+) -> None:
+    """Raise CitationError if a doubtful file is linked only by its own number, which can be mistyped."""
+    recorded = [procedure_in(each["figures"]) for each in export["imports"] if each["number"] == number]
+    if procedure in POSSIBLY_REFUSING:
+        doubt = f"its procedure may refuse the goods of {export['ucr']}"
+    elif any(each != procedure for each in recorded):
+        doubt = f"it has another procedure than the import that is recorded for {export['ucr']}"
+    elif citation.numbers and export["numbers"].get(CITED_COUNTRY):
+        doubt = f"its own number or id is that of {export['ucr']}"
+    else:
+        return
     if not _cites(citation, export) and not _shares_equipment(citation, export, trucks_of):
-        raise CitationError(
-            f"its procedure may refuse the goods of {export['ucr']}, but it neither cites that export nor has one of "
-            "its plates or containers"
-        )
+        raise CitationError(f"{doubt}, but it neither cites that export nor has one of its plates or containers")
 
 
 def _cites(citation: Citation, export: _View) -> bool:

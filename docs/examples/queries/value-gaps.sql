@@ -2,11 +2,17 @@
 -- Sealed values need an envelope key. Amounts are in the currency's smallest unit.
 -- Freight and insurance explain some difference. Unlike the audit's annex, this needs total values and net masses,
 -- and never compares a partial import.
-WITH stored AS (
+WITH procedures AS (
+    SELECT ucr, "procedure", sum(coalesce(net_mass_g, 0)) AS mass_g FROM imports WHERE state != 'cancelled' GROUP BY 1, 2
+), stored AS (
     -- Goods in a warehouse are declared on entry and again on release. The larger total counts.
-    SELECT ucr, CASE WHEN sum(CASE "procedure" WHEN 'storage' THEN 1 ELSE -1 END * coalesce(net_mass_g, 0)) < 0
-                          OR max("procedure") = 'from_storage' THEN 'from_storage' ELSE 'storage' END AS counted
-    FROM imports WHERE "procedure" IN ('storage', 'from_storage') GROUP BY ucr
+    -- If released goods have gone back into a warehouse, what leaves it never counts.
+    SELECT ucr, CASE WHEN max(CASE "procedure" WHEN 'storage' THEN mass_g END)
+                              >= coalesce(max(CASE "procedure" WHEN 'from_storage' THEN mass_g END), 0)
+                          OR (count(CASE "procedure" WHEN 'back_to_storage' THEN 1 END) > 0
+                              AND count(CASE WHEN "procedure" IN ('release', 'storage') THEN 1 END) > 0)
+                     THEN 'storage' ELSE 'from_storage' END AS counted
+    FROM procedures GROUP BY ucr
 ), imported AS (
     SELECT ucr, sum(value_minor) AS value_minor, count(*) - count(value_minor) AS unvalued,
            min(currency) AS currency, count(DISTINCT currency) AS currencies

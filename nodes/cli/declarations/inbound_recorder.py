@@ -20,7 +20,7 @@ from comity._api.documents.inbound.citations import (
     Citation,
     CitationError,
     check_citation,
-    check_refusing_file,
+    check_own_number,
     cited_export,
 )
 from comity._api.documents.inbound.figures import has_values, open_part, seal_figures
@@ -45,7 +45,7 @@ from comity._api.documents.inbound.versions import named_versions
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.freed_trucks import assigned_import, freed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
-from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, REFUSAL
+from comity._contracts.declaration.import_procedures import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
 from comity._contracts.kernel.outcome import Outcome
@@ -200,7 +200,7 @@ class Recorder:
                 raise _UnknownExportError(f"the declaration names the UCR {named}, but --ucr is {ucr}")
             export = self._export(group.number, ucr or named, group.declaration.citation if group.declaration else None)
             if group.declaration is not None:
-                self._check_citation(group.declaration, export, is_named=bool(ucr))
+                self._check_citation(group.declaration, group.number, export, is_named=bool(ucr))
         except _UnknownExportError as error:
             steps = [
                 undecided(each) or Step(each.name, Result.UNKNOWN_DECLARATION, str(error)) for each in group.receipts
@@ -352,12 +352,12 @@ class Recorder:
             raise _UnknownExportError(f"the ledger has no import declaration {number}: name its export with --ucr")
         return cancelled
 
-    def _check_citation(self, file: DeclarationFile, export: _View, *, is_named: bool) -> None:
+    def _check_citation(self, file: DeclarationFile, number: str, export: _View, *, is_named: bool) -> None:
         """Whoever names the export with --ucr has decided, and is only warned."""
         try:
             check_citation(file.citation, export, self._export_with_number)
-            if file.procedure.kind in POSSIBLY_REFUSING and not is_named:
-                check_refusing_file(file.citation, export, self._trucks_of)
+            if not is_named:
+                check_own_number(file.citation, number, file.procedure.kind, export, self._trucks_of)
         except CitationError as error:
             if not is_named:
                 raise _UnknownExportError(str(error)) from error

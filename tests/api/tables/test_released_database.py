@@ -9,8 +9,13 @@ import pytest
 from comity._api.tables.builder import update_tables
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import ADDED_TABLES, LAYOUT
+from comity._contracts.queries.figures.shares import ShareOutOfRange
 from tests.api.tables.log_support import archive, built, everything
+from tests.contained_errors import expected
+from tests.contracts.corridor import make_cn_number
+from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
 from tests.contracts.timelines_support import eventful_day, use_released_contracts
+from tests.figures.ledger_support import ChainedBorder
 from tests.nodes.network import sources_in
 from tests.nodes.releases_support import sources
 
@@ -28,15 +33,22 @@ database.close()
 """
 
 
+def write_with_release(commit, folder, entries):
+    """Return the path of the tables that a release has written, and the arguments of their next update."""
+    path = folder / "old.sqlite"
+    source, checkpoint = archive(folder / "log", entries)
+    arguments = path, folder / "log", checkpoint.origin, str(checkpoint.size), checkpoint.root.hex()
+    program = sources(commit, folder / "program", "comity")
+    subprocess.run([sys.executable, "-c", WRITE, *arguments], check=True, **sources_in(program))
+    return path, source, checkpoint
+
+
 @pytest.mark.parametrize(("commit", "layout"), [("d7419673", 3), ("90a06966", 4), ("9cb1ed36", 5), ("6d0e126a", 8)])
 def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, monkeypatch, commit, layout):
     use_released_contracts(monkeypatch)
-    chain, path = eventful_day.__wrapped__()[0].book.chain, tmp_path / "old.sqlite"
+    chain = eventful_day.__wrapped__()[0].book.chain
     entries = list(chain.entries(0, chain.size))
-    source, checkpoint = archive(tmp_path / "log", entries)
-    arguments = path, tmp_path / "log", checkpoint.origin, str(checkpoint.size), checkpoint.root.hex()
-    program = sources(commit, tmp_path / "program", "comity")
-    subprocess.run([sys.executable, "-c", WRITE, *arguments], check=True, **sources_in(program))
+    path, source, checkpoint = write_with_release(commit, tmp_path, entries)
     with built(tmp_path, entries) as new, closing(TablesDatabase(path)) as database:
         assert database.setting("layout") == layout
         update_tables(database, source, checkpoint)
@@ -44,3 +56,19 @@ def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, monkeypat
         tables = everything(database)
         assert (tables, database.setting("layout")) == (everything(new), LAYOUT)
     assert all(tables[name] for name in ("versions", *ADDED_TABLES))
+
+
+def test_an_upgrade_counts_the_imports_again_and_drops_what_it_sets_aside(tmp_path):
+    border = ChainedBorder()
+    absurd = [{"quantities": [{"amount": "30000000", "unit": "TNE"}]}]
+    stored = [{"mass_g": grams(30), "extension": mark} for mark in ("WHSE", "XWHS")]
+    for items in (absurd, stored):
+        ucr = border.declare(30)
+        for item in items:
+            payload = {"number": make_cn_number(border.height), "figures": {"goods": [{"hs": MACHINES, **item}]}}
+            border.do("declaration.declare_import", CN_SYSTEM, ucr, payload)
+    path, source, checkpoint = write_with_release("6d0e126a", tmp_path, border.entries())
+    with expected(ShareOutOfRange), built(tmp_path, border.entries()) as new, closing(TablesDatabase(path)) as database:
+        update_tables(database, source, checkpoint)
+        assert database.sql.execute("SELECT imported_g FROM trade").fetchall() == [(grams(30),)]
+        assert everything(database)["imports"] == everything(new)["imports"]

@@ -18,7 +18,7 @@ def imported_g(lot):
     return trade_share(lot.post.declaration(lot.ucr), "imported_g")
 
 
-@pytest.mark.parametrize("mark", ["RFSL", "LRFS", "UNKN", "WHSE", "OTHR"])
+@pytest.mark.parametrize("mark", ["RFSL", "LRFS", "UNKN", "WHSE", "BWHS", "OTHR"])
 def test_a_procedure_that_is_only_declared_changes_nothing(mark):
     lot = Lot(1)
     lot.declare(1, tonnes=30, mark=mark)

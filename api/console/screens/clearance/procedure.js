@@ -9,7 +9,7 @@ import { importByKey } from "./import-steps.js";
 /** @import { ShortForm } from "../records/profiles.js" */
 
 const PROCEDURE = "#procedure";
-const ANSWERS = ["release", "from_storage", "storage", "refusal", "late_refusal", "other"];
+const ANSWERS = ["release", "from_storage", "storage", "back_to_storage", "refusal", "late_refusal", "other"];
 
 /** The statement that gives an import these figures, with the mark of this procedure. */
 function amendment({ figures, ...payload }, kind) {

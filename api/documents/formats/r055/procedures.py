@@ -26,6 +26,7 @@ and record the file again with `--amend`. An officer can also say what it means 
 from __future__ import annotations
 
 from comity._api.documents.formats.codes import CodeTable, CodeTables
+from comity._api.documents.formats.countries import COUNTRY_CODES
 from comity._api.documents.formats.interface import NationalProcedure
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
@@ -43,7 +44,7 @@ _PROCEDURES = {
     (procedures.RELEASE, procedures.RELEASE): procedures.OTHER,
     (procedures.STORAGE, _NONE): procedures.STORAGE,
     (procedures.STORAGE, procedures.STORAGE): procedures.OTHER,
-    (procedures.STORAGE, procedures.RELEASE): procedures.OTHER,
+    (procedures.STORAGE, procedures.RELEASE): procedures.BACK_TO_STORAGE,
     (procedures.REFUSAL, _NONE): procedures.REFUSAL,
     (procedures.REFUSAL, procedures.STORAGE): procedures.REFUSAL,
     (procedures.REFUSAL, procedures.RELEASE): procedures.LATE_REFUSAL,
@@ -58,8 +59,10 @@ def read_procedure(declaration: Declaration, report: Report, tables: CodeTables)
     meaning = _only_meaning(codes, table)
     previous = _only_meaning(previous_codes, table) if previous_codes else _NONE
     is_re_export = meaning == _RE_EXPORT
-    # A broker may have left the country of the import in that field.
-    destination = "" if declaration.destination_country == declaration.country else declaration.destination_country
+    # A broker may have mistyped that field, or left the country of the import in it.
+    destination = declaration.destination_country
+    if destination == declaration.country or destination not in COUNTRY_CODES:
+        destination = ""
     if is_re_export and destination:
         meaning = procedures.REFUSAL
     return NationalProcedure(

@@ -210,3 +210,52 @@ def test_cancelling_the_destruction_of_released_goods_is_not_taken_for_a_typing_
         office.send(decision("release", serial))
     assert office.send(decision("cancel", 2, reason="pests")) == ["cancel_import"]
     assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["assign_import"])
+
+
+def test_a_changed_file_with_an_unknown_procedure_is_no_repeat(connect):
+    lot = ChineseLot()
+    office = connect(lot, amends=False)
+    office.send(lot.file())
+    assert office.send(lot.file(procedure=RE_EXPORT)) == []
+    (said,) = office.dead.values()
+    assert "other figures" in said
+
+
+@pytest.mark.parametrize("cites", ["940520260000000009", ""])
+def test_a_strangers_release_with_this_import_number_erases_no_destruction(connect, cites):
+    lot = ChineseLot()
+    stranger = ChineseLot(post=lot.post, serial=2)
+    office = connect(lot)
+    office.send(lot.file(procedure=DESTRUCTION))
+    assert office.send(stranger.file(cites=cites)) == []
+    office.send(decision("release"))
+    assert (lot.verdicts(), len(office.dead)) == (["no"], 1)
+
+
+def test_a_strangers_release_with_this_import_number_replaces_no_figures(connect):
+    lot = ChineseLot()
+    stranger = ChineseLot(post=lot.post, serial=2)
+    office = connect(lot)
+    office.send(lot.file())
+    assert (office.send(stranger.file(mass_kg=500, cites="940520260000000009")), len(office.dead)) == ([], 1)
+
+
+@pytest.mark.parametrize("country", ["\N{CYRILLIC CAPITAL LETTER ES}N", "CHN", "ZZ"])
+def test_a_re_export_to_an_invalid_country_asks_an_officer(connect, country):
+    lot = ChineseLot()
+    office = connect(lot)
+    office.send(lot.file(procedure=RE_EXPORT, re_exported_to=country))
+    office.send(decision("release"))
+    assert lot.verdicts() == ["not_yet"]
+
+
+def test_a_file_for_a_cancelled_import_is_not_dropped_silently(connect, caplog):
+    lot = ChineseLot()
+    office = connect(lot)
+    office.send(lot.file())
+    office.send(decision("cancel", reason="wrong code"))
+    assert (office.send(lot.file(mass_kg=9000)), office.dead) == ([], {})
+    assert "a file is not recorded" in caplog.text
+    assert office.send(lot.file(procedure=DESTRUCTION)) == []
+    (said,) = office.dead.values()
+    assert "is cancelled" in said
