@@ -18,25 +18,14 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.lanes import is_alarm_finding
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.timeline import CONFIRMED
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import Statement, parse_statement, parse_statement_header, verify_statement
 
 _CONFIRMING_EVENTS: Final = ("answer", "resume", "resolve")
-_ENDING_EVENTS: Final = (
-    "abort",
-    "discharge",
-    "end",
-    "forward",
-    "give_up",
-    "refuse_start",
-    "resolve_overdue",
-    "rule",
-    "send_back",
-    "take_back",
-    "turn_back",
-    "unload",
-)
+# A truck that is unloaded or sent on has passed the lanes, and the discharge of its trip follows.
+_ENDING_EVENTS: Final = ("abort", "discharge", "end", "give_up", "refuse_start", "rule", "turn_back")
 # After a statement of these kinds, an open finding may no longer stop its truck.
 RELEASING_KINDS: Final = frozenset(f"escort.{event}" for event in (*_CONFIRMING_EVENTS, *_ENDING_EVENTS))
 
@@ -44,7 +33,7 @@ RELEASING_KINDS: Final = frozenset(f"escort.{event}" for event in (*_CONFIRMING_
 def _movement_keys(statement: Statement) -> list[str]:
     """Return the keys of the subject and of a ruling's other movements. No contract has checked the payload yet."""
     listed = statement.payload.get("also")
-    entries = listed if isinstance(listed, list | tuple) else ()
+    entries = listed[:MAX_RULED_MOVEMENTS] if isinstance(listed, list | tuple) else ()
     mrns = [statement.sub, *(entry.get("mrn") for entry in entries if isinstance(entry, Mapping))]
     return [movement_key(mrn) for mrn in mrns if isinstance(mrn, str)]
 
@@ -64,11 +53,12 @@ class AlarmFindings:
             statement = parse_statement(raw)
         except LedgerError:  # the validators reject it
             return []
-        if statement.payload.get("verdict", CONFIRMED) != CONFIRMED or not await self._is_from_own_customs(statement):
+        if statement.payload.get("verdict", CONFIRMED) != CONFIRMED:
             return []
         stored = await self._pool.records(_movement_keys(statement))
         records = map(decode_movement, filter(None, stored.values()))
-        return [record for record in records if self._concerns_alarm(statement, record)]
+        trips = [record for record in records if self._concerns_alarm(statement, record)]
+        return trips if trips and await self._is_from_own_customs(statement) else []
 
     async def hold(self, statement: Statement, trips: list[Movement]) -> None:
         """Raise a Problem if the holds cannot be stored."""
@@ -79,7 +69,7 @@ class AlarmFindings:
             raise disk_problem(error) from error
 
     def _concerns_alarm(self, statement: Statement, record: Movement) -> bool:
-        named = statement.payload.get("findings")
+        named = statement.payload.get("findings") if statement.kind == "escort.answer" else None
         return any(
             finding.authority == self._authority and is_alarm_finding(finding.seen)
             for finding in timeline_of(record).findings

@@ -16,9 +16,6 @@ const [VERSION, HOME_COUNTRY, LODGED_MS, CONTENT, EXTENSION] = [3, 5, 10, 16, 28
 
 export const sorted = (names) => [...new Set(names)].sort();
 export const sum = (numbers) => [...numbers].reduce((total, each) => total + each, 0);
-
-// A ruling voids the step, but leaves the onward transit in the record.
-export const isForwarded = (timeline) => timeline.steps.some((step) => step.what === "forwarded" && !step.void);
 // The product of two masses in grams can exceed 2^53.
 export const share = (mass_g, part_g, whole_g) => Number((BigInt(mass_g) * BigInt(part_g)) / BigInt(whole_g));
 export const numberOf = ({ mrn, ucr }) => `${mrn} ${ucr}`.trim();
@@ -159,7 +156,7 @@ function transportOf(mrn, value, timeline) {
   }
   const crossed_ms = crossedAt(timeline);
   const lost_g = lostSinceCount(timeline);
-  const wasForwarded = isForwarded(timeline);
+  const wasForwarded = timeline.steps.some((step) => step.what === "forwarded" && !step.void);
   const gone_g = (ucr) => (lost_g.get(ucr) ?? 0) + (wasForwarded ? deliveredEarly(timeline, ucr) : 0);
   const weighing = timeline.readings.findLast(({ mass_g, goods_g }) => mass_g && goods_g !== null);
   const containers = sorted(timeline.containers);
@@ -169,7 +166,7 @@ function transportOf(mrn, value, timeline) {
     isLoaded: timeline.milestone !== "planned",
     isSealed: !["planned", "loaded"].includes(timeline.milestone),
     isWeighed: [...timeline.readings, ...timeline.rulings].some(({ goods_g }) => goods_g !== null),
-    isForwarded: wasForwarded,
+    isForwarded: timeline.steps.some((step) => step.what === "forwarded" && !step.void),
     vehicle,
     trailer: timeline.trailer,
     containers,

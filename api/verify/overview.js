@@ -4,7 +4,7 @@
 import { accountOf, deliveredEarly } from "./account.js";
 import { importStatus } from "./imports.js";
 import { readDeclaration } from "./later_events.js";
-import { crossedAt, grossMassOf, isForwarded, itemsOf } from "./legs.js";
+import { crossedAt, grossMassOf, itemsOf } from "./legs.js";
 import { DEFAULT_PARAMETERS, PILOT_POSTS, PLACES } from "./tables.js";
 
 const MAX_ITEMS_NAMED = 3;
@@ -21,7 +21,6 @@ export function overviewOf(genesis, movement, declarations) {
     }
   const crossed_ms = movement.timeline ? crossedAt(movement.timeline) : movement.handed_over_ms;
   const corridor = corridorOf(genesis.parameters);
-  const onward = movement.timeline && isForwarded(movement.timeline) ? movement.extension.onward : null;
   return {
     mrn: movement.mrn,
     vehicle: vehicleAt(movement, crossed_ms),
@@ -35,8 +34,15 @@ export function overviewOf(genesis, movement, declarations) {
     crossed_ms,
     is_closed: movement.state === "discharged" && movement.isAbroad,
     masses_g: movement.timeline ? massesOf(movement.timeline) : {},
-    onward_country: onward?.[0] ?? null,
+    onward_country: onwardCountry(movement),
   };
+}
+
+// A ruling voids the step, but leaves it in the extension.
+function onwardCountry({ timeline, extension }) {
+  const steps = (timeline?.steps ?? []).filter((step) => step.what === "forwarded");
+  const isVoid = steps.length > 0 && steps.every((step) => step.void);
+  return isVoid ? null : (extension.onward?.[0] ?? null);
 }
 
 function massesOf(timeline) {

@@ -247,6 +247,12 @@ class Movement:
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
 
+    def onward_country(self) -> str | None:
+        """Return where customs have sent the goods on to. A ruling voids that step, but leaves it in the extension."""
+        steps = [step for step in self.timeline.steps if step.what == "forwarded"] if self.timeline else []
+        is_void = bool(steps) and all(step.void for step in steps)
+        return None if is_void or self.extension.onward is None else self.extension.onward[0]
+
     def came_with(self) -> tuple[str, ...]:
         """Return the UCRs of all current declarations, and of those whose goods were unloaded or taken off."""
         return (*(ucr for ucr, _ in self.plan.declarations), *(each[0] for each in self.extension.parted))

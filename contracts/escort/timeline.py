@@ -346,10 +346,6 @@ class Timeline:
     def open_findings(self) -> tuple[Finding, ...]:
         return self.findings and tuple(each for each in self.findings if not each.verdict)
 
-    def is_forwarded(self) -> bool:
-        """A ruling voids the step, but leaves the onward transit in the record."""
-        return any(step.what == "forwarded" and not step.void for step in self.steps)
-
     def measure(self, unit: str) -> Measure | None:
         for each in self.measures:
             if each.unit == unit:

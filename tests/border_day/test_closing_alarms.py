@@ -8,8 +8,10 @@ from unittest import mock
 
 import pytest
 
+from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.core import reports
 from comity._api.bridge.lane.shell import state_file
+from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unavailable, Unreachable
 from comity._api.gateway import truck_holds
 from comity._api.gateway.alarm_findings import RELEASING_KINDS
@@ -131,17 +133,22 @@ def test_a_lane_that_sees_the_confirmation_before_its_next_report_keeps_the_truc
         assert not site.run(site.second)
 
 
-@pytest.mark.parametrize("has_gateway_answered", [False, True])
-def test_a_lane_that_sees_the_confirmation_and_cannot_fetch_the_holds_keeps_the_truck(site, has_gateway_answered):
+@pytest.mark.parametrize("gateways", [1, 2])
+@pytest.mark.parametrize("error", [Unreachable("reset"), Unavailable("storage_unavailable", {})])
+def test_a_lane_that_sees_the_confirmation_and_cannot_fetch_the_holds_keeps_the_truck(site, error, gateways):
     _, confirmation = confirmation_for_truck_in_lane(site)
+    lane = site.second
+    reporters = [StatusReporter(lane.lane, lane.link, DeviceHealth(), [], id) for _ in range(gateways)]
+    report_to_all(lane.lane, reporters)
+    site.run(lane)
     site.gateway.submit(confirmation)
     site.ledger.now_ms += 2_000
-    error = Unavailable("storage_unavailable", {}) if has_gateway_answered else Unreachable("reset")
     with (
         mock.patch.object(site.second, "run_once", site.second.work),
         mock.patch.object(site.second.link, "_report_lane", side_effect=error),
     ):
-        assert not site.opens(site.second)
+        assert not site.run(lane)
+        assert not site.opens(lane)
 
 
 @pytest.mark.parametrize("is_subject", [False, True])
@@ -171,8 +178,9 @@ def test_every_step_that_can_end_a_trip_is_checked_for_an_alarm():
     definitions = "".join(path.read_text() for path in (ROOT / "tests/contracts/released").glob("escort-*.txt"))
     events = re.findall(r"^row (?:planned|departing|offered|received) (\w+) to .*(?:ended|closed)", definitions, re.M)
     unchecked = {event for event in events if f"escort.{event}" not in RELEASING_KINDS}
-    # These report what has happened to a truck or take a record back, and are no decision to end its trip.
-    assert unchecked == {"accept", "arrive", "incident", "offer", "undo"}
+    reports = {"accept", "arrive", "incident", "offer", "undo"}
+    away_from_the_lanes = {"forward", "resolve_overdue", "unload"}
+    assert unchecked == reports | away_from_the_lanes
 
 
 def test_a_finding_that_arrives_just_before_a_resumption_holds_its_truck(site):

@@ -468,6 +468,7 @@ def test_a_container_forwarded_to_a_third_country_keeps_its_seals() -> None:
     movement = b.play(ledger, (("forward", CN, broken, "seal_not_intact"), ("forward", CN, onward, "discharged")))
     assert {seal.state for seal in movement.seals} == {"intact"}
     assert movement.extension.onward == ("UZ", "26UZ0017")
+    assert movement.onward_country() == "UZ"
     assert b.goods(ledger) == (0, 1, c.MASS)
     assert b.holds(ledger) == []
 

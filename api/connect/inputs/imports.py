@@ -82,7 +82,7 @@ class ImportPlanner:
         """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
         if self.is_return(ucr, number):
             return
-        reason = f"the import {number} is cancelled: if it is declared again, record that, and resend this file"
+        reason = f"the import {number} is cancelled: if it is declared again, use `comity inbound record` for this file"
         if file.procedure.kind in POSSIBLY_REFUSING:
             raise BadMessageError(f"its procedure may refuse goods, but {reason}")
         _log.warning("%s: a file is not recorded, because %s", ucr, reason)

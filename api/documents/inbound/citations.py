@@ -104,10 +104,10 @@ def check_own_number(
     citation: Citation, number: str, procedure: str, export: _View, trucks_of: Callable[[str], Iterable[_View]]
 ) -> None:
     """Raise CitationError if a doubtful file is linked only by its own number, which can be mistyped."""
-    recorded = [procedure_in(each["figures"]) for each in export["imports"] if each["number"] == number]
+    recorded = [each["figures"] for each in export["imports"] if each["number"] == number and each["figures"]]
     if procedure in POSSIBLY_REFUSING:
         doubt = f"its procedure may refuse the goods of {export['ucr']}"
-    elif any(each != procedure for each in recorded):
+    elif any(procedure_in(figures) != procedure for figures in recorded):
         doubt = f"it has another procedure than the import that is recorded for {export['ucr']}"
     elif citation.numbers and export["numbers"].get(CITED_COUNTRY):
         doubt = f"its own number or id is that of {export['ucr']}"

@@ -73,7 +73,6 @@ def _overview(
     plan, corridor = record.plan, corridor_of(certificate.genesis.parameters)
     # Before `escort` 4, the record has no account of the goods.
     goods = {each.ucr: each for each in summary.goods if record.timeline}
-    onward = record.extension.onward if record.timeline and record.timeline.is_forwarded() else None
     return Overview(
         mrn=plan.mrn,
         vehicle=summary.vehicle,
@@ -86,7 +85,7 @@ def _overview(
         crossed_ms=summary.crossed_ms,
         is_closed=record.state == DISCHARGED and record.custody.authority == plan.destination,
         masses_g=added_up(goods.values()),
-        onward_country=onward[0] if onward else None,
+        onward_country=record.onward_country(),
     )
 
 

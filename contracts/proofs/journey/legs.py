@@ -185,7 +185,7 @@ def transport_of(record: Movement) -> Transport:
     stated_g = (*(each.goods_g for each in timeline.readings), *(each.goods_g for each in timeline.rulings))
     tares_g = [each.mass_g - each.goods_g for each in timeline.readings if each.mass_g and each.goods_g is not None]
     lost_g = _lost_since_count_g(timeline)
-    is_forwarded = timeline.is_forwarded()
+    is_forwarded = any(step.what == "forwarded" and not step.void for step in timeline.steps)
     # What was delivered before the truck was forwarded does not go on with it.
     gone_g = {ucr: lost_g.get(ucr, 0) + is_forwarded * delivered_early_g(timeline, ucr) for ucr in crossed_g}
     return Transport(

@@ -37,8 +37,7 @@ def arrived_trucks(movements: Iterable[Movement]) -> Counter[str]:
 
 def onward_loads(record: Movement) -> dict[str, OnwardLoads]:
     """Return, by UCR, the goods that customs have sent on out of the receiving country. An inland transit has none."""
-    onward = record.extension.onward
-    if onward is None or onward[0] == record.plan.entry_post[:2] or not timeline_of(record).is_forwarded():
+    if record.onward_country() in (None, record.plan.entry_post[:2]):
         return {}
     masses_g = Counter[str]()
     for entry in account_of(record):

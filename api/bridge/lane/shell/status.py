@@ -133,8 +133,8 @@ class StatusReporter:
     def is_down_alone(self) -> bool:
         """Whether it has failed while another gateway answered. A failure in a common outage says nothing of now."""
         failed_ms = self._failed_ms
-        others = (peer for peer in self.peers if peer is not self)
-        return failed_ms is not None and any(peer.is_current and peer._reached_ms <= failed_ms for peer in others)
+        answering = (peer for peer in self.peers if peer.is_current and peer._failed_ms is None)
+        return failed_ms is not None and any(peer._reached_ms <= failed_ms for peer in answering)
 
     async def refresh_holds(self, *, even_if_current: bool = False) -> None:
         """After a restart or an outage, the lane must not be quicker than the news of a hold."""

@@ -232,6 +232,13 @@ def test_a_strangers_release_with_this_import_number_erases_no_destruction(conne
     assert (lot.verdicts(), len(office.dead)) == (["no"], 1)
 
 
+def test_a_warehouse_file_needs_no_plate_if_its_number_was_recorded_without_figures(connect):
+    lot = ChineseLot()
+    office = connect(lot)
+    office.send(decision("declare") | {"subject": lot.ucr})
+    assert office.send(lot.file(procedure=WAREHOUSE, cites="", plate="")) == ["amend_import"]
+
+
 def test_a_strangers_release_with_this_import_number_replaces_no_figures(connect):
     lot = ChineseLot()
     stranger = ChineseLot(post=lot.post, serial=2)
