@@ -226,7 +226,14 @@ async def release_harmless_truck(gateway, lane, truck):
     await lane.raise_alarm(plate)
     alarm = await open_alarm(*gateway.caller)
     words = ("close-alarm", alarm, *gateway.caller, "--truck", plate, "--harmless", "--reason", "Tiles")
-    await asyncio.to_thread(run_command, "bridge", *words, status=0)
+
+    async def is_released():
+        # The officers' queue has an alarm slightly before the lane's status does.
+        result = await asyncio.to_thread(run_command, "bridge", *words)
+        assert result.exit_code == 0 or "has not yet reported" in result.output, result.output
+        return result.exit_code == 0
+
+    await eventually("the truck's release", is_released)
     await lane.read(**truck.marks)
     lane.weigh(GROSS_KG)
     await asyncio.wait_for(lane.opened.wait(), PATIENCE_S)

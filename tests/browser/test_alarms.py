@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import accessibility_faults, confirm, give_reason, sign
+from tests.browser.console_support import accessibility_faults, give_reason, sign
 from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, entered
 from tests.waiting import wait_until
@@ -56,7 +56,9 @@ def test_a_harmless_alarm_is_settled_in_six_clicks(corridor, computers, tmp_path
         expect(dialog.locator(".review")).to_contain_text("Alarm: portal")
         expect(page.locator("[name=alarm-truck]")).to_have_count(0)
         assert not devices.opened.is_set()
-        confirm(page)
+        # The lane offers the truck at once, so its state need not stay the predicted one, as `confirm` demands.
+        page.click("[data-sign]")
+        expect(page.locator(".progress")).to_have_attribute("data-state", "final")
         dialog.locator("[data-close]").click()
         wait_until(devices.opened.is_set)
     assert page.evaluate("window.clicks") == 6
