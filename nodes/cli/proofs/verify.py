@@ -236,6 +236,7 @@ def report(
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
     from comity._api.documents.assessment_text import answers, ending_lines, lead
     from comity._api.messages.formatting import translate
+    from comity._ledger.tlog.proof_check import Verdict
     from comity._nodes.cli.proofs.answers import (
         echo_answer,
         echo_fields,
@@ -264,7 +265,10 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         echo_proven_boxes(found, language)
     if not verbose:
         echo_particular_limits(found, language)
-    checks = [each for each in found.checks if verbose or each.verdict.value == "fails"]
+    failed = [each for each in found.checks if each.verdict is Verdict.FAILS]
+    # A check can also be left out for a reason of its own, such as a missing trust file.
+    not_reached = [each for each in found.checks if each.verdict is Verdict.NOT_REACHED]
+    checks = found.checks if verbose else failed or not_reached
     if checks:
         click.echo(f"\n  {translate(language, 'answer.checks')}")
     for check in checks:

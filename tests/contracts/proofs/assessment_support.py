@@ -285,7 +285,6 @@ def import_refused(x):
     x.do("declaration.cancel_import", CN_SYSTEM, {"number": x.declare_import(), "reason": "pests"})
 
 
-@troubled
 def imported_as_scrap(x):
     goods = [{"hs": "720449", "mass_g": 30 * T}]
     x.do("declaration.amend_import", CN, {"number": x.declare_import(), "figures": {"goods": goods}})
@@ -355,14 +354,13 @@ STAGES = (
         (not_unloaded_yet, theft_confirmed, scan_differs, unloaded_short, loss_ruled, seal_found_cut),
     ),
     (
-        (nothing, recognition_resumed, imported_on_guarantee, import_declared_again, sample_clean),
+        (nothing, recognition_resumed, imported_on_guarantee, import_declared_again, imported_as_scrap, sample_clean),
         (
             sample_taken,
             ruled_lost_by_one_side,
             scan_shows_a_damaged_seal,
             import_under_control,
             import_refused,
-            imported_as_scrap,
             sample_bad,
             recognition_suspended,
             recognition_withdrawn,
