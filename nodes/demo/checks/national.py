@@ -282,6 +282,12 @@ def _filled(draft: Path, supplies: Sequence[tuple[str, str]]) -> bytes:
     """Return the draft as the importer sends it: with these texts in the elements of these names."""
     etree = require_library("lxml.etree")
     root = etree.fromstring(draft.read_bytes())
+    # A draft of an R.055 leaves the procedure to the importer. Without one, its approval would be no release.
+    kind = root.find("{*}DeclarationKindCode")
+    if kind is not None and root.find("{*}CustomsProcedureCode") is None:
+        procedure = etree.Element(etree.QName(etree.QName(kind).namespace, "CustomsProcedureCode"))
+        procedure.text = "40"  # release for home use
+        kind.addnext(procedure)
     for name, text in supplies:
         elements = root.findall(f".//{{*}}{name}")
         require(bool(elements), f"importer_supplies: {draft.name} has no element {name}")

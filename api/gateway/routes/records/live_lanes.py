@@ -70,6 +70,8 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
     parts = schema.pop("$defs", {})
 
     def inlined(node: Any) -> Any:
+        if isinstance(node, list):
+            return [inlined(each) for each in node]
         if not isinstance(node, dict):
             return node
         found = parts[node["$ref"].rpartition("/")[2]] if "$ref" in node else node
