@@ -105,6 +105,8 @@ def record_and_compare(gateways):
     kz, opening = system("kz-kgd", gateways), ("--envelope-key", "kz-envelope.key")
     run("export", "--format", "eaeu-r055", "--declaration", "CN-APPLES-18", "--out", "kz.xml", *opening, *kz)
     draft = Path("kz.xml").read_text(encoding="utf-8")
+    kind = "</casdo:DeclarationKindCode>"
+    draft = draft.replace(kind, f"{kind}<casdo:CustomsProcedureCode>40</casdo:CustomsProcedureCode>")
     Path("kz.xml").write_text(draft.replace(">2970<", ">2900<"), encoding="utf-8")
     run("inbound", "record", "kz.xml", "--number", KZ_IMPORT, "--policy", "kz-kgd.policy", *kz)
     opened = run("inbound", "compare", "CN-APPLES-18", *opening, *kz, status=1)

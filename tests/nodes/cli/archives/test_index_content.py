@@ -17,7 +17,13 @@ from comity._contracts.queries.archive_index.index import CONTENT_VERSION, Archi
 from comity._ledger.archive.checked_store import CheckedStore
 from tests.api.tables.log_support import archive
 
-DIGESTS = {1: "c94b47cac31b7c3e", 2: "5137c8563e17eb5d", 3: "c538deed463199d4", 4: "c538deed463199d4"}
+DIGESTS = {
+    1: "c94b47cac31b7c3e",
+    2: "5137c8563e17eb5d",
+    3: "c538deed463199d4",
+    4: "c538deed463199d4",
+    5: "db0872b21a83c740",
+}
 # Version 4 differs from 3 only where a record is set aside, which an earlier release would not report.
 EMPTY = {rows.LAST, rows.TRUSTED_KEYS, rows.SET_ASIDE, rows.UNMEASURED}
 # The other tables are marshalled, which can give different bytes for equal values.

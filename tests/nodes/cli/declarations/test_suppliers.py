@@ -69,6 +69,7 @@ class Ledger:
             raise NotFound("not_found", {"status": 404})
         record = {"content_statement": ucr, "declarant": "cn/ili", "carrier": None, "numbers": {}, "version": 1}
         november_5_ms = 1_793_836_800_000
+        record = record | {"amendment": None}
         return {"record": record | {"status": self.status.get(ucr, "lodged"), "lodged": {"time_ms": november_5_ms}}}
 
     def open_document(self, _ucr, digest):
