@@ -78,7 +78,8 @@ class Post:
         self.executor = BlockExecutor(self.network, self.folder / "ledger")
         execution = self.executor.execution
         self.chain, self.lists = self.executor.chain, self.executor.lists
-        self.records, self.index = execution._records, execution._log_index
+        self.records = execution._indexes._records
+        self.index = execution._indexes._log_index
 
     def copy(self, folder):
         self.executor.close()

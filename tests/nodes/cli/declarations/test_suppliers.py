@@ -68,8 +68,8 @@ class Ledger:
         if ucr not in self.statements:
             raise NotFound("not_found", {"status": 404})
         record = {"content_statement": ucr, "declarant": "cn/ili", "carrier": None, "numbers": {}, "version": 1}
+        record |= {"amendment": None, "content": {"documents": [], "commitments": []}}
         november_5_ms = 1_793_836_800_000
-        record = record | {"amendment": None}
         return {"record": record | {"status": self.status.get(ucr, "lodged"), "lodged": {"time_ms": november_5_ms}}}
 
     def open_document(self, _ucr, digest):
