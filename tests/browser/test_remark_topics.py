@@ -185,6 +185,17 @@ def test_both_verifiers_make_the_same_remarks(make_file, node, tmp_path):
     assert_same_answers([case], run(node, [case], tmp_path))
 
 
+def test_neither_verifier_names_an_onward_transit_that_a_ruling_has_voided(node, tmp_path):
+    lot = Lot(0, 30, post=NamedPost())
+    mrn = lot.post.trip(lot.ucr, "handed_over")
+    lot.post.do("forward", CN, mrn, lot.post.weighed(mrn, 45, onward={"country": "VN", "number": "T-1"}))
+    forwarded = Case("forwarded", lot.post.certificate(mrn))
+    lot.post.rule(mrn, "handed_over")
+    cases = [forwarded, Case("voided", lot.post.certificate(mrn))]
+    assert [case.expected().assessment.crossings[0].onward_country for case in cases] == ["VN", None]
+    assert_same_answers(cases, run(node, cases, tmp_path))
+
+
 def test_both_verifiers_make_the_same_remarks_on_a_journey(node, tmp_path):
     found = verified_by_both(dict(list(journeys().cases.items())[:3]), node, tmp_path)
     assert "journey" in {remark.topic for each in found.values() for remark in each.assessment.remarks}

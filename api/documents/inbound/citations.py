@@ -27,7 +27,7 @@ from typing import Any
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
 from comity._contracts.declaration.import_coverage import is_far_beyond
-from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, procedure_in
+from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, UNKNOWN, procedure_in
 from comity._contracts.kernel.identifiers import CnNumber, IdentifierError
 from comity._contracts.kernel.released_tables import parse_national_number_1
 from comity._contracts.kernel.typed_plates import typed_vehicle, without_chinese
@@ -105,7 +105,9 @@ def check_own_number(
 ) -> None:
     """Raise CitationError if a doubtful file is linked only by its own number, which can be mistyped."""
     recorded = [each["figures"] for each in export["imports"] if each["number"] == number and each["figures"]]
-    if procedure in POSSIBLY_REFUSING:
+    if procedure == UNKNOWN:
+        doubt = f"its procedure is missing or unknown, and its own number or id is that of {export['ucr']}"
+    elif procedure in POSSIBLY_REFUSING:
         doubt = f"its procedure may refuse the goods of {export['ucr']}"
     elif any(procedure_in(figures) != procedure for figures in recorded):
         doubt = f"it has another procedure than the import that is recorded for {export['ucr']}"

@@ -109,10 +109,12 @@ def test_an_unknown_procedure_that_replaces_a_release_is_no_release(lot_of):
     assert (lot.verdicts(), lot.partners_tasks()) == (["not_yet"], ["cancel_import"])
 
 
-def test_a_mistyped_number_of_the_import_destroys_no_strangers_goods(lot_of):
+@pytest.mark.parametrize(("procedure", "cause"), [(DESTRUCTION, "may refuse the goods"), ("96", "missing or unknown")])
+def test_a_mistyped_number_of_the_import_destroys_no_strangers_goods(lot_of, procedure, cause):
     lot = lot_of(1)
     inbound("release", NUMBER, "--ucr", lot.ucr)
-    refused = record(ChineseLot(post=lot.post, serial=2).file(procedure=DESTRUCTION, cites=""))
+    refused = record(ChineseLot(post=lot.post, serial=2).file(procedure=procedure, cites=""))
+    assert cause in refused.output
     assert "neither cites that export" in refused.output
     assert lot.verdicts() == ["yes"]
 

@@ -5,9 +5,11 @@ import zipfile
 
 import pytest
 
+from comity._contracts.proofs.journey.file import encode_journey
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY
 from tests.contracts.proofs.assessment_support import played
+from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
 
 SCRIPTS = {
     "yes": ("low_battery", "handed_over", "delivered"),
@@ -78,3 +80,14 @@ def test_an_archive_is_referred_to_the_audit(verify, tmp_path):
 def test_current_cannot_be_required_without_a_source(verify):
     result = verify("yes", "--require", "current")
     assert (result.exit_code, "needs --against" in result.stderr) == (2, True)
+
+
+def test_a_journey_names_the_trust_file_that_is_missing(tmp_path):
+    first = CorridorLedger("CN", "KZ")
+    second = CorridorLedger("KZ", "AZ", 3)
+    arrived, ucr = first.cross(content())
+    onward, _ = second.cross(content(cites=[citation(arrived, ucr)]))
+    (tmp_path / "a.journey").write_bytes(encode_journey([arrived, onward]))
+    (tmp_path / "second.policy").write_bytes(second.policy)
+    result = run_command("verify", tmp_path / "a.journey", "--policy", tmp_path / "second.policy", status=1)
+    assert "needs the trust file of comity.example/cn-kz" in result.output
