@@ -11,7 +11,7 @@ from contextlib import contextmanager
 
 from comity._contracts.kernel.containment import ContainedError
 
-LOG_EVENTS = ("execution_failed", "trial_failed", "record_set_aside", "hour_not_summarised")
+LOG_EVENTS = ("execution_failed", "trial_failed", "record_set_aside", "hour_not_summarised", "mass_check_failed")
 
 _describe = ContainedError.of
 _expectations = []

@@ -6,7 +6,8 @@ current records would forget an amended container.
 
 The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the
-validator runs. It answers no queries until it covers all entries.
+validator runs. It answers no queries until it covers all entries. Only fragments may be written before their block:
+they can be hundreds of times its size, and find nothing without its other rows.
 
 If a statement cannot be indexed, its record is set aside, and the record's later statements are tried as usual. The
 statement itself never changes, so only another release can index it. That release rebuilds the index.
@@ -73,6 +74,8 @@ NUMBER_BYTES = 8
 # How much is indexed or deleted in one step. Blocks are executed between steps.
 SLICE_ENTRIES = 256
 DELETE_KEYS = 2_000
+# With keys of the greatest length, this many take an eighth of a batch.
+PENDING_FRAGMENTS_MAX = 32_768
 PAUSE_S = 0.02
 RETRY_S = 1.0
 SUBJECT_CACHE_SIZE = 16_384
@@ -112,6 +115,8 @@ class LogIndex:
         # Texts whose fragments are known to be stored: a crossing mentions the same ones many times.
         self._searchable: set[Mention] = set()
         self._becoming_searchable: set[Mention] = set()
+        # The fragment rows of the write in progress that are not stored yet.
+        self._pending_fragments: Writes = {}
         stored = store.get(AT)
         # None if the stored index is missing or of another version.
         self._covered = None if stored is None else _decode_at(stored)
@@ -158,12 +163,14 @@ class LogIndex:
             return {}
         first = self._chain.size
         self._becoming_searchable = set()
+        self._pending_fragments = {}
 
         def state(key: str) -> bytes | None:
             return changes[key] if changes and key in changes else self._chain.state.get(key)
 
         writes: Writes = {}
         self._index_block(writes, state, self._chain.height + 1, first, statements, time_ms)
+        writes.update(self._pending_fragments)
         writes[AT] = _encode_at(first + len(statements) + 1)
         return writes
 
@@ -182,6 +189,7 @@ class LogIndex:
             return self._delete_some()
         chain, at = self._chain, self._covered
         self._becoming_searchable = set()
+        self._pending_fragments = {}
         if at >= chain.size:
             return False
         if (gap := chain._gap) is not None:
@@ -204,6 +212,7 @@ class LogIndex:
             if after >= chain.size or after - at >= SLICE_ENTRIES:
                 break
             record = chain.block_of(after)
+        writes.update(self._pending_fragments)
         writes[AT] = _encode_at(after)
         # Synced: otherwise a later block could persist the index position while these rows are lost.
         self._store.write(writes, sync=True)
@@ -240,7 +249,7 @@ class LogIndex:
         statements: Sequence[Statement],
         time_ms: int,
     ) -> None:
-        """Add the rows of one block to `writes`. A statement's rows in a part are added whole, or not at all."""
+        """Add a block's rows, except fragments, to `writes`. A statement's rows in a part are all added, or none."""
 
         def get(key: bytes) -> bytes | None:
             return writes[key] if key in writes else self._store.get(key)
@@ -264,12 +273,15 @@ class LogIndex:
                     writes.update(dwell_writes(get, index, [statement], time_ms))
             except Exception as error:
                 self._setting_aside |= self.set_aside.add(_record_key(statement), DWELL_TIMES, error)
+            if len(self._pending_fragments) > PENDING_FRAGMENTS_MAX:
+                self._store.write(self._pending_fragments, sync=True)
+                self._pending_fragments = {}
         writes.update(self._setting_aside)
 
     def _mention_rows(
         self, statement: Statement, index: int, terms: Collection[Mention], begun: Mapping[str, int]
     ) -> Writes:
-        """Return the rows by which these terms find a statement's record."""
+        """Return the rows by which these terms find a statement's record, and add their fragments to those pending."""
         if not terms:
             return {}
         since = self._first_entry(statement.sub, begun)
@@ -279,10 +291,12 @@ class LogIndex:
         for kind, text in terms:
             at = index if kind == BATCH else since
             rows[_mention_key(kind, text, at, key)] = index.to_bytes(NUMBER_BYTES, "big")
+        fragments: Writes = {}
         for kind, text in new_terms:
             for fragment in search.fragments(kind, text):
-                rows[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
-        check_batch(rows)
+                fragments[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
+        check_batch(rows | fragments)
+        self._pending_fragments.update(fragments)
         self._becoming_searchable.update(new_terms)
         return rows
 

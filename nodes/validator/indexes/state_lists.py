@@ -181,7 +181,7 @@ class StateLists:
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """Return the writes to store with the next block, which extends the log to `size`."""
         self._deferring = {key: value for key, value in changes.items() if self._affects_lists(key)}
-        marks = {WAITING + key.encode(): b"" for key in self._deferring if key not in self._waiting}
+        marks = {WAITING + key.encode(): b"" for key in self._deferring}
         return {AT: _encode_at(size, self._after), **marks}
 
     def _affects_lists(self, key: str) -> bool:
@@ -260,7 +260,7 @@ class StateLists:
         for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
             self._put(writes, key, read, only_work)
         # The other lists will not see these declarations' posts change, so they must be told.
-        deferred = dict.fromkeys(key for key in self._carried if only_work and key not in self._waiting)
+        deferred = dict.fromkeys(self._carried if only_work else ())
         writes.update({WAITING + key.encode(): b"" for key in deferred})
         if writes:
             # Synced: later writes are differences from these rows, and could otherwise outlive them.
@@ -329,8 +329,10 @@ class StateLists:
                 self._add_up(writes, key, added)
         except Exception as error:
             writes.update(self.set_aside.add(key, TOTALS, error))
-            self._add_up(writes, key, ())
-            return []
+            # The lists of its declarations depend on this share, and would not say that they lack it.
+            added = _carried_if_known(record)
+            self._add_up(writes, key, added)
+            return added
         writes.update(self.set_aside.remove(key, TOTALS))
         return [each for each in added if each.group[0] == totals.CARRIED]
 
@@ -589,6 +591,16 @@ def _inputs_if_known(record: Any) -> Any:
         if is_machine_error(error):
             raise
         return None
+
+
+def _carried_if_known(record: Any) -> list[Total]:
+    """Return `carried_totals`, or none if they are why the record was set aside."""
+    try:
+        return totals.carried_totals(record)
+    except Exception as error:
+        if is_machine_error(error):
+            raise
+        return []
 
 
 def _family(key: str) -> str:

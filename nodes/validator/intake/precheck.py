@@ -14,10 +14,12 @@ so a validator that is behind must not refuse a statement permanently because of
 
 from __future__ import annotations
 
+import structlog
+
 from comity._contracts.declaration.mistyped_masses import mistyped_mass
 from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity._contracts.execute import BlockExecution
-from comity._contracts.kernel.containment import is_machine_error
+from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.releases import ReleaseNeeded
@@ -71,7 +73,17 @@ def _rejection_by_contract(chain: Chain, statement: Statement) -> Rejected | Non
 
 
 def _refusal_of_mistyped_mass(chain: Chain, statement: Statement) -> Rejected | None:
-    fault = mistyped_mass(statement.kind, statement.payload)
+    try:
+        fault = mistyped_mass(statement.kind, statement.payload)
+    except Exception as error:
+        if is_machine_error(error):
+            raise
+        # Execution never applies this rule, so nothing else would report its bug.
+        contained = ContainedError.of(error)
+        structlog.get_logger().error(
+            "mass_check_failed", statement=statement.id_hex, error=contained.name, traceback=contained.traceback
+        )
+        return None
     # A validator of an earlier release may have admitted it. Its sender must then get the original result.
     if fault is None or chain.find_cti(statement.iss, statement.cti) is not None:
         return None

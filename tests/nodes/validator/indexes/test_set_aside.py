@@ -303,3 +303,31 @@ def test_an_interval_that_could_not_be_read_back_is_not_stored(change):
     assert dwell_index._interval_writes(Measurement(**fields), 1, b"", "")
     with pytest.raises(Misuse):
         dwell_index._interval_writes(Measurement(**fields | change), 1, b"", "")
+
+
+def test_a_change_to_a_record_that_has_just_healed_survives_a_restart(border):
+    def amend(amount):
+        figures = {"number": lot.IMPORT, "figures": lot.figures(amount)}
+        border.must("declaration.amend_import", CN_SYSTEM, lot.UCR, figures)
+
+    with expected(Misuse):
+        play(border, lot.declare_import(lot.SERIAL_NUMBER))
+    border.lists = StateLists(border.store, border.chain, border.records)
+    amend("30000")
+    while border.lists._list_work():
+        pass
+    amend("25000")
+    restart(border)
+    kept = derived(border)
+    border.store.write(dict.fromkeys(kept))
+    restart(border)
+    assert kept == derived(border)
+
+
+def test_an_error_in_a_truck_s_totals_does_not_take_its_declaration_from_the_post(border, monkeypatch):
+    play(border, *lot.TO_THE_FAR_GATE)
+    plant(monkeypatch, state_lists.totals, "scale_totals", is_the_movement)
+    play(border, lot.ACCEPT)
+    at_post, _ = border.lists.page("at_post", [["KZ/BAKHTY"], [], [], [], []], limit=10)
+    assert [each.key for each in at_post] == [DECLARATION]
+    assert border.lists.set_aside.parts == {MOVEMENT: ("totals",)}

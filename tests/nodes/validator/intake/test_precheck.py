@@ -9,6 +9,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.deadlines import ROOT as DEADLINES
@@ -23,6 +24,7 @@ from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, Reje
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
 from tests.api.access import story as s
+from tests.contained_errors import PlantedError
 from tests.contracts import corridor as c
 from tests.contracts import mistyped_lot_support as lot
 from tests.contracts.today import NEWEST_ESCORT
@@ -175,3 +177,14 @@ def test_a_statement_on_which_its_contract_fails_is_left_to_execution(
 
     monkeypatch.setattr(BlockExecution, "_apply", fail)
     assert precheck_payload(told.book.chain, lodging(told)) is None
+
+
+def test_a_bug_in_the_rule_for_masses_is_logged_and_skips_no_other_check(told, monkeypatch):
+    def fail(*_):
+        raise PlantedError
+
+    monkeypatch.setattr("comity._nodes.validator.intake.precheck.mistyped_mass", fail)
+    with capture_logs() as logs:
+        refused = precheck_payload(told.book.chain, lodging(told, goods=HEAVY))
+    assert refused.outcome is Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
+    assert [each["event"] for each in logs] == ["mass_check_failed"]
