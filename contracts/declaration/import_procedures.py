@@ -17,6 +17,9 @@ approved, by four letters in its `extension`. National codes in that field have 
 | `OTHR` | `other` | change their procedure in another way, or go to a third country | no | no |
 | `UNKN` | `unknown` | have a procedure that Comity does not know | no | no |
 
+The row for `BWHS` holds only if a release or a `WHSE` is recorded too. Otherwise every `XWHS` counts, so record the
+first entry into the warehouse.
+
 `comity inbound` and the connector [read it from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
 A program that signs its own figures must set it, and must keep it in each `amend_import`. A cancellation
 erases the figures. So when it cancels an approved refusal, it must add `"receipt": {"code": "return"}`, or an earlier

@@ -23,9 +23,10 @@ from comity._api.documents.inbound.citations import (
 from comity._api.documents.inbound.inputs import DeclarationFile, Group
 from comity._api.documents.inbound.procedure import (
     AMEND_ADVICE,
+    REUSE_ADVICE,
     Result,
     cancellation_payload,
-    is_direct_return,
+    may_stay_refused,
     plan,
     plan_approved_refusal,
     plan_returned_truck,
@@ -82,7 +83,7 @@ class ImportPlanner:
         """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
         if self.is_return(ucr, number):
             return
-        reason = f"the import {number} is cancelled: if it is declared again, use `comity inbound record` for this file"
+        reason = f"the import {number} is cancelled: {REUSE_ADVICE}"
         if file.procedure.kind in POSSIBLY_REFUSING:
             raise BadMessageError(f"its procedure may refuse goods, but {reason}")
         _log.warning("%s: a file is not recorded, because %s", ucr, reason)
@@ -104,7 +105,7 @@ class ImportPlanner:
 
     def is_return(self, ucr: str, number: object) -> bool:
         recorded = self._recorded_import(ucr, str(number)) if ucr else None
-        return recorded is not None and is_direct_return(recorded)
+        return recorded is not None and may_stay_refused(recorded)
 
     def marked_cancellation(self, intent: Intent) -> Intent:
         recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))

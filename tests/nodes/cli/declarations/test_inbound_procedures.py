@@ -222,3 +222,18 @@ def test_a_re_export_to_the_importing_country_is_an_unknown_procedure(lot_of):
     file = lot.file(procedure=RE_EXPORT)
     destination = re.compile(rb"(DestinationCountry.*?>)CN<", re.DOTALL)
     assert "is not known" in record(destination.sub(rb"\1KZ<", file, 1)).output
+
+
+def test_a_number_that_was_cancelled_as_a_mistake_can_be_used_for_a_destruction(lot_of):
+    lot = lot_of(1)
+    record(lot.file(procedure="96"))
+    inbound("release", NUMBER)
+    mistake = {"number": NUMBER, "reason": "wrong code", "receipt": {"code": "return"}}
+    lot.post.do("declaration.cancel_import", KZ, lot.ucr, mistake)
+    lot.post.do("declaration.assign_import", KZ, lot.ucr, {"number": NUMBER, "movements": []})
+    assert inbound("release", NUMBER, "--ucr", lot.ucr).exit_code != 0
+    assert "comity inbound declare" in record(lot.file(procedure=DESTRUCTION)).output
+    inbound("declare", NUMBER, "--ucr", lot.ucr)
+    record(lot.file(procedure=DESTRUCTION))
+    inbound("release", NUMBER)
+    assert lot.verdicts() == ["no"]
