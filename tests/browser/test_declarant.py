@@ -15,6 +15,7 @@ from tests.api.documents.formats.profile_support import NEXT_WHEAT, chinese_impo
 from tests.api.documents.formats.support import wheat
 from tests.browser.console_support import downloaded, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
+from tests.browser.scenes import record_of
 
 DECLARANT = "kz/urzhar-meat"
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
@@ -108,6 +109,7 @@ def test_a_declarant_corrects_a_file_attaches_an_invoice_signs_amends_and_copies
     sign(page)
     assert opened(corridor, copy)["value"] == {"amount": 5_200, "currency": "JPY"}
     assert "attachments" not in opened(corridor, copy)
+    assert record_of(corridor, "declarations", copy)["content"]["goods"][0]["description"] == "Beef, frozen"
 
 
 @pytest.mark.parametrize(("authority", "name"), [(KZ, "wheat-r055.xml"), (CN, "cn-export.xml")])
@@ -125,6 +127,21 @@ def test_a_national_declaration_is_lodged_as_it_is_and_only_once(corridor, compu
             sign(page)
             go(page, f"#/declaration/{quote(ucr, safe='')}")
     assert opened(corridor, ucr, authority)["goods"][0]["tariff_codes"]
+
+
+def test_the_descriptions_of_a_wco_file_are_sealed_without_that_file_and_in_a_copy(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat.xml").read_bytes())
+    page.get_by_role("button", name="Do not attach").click()
+    page.fill("[name=subject]", "KZ-WCO-DETACHED")
+    sign(page)
+    go(page, "#/declarations")
+    page.locator("tr", has_text="KZ-WCO-DETACHED").get_by_role("link", name="Copy").click()
+    page.fill("[name=subject]", "KZ-WCO-COPY")
+    sign(page)
+    for ucr in ("KZ-WCO-DETACHED", "KZ-WCO-COPY"):
+        assert opened(corridor, ucr)["goods"][0]["description"]
+        assert record_of(corridor, "declarations", ucr)["content"]["goods"][0]["description"] is None
 
 
 def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computers):

@@ -26,5 +26,7 @@ def test_the_queue_marks_its_row_and_only_its_own_page_warns(computers, corridor
     expect(page.locator("#work tr").filter(has_text=ucr)).to_contain_text("Lists or figures lack this record.")
 
     page.unroute("**/v1/work?*")
+    go(page, "#/decide?q=" + ucr)
+    expect(warning).to_be_visible()
     go(page, "#/find")
     expect(warning).to_have_count(0)

@@ -146,7 +146,12 @@ function NetworkState() {
   `;
 }
 
-route.subscribe(() => setAside.value.length && setAside.set([]));
+// Filtering or sorting changes only the query, and leaves the same incomplete answer on screen.
+let shownPath = route.value.path;
+route.subscribe(() => {
+  if (route.value.path !== shownPath && setAside.value.length) setAside.set([]);
+  shownPath = route.value.path;
+});
 
 function Banners({ person, expires_ms }) {
   const { tone, text } = healthState(useObservable(health));

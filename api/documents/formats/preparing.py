@@ -73,6 +73,8 @@ class Source:
     field_name: Callable[[str], str] = str
     # The positions of items that have only a statistical value, which need not add up to the invoice.
     uninvoiced_items: frozenset[int] = frozenset()
+    # The content comes from one whose descriptions were sealed.
+    seals_all: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,7 +135,7 @@ def _kept_sealed(draft: Draft, present: Record | None) -> tuple[str, ...]:
     """Return the fields to seal whether or not they are prices or personal details."""
     content = draft.payload["content"]
     sealable = every_private_field(content)
-    if draft.source.format == WCO:
+    if draft.source.format == WCO or draft.source.seals_all:
         return tuple(sealable)
     if draft.kind == LODGE or COMMITMENTS in content:
         return ()

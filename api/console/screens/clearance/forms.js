@@ -126,7 +126,11 @@ export const FORMS = {
   correct_number: { fields: { wrong: { pattern: ASCII_IDENTIFIER }, number: NationalNumber } },
   request_invalidation: { omit: ["declarant"] },
   declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
-  amend_import: { ...aboutImport("amend_import"), statements: keepingProcedure },
+  amend_import: {
+    ...aboutImport("amend_import"),
+    intro: notice("imports.amend.about", "warning"),
+    statements: keepingProcedure,
+  },
   control_import: aboutImport("control_import", { control: {}, note: {} }),
   release_import: aboutImport("release_import", { guarantee: {}, note: {} }),
   clear_import: aboutImport("clear_import", { note: {} }),

@@ -11,7 +11,7 @@ import { CheckboxesField, ErrorNotice, html, SelectField, stateName, TextField }
 import { useState } from "../../vendor/hooks.js";
 import { matches } from "../fleet/trips.js";
 import { freedBy, importByKey, importKey, importsOfTruck } from "./import-steps.js";
-import { TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
+import { isOnlyApproved, TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
 
 export const IMPORT = "#import";
 export const TRUCKS = "#trucks";
@@ -35,9 +35,11 @@ export function NationalNumber({ form, schema, isNeeded = false }) {
     pattern=${ASCII_IDENTIFIER} hint=${example && t("form.example", { text: example })} />`;
 }
 
-/** The ledger's state `released` would mislead for another procedure. */
-export const importName = ({ state, procedure }) =>
-  procedure ? t(`imports.procedure.${procedure.kind}`) : stateName("import", state);
+export function importName(declared) {
+  const { state, procedure } = declared;
+  const status = isOnlyApproved(declared) ? t("imports.procedure.approved") : stateName("import", state);
+  return procedure ? `${status} · ${t(`imports.procedure.${procedure.kind}`)}` : status;
+}
 
 export const importOption = (declared) => ({
   value: importKey(declared),

@@ -47,11 +47,14 @@ function useMayRefuse(view) {
 }
 
 /** The ledger calls every approval a release, which only some procedures are. */
-function ProcedureStatus({ declared: { state, procedure } }) {
-  const isOnlyApproved = RELEASED_STATES.includes(state) && !RELEASING.includes(procedure.kind);
+export const isOnlyApproved = ({ state, procedure }) =>
+  Boolean(procedure) && RELEASED_STATES.includes(state) && !RELEASING.includes(procedure.kind);
+
+function ProcedureStatus({ declared }) {
+  const { state, procedure } = declared;
   const approved = html`<${Badge} tone=${procedure.awaits_answer ? "warning" : "neutral"}>${t("imports.procedure.approved")}<//>`;
   return html`
-    ${isOnlyApproved ? approved : html`<${Status} of="import" state=${state} />`}
+    ${isOnlyApproved(declared) ? approved : html`<${Status} of="import" state=${state} />`}
     <span class="subline" data-procedure=${procedure.kind}>${t(`imports.procedure.${procedure.kind}`)}</span>
   `;
 }
@@ -60,7 +63,7 @@ export function ImportStatus({ declared }) {
   if (declared.procedure) return html`<${ProcedureStatus} declared=${declared} />`;
   const isRefusal = isCancelled(declared) && declared.movements?.length > 0;
   if (!isRefusal) return html`<${Status} of="import" state=${declared.state} />`;
-  return html`<${Badge} tone="danger">${t(declared.receipt?.code === "return" ? "refusal.returned" : "refusal.refused")}<//>`;
+  return html`<${Badge} tone="danger">${t("refusal.refused")}<//>`;
 }
 
 function ImportsOfTruck({ record, mrn }) {

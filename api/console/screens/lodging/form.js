@@ -46,6 +46,7 @@ import {
   followingTotals,
   imported,
   newReference,
+  sealsTexts,
   withCurrency,
   withoutFile,
   withPrices,
@@ -346,8 +347,12 @@ function usePresent(ucr, fetch = presentContent) {
 const incomplete = ({ isComplete }) => !isComplete && html`<${Notice} tone="warning">${t("lodge.incomplete")}<//>`;
 
 export function Copy({ params: [ucr = ""], caller }) {
+  const initial = ({ content, record }) => ({
+    ...newValues(caller, copyOf(content), record.carrier),
+    sealsAll: sealsTexts(record.content),
+  });
   const form = (present) => html`
-    <${DeclarationForm} kind=${LODGE} initial=${newValues(caller, copyOf(present.content), present.record.carrier)} draftName="${LODGE}/${ucr}/copy" head=${lodging} notice=${incomplete(present)} />
+    <${DeclarationForm} kind=${LODGE} initial=${initial(present)} draftName="${LODGE}/${ucr}/copy" head=${lodging} notice=${incomplete(present)} />
   `;
   return html`
     <${Page} title=${t("lodge.title")} subtitle=${t("lodge.copy.about", { ucr })} back=${back()}><${Loaded} result=${usePresent(ucr)}>${form}<//><//>

@@ -240,7 +240,8 @@ export function filledDown(goods, at, name, setting) {
   return goods.map((item, row) => (isFilled(row) ? put(item, value, setting) : item));
 }
 
-const wording = (description = "") => description.normalize("NFKC").toLowerCase().replace(/\s+/g, " ").trim();
+// A view has null for a sealed description.
+const wording = (description) => (description ?? "").normalize("NFKC").toLowerCase().replace(/\s+/g, " ").trim();
 
 /**
  * The codes that earlier declarations gave to each description. One that had several codes is left out.

@@ -67,7 +67,7 @@ const fieldOf = (path) => (path === "sub" ? "subject" : path.replace(/\[(\d+)\]/
 export async function sealedStatement(kind, head, values, refuse) {
   const { subject, home, partner, leave_open = false } = values;
   const prepare = async (content, check_only) => {
-    const json = { kind, subject, payload: { ...head, content }, check_only, leave_open };
+    const json = { kind, subject, payload: { ...head, content }, check_only, leave_open, seal_all: values.sealsAll };
     const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
     if (answer.problems.length)
       refuse(answer.problems.map((each) => ({ field: fieldOf(each.field), message: messageText(each, each.message) })));

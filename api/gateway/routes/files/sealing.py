@@ -71,6 +71,7 @@ class SealingRequest(Model):
     payload: dict[str, Any]
     check_only: bool = False
     leave_open: bool = False
+    seal_all: bool = Field(False, description="Also seal descriptions, specifications and references to documents.")
 
 
 class DraftProblem(CodedMessage):
@@ -202,7 +203,8 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
     with gateway.attaching.uploading(caller):
         queue = gateway.work.imports
         asked = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
-        draft = Draft(asked.kind, asked.subject, asked.payload, Source(_original_format(asked.payload)))
+        source = Source(_original_format(asked.payload), seals_all=asked.seal_all)
+        draft = Draft(asked.kind, asked.subject, asked.payload, source)
         prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
         found: Sequence[FormProblem] = prepared.problems[:MAX_FORM_PROBLEMS]
         names = [] if found or asked.leave_open else list(prepared.sealed_fields)
