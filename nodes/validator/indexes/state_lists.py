@@ -329,12 +329,21 @@ class StateLists:
                 self._add_up(writes, key, added)
         except Exception as error:
             writes.update(self.set_aside.add(key, TOTALS, error))
-            # The lists of its declarations depend on this share, and would not say that they lack it.
-            added = _carried_if_known(record)
-            self._add_up(writes, key, added)
-            return added
+            return self._keep_only_carried(writes, key, record)
         writes.update(self.set_aside.remove(key, TOTALS))
         return [each for each in added if each.group[0] == totals.CARRIED]
+
+    def _keep_only_carried(self, writes: Writes, key: str, record: Any) -> list[Total]:
+        """Keep this share if possible, because the lists of its declarations would not say that they lack it."""
+        try:
+            carried = totals.carried_totals(record)
+            self._add_up(writes, key, carried)
+        except Exception as error:
+            if is_machine_error(error):
+                raise
+            self._add_up(writes, key, ())
+            return []
+        return carried
 
     def _derive_rows(
         self, writes: Writes, key: str, record: Any, posts: list[str], onward: OnwardLoads, state: TrackedState
@@ -591,16 +600,6 @@ def _inputs_if_known(record: Any) -> Any:
         if is_machine_error(error):
             raise
         return None
-
-
-def _carried_if_known(record: Any) -> list[Total]:
-    """Return `carried_totals`, or none if they are why the record was set aside."""
-    try:
-        return totals.carried_totals(record)
-    except Exception as error:
-        if is_machine_error(error):
-            raise
-        return []
 
 
 def _family(key: str) -> str:

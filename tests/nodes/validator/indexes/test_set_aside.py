@@ -10,6 +10,7 @@ from comity._api.gateway.records import lookup, summaries
 from comity._api.gateway.routes.proofs import lanes
 from comity._contracts.escort import views
 from comity._contracts.queries.dwell import Measurement
+from comity._contracts.queries.figures.trade import OnwardLoads
 from comity._contracts.queries.mentions import BATCH
 from comity._contracts.queries.work import LISTINGS
 from comity._ledger.errors import Misuse, UnknownDurableState
@@ -330,4 +331,11 @@ def test_an_error_in_a_truck_s_totals_does_not_take_its_declaration_from_the_pos
     play(border, lot.ACCEPT)
     at_post, _ = border.lists.page("at_post", [["KZ/BAKHTY"], [], [], [], []], limit=10)
     assert [each.key for each in at_post] == [DECLARATION]
+    assert border.lists.set_aside.parts == {MOVEMENT: ("totals",)}
+
+
+def test_a_truck_whose_onward_load_cannot_be_stored_is_set_aside(border, monkeypatch):
+    monkeypatch.setattr(state_lists.totals, "onward_loads", lambda _: {lot.UCR: OnwardLoads(1, 2**62)})
+    with expected(Misuse):
+        play(border, *lot.TO_THE_FAR_GATE)
     assert border.lists.set_aside.parts == {MOVEMENT: ("totals",)}
