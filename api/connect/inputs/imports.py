@@ -26,7 +26,7 @@ from comity._api.documents.inbound.procedure import (
     REUSE_ADVICE,
     Result,
     cancellation_payload,
-    may_stay_refused,
+    is_direct_return,
     plan,
     plan_approved_refusal,
     plan_returned_truck,
@@ -81,7 +81,9 @@ class ImportPlanner:
 
     def _report_unrecorded(self, file: DeclarationFile, ucr: str, number: str) -> None:
         """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
-        if self.is_return(ucr, number):
+        recorded = self._recorded_import(ucr, number)
+        # Until a return names its trucks, an officer may still answer that it was cancelled as a mistake.
+        if recorded is not None and is_direct_return(recorded) and recorded.get("movements"):
             return
         reason = f"the import {number} is cancelled: {REUSE_ADVICE}"
         if file.procedure.kind in POSSIBLY_REFUSING:
@@ -105,7 +107,7 @@ class ImportPlanner:
 
     def is_return(self, ucr: str, number: object) -> bool:
         recorded = self._recorded_import(ucr, str(number)) if ucr else None
-        return recorded is not None and may_stay_refused(recorded)
+        return recorded is not None and is_direct_return(recorded)
 
     def marked_cancellation(self, intent: Intent) -> Intent:
         recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))

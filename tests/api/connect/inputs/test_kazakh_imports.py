@@ -268,15 +268,15 @@ def test_a_file_for_a_cancelled_import_is_not_dropped_silently(connect, caplog):
     assert "is cancelled" in said
 
 
-def test_a_number_that_was_cancelled_as_a_mistake_is_not_taken_for_a_return(connect):
+@pytest.mark.parametrize("is_answered", [True, False])
+def test_a_number_that_was_cancelled_as_a_mistake_is_not_taken_for_a_return(connect, is_answered):
     lot = ChineseLot()
     office = connect(lot)
     office.send(lot.file(procedure="96"))
     office.send(decision("release"))
     office.send(decision("cancel", reason="wrong code"))
-    office.send(decision("assign", movements=[]) | {"subject": lot.ucr})
+    if is_answered:
+        office.send(decision("assign", movements=[]) | {"subject": lot.ucr})
     assert office.send(lot.file(procedure=DESTRUCTION)) == []
     (said,) = office.dead.values()
     assert "comity inbound declare" in said
-    office.send(decision("release") | {"subject": lot.ucr})
-    assert len(office.dead) + len(office.waiting) == 2

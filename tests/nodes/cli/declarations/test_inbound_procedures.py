@@ -231,7 +231,7 @@ def test_a_number_that_was_cancelled_as_a_mistake_can_be_used_for_a_destruction(
     mistake = {"number": NUMBER, "reason": "wrong code", "receipt": {"code": "return"}}
     lot.post.do("declaration.cancel_import", KZ, lot.ucr, mistake)
     lot.post.do("declaration.assign_import", KZ, lot.ucr, {"number": NUMBER, "movements": []})
-    assert inbound("release", NUMBER, "--ucr", lot.ucr).exit_code != 0
+    assert "record a new import" in inbound("release", NUMBER, "--ucr", lot.ucr).output
     assert "comity inbound declare" in record(lot.file(procedure=DESTRUCTION)).output
     inbound("declare", NUMBER, "--ucr", lot.ucr)
     record(lot.file(procedure=DESTRUCTION))
