@@ -148,6 +148,7 @@ class ImportResult:
                 "subject": self.subject or None,
                 "payload": wco.as_json(self.payload),
                 "commercial": list(self.sealed_by_default),
+                "seal_all": self.source.seals_all,
                 "escort": dict(self.escort),
                 "problems": [problem.as_dict() for problem in self.problems[:limit]],
                 "notes": list(self.notes[:limit]),
@@ -204,7 +205,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
     )
     payload["content"] = content
     _lay_over(payload, options.fields, builder, report)
-    source = Source(found.name, builder.field_namer())
+    source = Source(found.name, builder.field_namer(), repeats_sealed_texts=report.cites_sealed_texts)
     prepared = prepare(Draft(kind, subject, payload, source), None)
     builder.report_problems(content, prepared.content_problems)
     for problem in prepared.term_problems:

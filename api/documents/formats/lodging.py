@@ -56,8 +56,8 @@ def seal(
 ) -> Lodgement:
     """Seal the fields that a ready result names, as `seal_prepared` does."""
     names = result.sealed_by_default
-    kept = names if result.format == WCO else ()
     draft = replace(result.draft, source=replace(result.source, format=result.format))
+    kept = names if draft.source.seals_all else ()
     prepared = PreparedDraft(draft, names, kept)
     return seal_prepared(prepared, keys, original=original, documents=documents, leave_open=leave_open)
 

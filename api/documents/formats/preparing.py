@@ -36,7 +36,8 @@ when they return. A certificate is never sealed, so where references are sealed,
 one. An officer's correction that does so is rejected with `sealed_field_opened`.
 
 If the present version cannot be read, as when you sign without a gateway, the new one seals everything that can be
-sealed. So does any content that is read from WCO XML.
+sealed. So does any content that is read from WCO XML. If a declaration seals a description, a specification or a
+reference to a document, so does its copy in the console, and an import that cites its certificate.
 
 You choose for yourself with `comity import --open`, `leave_open` or `comity envelope seal --hide`. A handle's methods
 and `comity sign` sign their content as given, and so does a connector if that content is already sealed.
@@ -56,6 +57,8 @@ from comity._api.documents.formats.from_content import figures_from_content
 from comity._api.documents.formats.repeated_parties import repeated_parties
 from comity._api.messages import Message
 from comity._contracts.declaration.private_fields import COMMITMENTS, default_sealed_fields, every_private_field
+from comity._contracts.declaration.record import Content
+from comity._contracts.declaration.sealed_field_rules import sealed_field_kinds
 
 WCO = "wco"
 LODGE = "declaration.lodge"
@@ -73,8 +76,12 @@ class Source:
     field_name: Callable[[str], str] = str
     # The positions of items that have only a statistical value, which need not add up to the invoice.
     uninvoiced_items: frozenset[int] = frozenset()
-    # The content comes from one whose descriptions were sealed.
-    seals_all: bool = False
+    # The content is taken from another declaration, of which `seals_texts` holds.
+    repeats_sealed_texts: bool = False
+
+    @property
+    def seals_all(self) -> bool:
+        return self.repeats_sealed_texts or self.format == WCO
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,11 +138,16 @@ def _contradictions(content: Mapping[str, Any], source: Source) -> list[Message]
     return contradictions(figures)
 
 
+def seals_texts(content: Content) -> bool:
+    """Return whether a lodged content seals texts that a copy or a next leg would publish by default."""
+    return not sealed_field_kinds(content).isdisjoint((*_TEXTS_OF_GOODS, "documents"))
+
+
 def _kept_sealed(draft: Draft, present: Record | None) -> tuple[str, ...]:
     """Return the fields to seal whether or not they are prices or personal details."""
     content = draft.payload["content"]
     sealable = every_private_field(content)
-    if draft.source.format == WCO or draft.source.seals_all:
+    if draft.source.seals_all:
         return tuple(sealable)
     if draft.kind == LODGE or COMMITMENTS in content:
         return ()

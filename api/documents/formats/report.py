@@ -165,6 +165,7 @@ class Report:
         self._problems: dict[Problem, None] = {}
         self._warnings: dict[Message, None] = {}
         self.arrivals: list[Arrival] = []  # the goods of earlier legs that the declaration cites
+        self.cites_sealed_texts = False
         self.seals: list[str] = []  # that the file names: they are compared with those that arrived, and not shared
         self._notes: dict[str, None] = {}
 

@@ -99,6 +99,7 @@ class OpenedContent(Model):
     version: int = Field(description="The declaration's present version, also if another content was asked for.")
     statement: Hex32 = Field(description="The statement with this content.")
     content: dict[str, Any]
+    seal_all: bool = Field(False, description="Pass this on when you have the gateway seal a copy of the content.")
 
 
 class OpeningDocument(Model):

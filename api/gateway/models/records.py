@@ -348,6 +348,7 @@ class ImportReport(Model):
     subject: str | None
     payload: dict[str, Any] = Field(description='Bytes as {"hex": "00ff"}.')
     commercial: list[str] = Field(description="Fields that you can hide.")
+    seal_all: bool = Field(False, description="Pass this on when you have the gateway seal the content.")
     escort: dict[str, Any] = Field(description="For the plan of the escort: seals, transport, itinerary.")
     problems: list[ImportProblem]
     notes: list[str]

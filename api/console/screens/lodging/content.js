@@ -134,12 +134,6 @@ export function withoutFile(values, isReadAgain = false) {
   };
 }
 
-/** Whether a record's content seals more than prices and parties, so that a copy must not publish it. */
-export function sealsTexts({ commitments, goods_list }) {
-  const names = [...Object.keys(commitments), ...(goods_list?.sealed ?? [])];
-  return names.some((name) => /^documents\/|(description|specification)$/.test(name));
-}
-
 /** A copy is another declaration: files are sealed for one declaration only, and goods are cited only once. */
 export function copyOf({ attachments: _attachments, original: _original, ...content }) {
   const documents = content.documents?.filter(({ kind }) => kind !== CITATION_KIND);
@@ -192,7 +186,7 @@ export function imported(values, report, file, keepsSubject) {
     currency: currencyOf(merged),
     original: file,
     // The file can be detached, but its descriptions must still be sealed.
-    sealsAll: report.format === "wco" || values.sealsAll,
+    sealsAll: report.seal_all || values.sealsAll,
     fromFile: {
       before: { subject: values.subject, content: head },
       read: { subject, content: { ...headOf({ content: merged }), gross_mass_g: merged.gross_mass_g } },

@@ -46,7 +46,6 @@ import {
   followingTotals,
   imported,
   newReference,
-  sealsTexts,
   withCurrency,
   withoutFile,
   withPrices,
@@ -246,7 +245,7 @@ function useRefusals(form) {
  * @param {any} [props.notice]
  * @param {(isSigned: boolean) => void} [props.onSigned]
  */
-function DeclarationForm({ kind, initial, draftName, head, headFields, before, notice, onSigned }) {
+function DeclarationForm({ kind, initial, draftName, head, headFields, before, notice, sealsAll, onSigned }) {
   const form = useForm(initial, draftName);
   const [isSigned, setSigned] = useState(false);
   const { refusal, refuse } = useRefusals(form);
@@ -259,6 +258,8 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
   const carriers = [...new Set(earlier?.map(({ carrier }) => carrier).filter(Boolean))];
   const remembered = useMemo(() => rememberedGoods(earlier ?? []), [earlier]);
   const goodsForm = useMemo(() => withFollowingTotals(form), [form]);
+  const build = (values) =>
+    sealedStatement(kind, head(values), { ...values, sealsAll: values.sealsAll || sealsAll }, refuse);
   const signed = (value) => {
     setSigned(value);
     onSigned?.(value);
@@ -281,7 +282,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
   return html`
     ${!isSigned && notice}
     <div class="lodge">
-      <${SignForm} form=${form} build=${(values) => sealedStatement(kind, head(values), values, refuse)} done=${done} onSigned=${signed}
+      <${SignForm} form=${form} build=${build} done=${done} onSigned=${signed}
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} />
@@ -347,12 +348,8 @@ function usePresent(ucr, fetch = presentContent) {
 const incomplete = ({ isComplete }) => !isComplete && html`<${Notice} tone="warning">${t("lodge.incomplete")}<//>`;
 
 export function Copy({ params: [ucr = ""], caller }) {
-  const initial = ({ content, record }) => ({
-    ...newValues(caller, copyOf(content), record.carrier),
-    sealsAll: sealsTexts(record.content),
-  });
   const form = (present) => html`
-    <${DeclarationForm} kind=${LODGE} initial=${initial(present)} draftName="${LODGE}/${ucr}/copy" head=${lodging} notice=${incomplete(present)} />
+    <${DeclarationForm} kind=${LODGE} initial=${newValues(caller, copyOf(present.content), present.record.carrier)} sealsAll=${present.sealsAll} draftName="${LODGE}/${ucr}/copy" head=${lodging} notice=${incomplete(present)} />
   `;
   return html`
     <${Page} title=${t("lodge.title")} subtitle=${t("lodge.copy.about", { ucr })} back=${back()}><${Loaded} result=${usePresent(ucr)}>${form}<//><//>

@@ -101,7 +101,7 @@ export async function presentContent(ucr) {
   const path = `v1/declarations/${subjectPath(ucr)}`;
   const { record } = await get(path);
   const opened = await get(query(`${path}/content`, { statement: record.content_statement })).catch(ifRefused(null));
-  if (opened) return { record, content: opened.content, isComplete: true };
+  if (opened) return { record, content: opened.content, isComplete: true, sealsAll: opened.seal_all };
   const { statement } = await get(`v1/statements/${record.content_statement}`);
   const {
     commitments,

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from comity._api.documents.formats.crossing.differences import kilograms
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.model import Document
+from comity._api.documents.formats.preparing import seals_texts
 from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.report import Report
 from comity._api.messages import Message, message_of
@@ -76,6 +77,7 @@ def cited_goods(raw: bytes, previous: PreviousLeg, report: Report) -> CitedGoods
         raise FormatError("bad_option", Message("import.choose_declaration", choices=_some(shown)))
     if (arrival := Arrival(leg, ucr)) not in report.arrivals:
         report.arrivals.append(arrival)
+    report.cites_sealed_texts |= seals_texts(shown[ucr].content)
     report.note(f"cites {arrival.name:.200} on {leg.ledger:.128}")
     _warn_of_leg(arrival, weighed_g, report)
     return CitedGoods(leg, shown[ucr])

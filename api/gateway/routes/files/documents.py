@@ -9,6 +9,7 @@ from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
 from comity._api.documents.attachments.documents import UNKNOWN_MEDIA_TYPE, Document
+from comity._api.documents.formats.preparing import seals_texts
 from comity._api.gateway.files.models import DeclarationFiles, OpenedContent, OpeningPage
 from comity._api.gateway.files.opening import PROBLEMS, ListedFile
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
@@ -160,7 +161,8 @@ async def open_content(
     subject, stated_in = validate_identifier(parse_ucr, ucr), bytes.fromhex(statement) if statement else None
     opened = await gateway.opener.declaration(caller, subject, purpose="read", stated_in=stated_in)
     head = {"subject": opened.record.ucr, "version": opened.record.version, "statement": opened.statement.hex()}
-    return json_response({**head, "content": _json_value(opened.content)}, 200, NO_STORE)
+    answer = {**head, "content": _json_value(opened.content), "seal_all": seals_texts(opened.record.content)}
+    return json_response(answer, 200, NO_STORE)
 
 
 @router.get(

@@ -203,7 +203,7 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: Caller
     with gateway.attaching.uploading(caller):
         queue = gateway.work.imports
         asked = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
-        source = Source(_original_format(asked.payload), seals_all=asked.seal_all)
+        source = Source(_original_format(asked.payload), repeats_sealed_texts=asked.seal_all)
         draft = Draft(asked.kind, asked.subject, asked.payload, source)
         prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
         found: Sequence[FormProblem] = prepared.problems[:MAX_FORM_PROBLEMS]

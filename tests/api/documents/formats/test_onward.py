@@ -192,3 +192,16 @@ def test_the_declared_vehicle_containers_and_seals_are_compared_with_those_that_
 def test_an_authority_that_did_not_receive_the_goods_is_not_assumed_to_be_in_their_country():
     result = onward(CorridorLedger("CN", "KZ").cross(content())[0], home="ge-customs")
     assert [each.code for each in result.warnings] == ["import.other_home"]
+
+
+@pytest.mark.parametrize("hidden", ["goods/0/description", "documents/0"])
+def test_the_next_leg_publishes_no_text_that_the_first_has_sealed(hidden):
+    declared = content() | {"documents": [{"kind": "contract", "number": "SECRET-42"}]}
+    declared["goods"][0]["description"] = "SECRET recipe"
+    sealed = seal_content("CN26-1", declared, [*default_sealed_fields(declared), hidden], KEYS)
+    certificate, _ = CorridorLedger("CN", "KZ").cross(sealed.content, 19)
+    result = onward(certificate, encode_openings(sealed.openings))
+    assert repr(result.payload).count("SECRET") == 2
+    assert "SECRET" not in repr(seal(result, KEYS).payload)
+    assert result.as_dict()["seal_all"]
+    assert journey_after(certificate, result) == "holds"
