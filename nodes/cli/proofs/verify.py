@@ -275,7 +275,7 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {escape_controls(check.detail)}")
     if found.kind == "disclosure":  # its summary has the values as they are stored
         echo_fields(found.facts.get("fields", {}) if found.holds else {}, language)
-    elif found.summary and (verbose or not lead(found.assessment)):
+    elif found.summary and (verbose or not found.assessment.crossings):  # nothing else says what such a file is about
         click.echo(f"  {escape_controls(found.summary)}")
     click.echo()
 

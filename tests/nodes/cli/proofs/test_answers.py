@@ -7,7 +7,8 @@ import pytest
 
 from comity._contracts.proofs.journey.file import encode_journey
 from tests.commands import run_command
-from tests.contracts.crossings import POLICY
+from tests.contracts import corridor as c
+from tests.contracts.crossings import DECLARED, POLICY, RealLedger
 from tests.contracts.proofs.assessment_support import played
 from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
 
@@ -91,3 +92,8 @@ def test_a_journey_names_the_trust_file_that_is_missing(tmp_path):
     (tmp_path / "second.policy").write_bytes(second.policy)
     result = run_command("verify", tmp_path / "a.journey", "--policy", tmp_path / "second.policy", status=1)
     assert "needs the trust file of comity.example/cn-kz" in result.output
+
+
+def test_a_status_proof_says_what_it_is_about_without_verbose(verify, tmp_path):
+    (tmp_path / "status").write_bytes(RealLedger().send(DECLARED[0]).status_proof(f"declaration/{c.UCR}"))
+    assert f"declaration {c.UCR} is lodged in version 1" in verify("status").output
