@@ -243,6 +243,7 @@ function useRefusals(form) {
  * @param {(form: any) => any} [props.headFields] the controls for them, unless it is a new declaration
  * @param {any} [props.before] the content that is replaced
  * @param {any} [props.notice]
+ * @param {boolean} [props.sealsAll] it starts from a content whose descriptions or documents are sealed
  * @param {(isSigned: boolean) => void} [props.onSigned]
  */
 function DeclarationForm({ kind, initial, draftName, head, headFields, before, notice, sealsAll, onSigned }) {
