@@ -20,6 +20,7 @@ PAST_RELEASES = {
     "0.8.0": {"equipment": 2},
     "0.9.0": {"declaration": 5, "escort": 9},
     "0.10.0": {},
+    "0.11.0": {},
 }
 
 
