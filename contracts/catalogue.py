@@ -42,6 +42,12 @@ def _declaration_5() -> Contract:
     return declaration_5(_declaration_4(), movements.carries_declaration)
 
 
+def _declaration_6() -> Contract:
+    from comity._contracts.declaration.v6.contract import declaration_6
+
+    return declaration_6(_declaration_5())
+
+
 # Where each version is defined, as `module:name` below `comity._contracts`.
 _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("registry", 1): "registry.v1_2.contract:REGISTRY",
@@ -54,6 +60,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("declaration", 3): "declaration.v3.contract:DECLARATION_3",
     ("declaration", 4): _declaration_4,
     ("declaration", 5): _declaration_5,
+    ("declaration", 6): _declaration_6,
     ("escort", 1): "escort.v1_2.contract:ESCORT",
     ("escort", 2): "escort.v1_2.contract:ESCORT_2",
     ("escort", 3): "escort.v3.contract:ESCORT_3",

@@ -33,8 +33,8 @@ SUBJECTS: dict[str, str] = {
     "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
     " contracts.declaration.private_fields",
     "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
-    " contracts.declaration.v3.crossings contracts.declaration.v5.imports",
-    "a declaration's quantities, at intake": "contracts.declaration.mistyped_masses",
+    " contracts.declaration.v3.crossings contracts.declaration.v5.imports contracts.declaration.v6.shared_numbers",
+    "a declaration's quantities": "contracts.declaration.mistyped_masses",
     "one record's share of a total": "contracts.queries.figures.shares",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
     " contracts.declaration.goods_list contracts.declaration.list_summary",

@@ -25,7 +25,7 @@ from comity._api.documents.inbound.comparison import value_totals
 from comity._api.tables.schema import Row, time_text
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
-from comity._contracts.declaration.import_procedures import procedure_of
+from comity._contracts.declaration.procedure_marks import procedure_of
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.figures.shares import check_share

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import takewhile
 from typing import Literal, NamedTuple
 
 from comity._contracts.declaration.additions import ImportDeclaration
-from comity._contracts.declaration.import_coverage import (
-    imported_items,
-    is_far_beyond,
-    releases_of,
-    stated_mass_g,
-)
+from comity._contracts.declaration.export_trucks import is_far_beyond
+from comity._contracts.declaration.import_coverage import imported_items, releases_of, stated_mass_g
 from comity._contracts.declaration.record import Declaration
 
 CONFLICT_TASK = "amend_import or note"
@@ -57,7 +54,10 @@ def has_unconfirmed_conflict(record: Declaration) -> bool:
 def _is_confirmed(record: Declaration, conflict: ImportConflict) -> bool:
     """A laboratory result or a note on another matter must not end the task, so a remark has to quote the import."""
     last_step_ms = max(declared.since_ms for declared in conflict.imports)
-    remarks = (note for note in record.notes if note.authority == record.partner and note.kind == "remark")
+    # From version 6, an amendment that follows a remark leaves a note.
+    amendments = {declared.figures_statement for declared in conflict.imports}
+    later_notes = takewhile(lambda note: note.statement not in amendments, reversed(record.notes))
+    remarks = (note for note in later_notes if note.authority == record.partner and note.kind == "remark")
     texts = (note.text for note in remarks if note.recorded_ms >= last_step_ms)
     quoted = re.compile("|".join(f"(?<![0-9]){re.escape(each.number)}(?![0-9])" for each in conflict.imports))
     return any(map(quoted.search, texts))

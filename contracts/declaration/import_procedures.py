@@ -30,40 +30,29 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from functools import lru_cache
 from typing import Any
 
 from comity._contracts.declaration.additions import (
     CANCELLED,
-    MAX_IMPORTS_KEPT,
     RELEASED,
     RELEASED_ON_GUARANTEE,
     ImportDeclaration,
 )
+from comity._contracts.declaration.procedure_marks import (
+    BACK_TO_STORAGE,
+    FROM_STORAGE,
+    LATE_REFUSAL,
+    OTHER,
+    REFUSAL,
+    RELEASE,
+    RELEASING,
+    STORAGE,
+    UNKNOWN,
+    procedure_in,
+    procedure_of,
+)
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.kernel.working_set import decode_part
-
-RELEASE = "release"
-STORAGE = "storage"
-FROM_STORAGE = "from_storage"
-BACK_TO_STORAGE = "back_to_storage"
-REFUSAL = "refusal"
-LATE_REFUSAL = "late_refusal"
-OTHER = "other"
-UNKNOWN = "unknown"
-
-PROCEDURE_MARKS = {
-    "WHSE": STORAGE,
-    "XWHS": FROM_STORAGE,
-    "BWHS": BACK_TO_STORAGE,
-    "RFSL": REFUSAL,
-    "LRFS": LATE_REFUSAL,
-    "OTHR": OTHER,
-    "UNKN": UNKNOWN,
-}
-RELEASING = (RELEASE, FROM_STORAGE)
-POSSIBLY_REFUSING = (REFUSAL, LATE_REFUSAL, UNKNOWN)
 
 _DESCRIPTIONS = {
     STORAGE: "entry into a warehouse or a free zone",
@@ -74,22 +63,6 @@ _DESCRIPTIONS = {
     OTHER: "neither a first release nor a refusal",
     UNKNOWN: "an unknown procedure",
 }
-_MARK_BY_PROCEDURE = {procedure: mark for mark, procedure in PROCEDURE_MARKS.items()}
-
-
-def procedure_in(figures: Mapping[str, Any] | None) -> str:
-    """Return the procedure that an import's figures state."""
-    first_item: Mapping[str, Any] = next(iter((figures or {}).get("goods", ())), {})
-    return PROCEDURE_MARKS.get(first_item.get("extension", ""), RELEASE)
-
-
-def procedure_of(declared: ImportDeclaration) -> str:
-    return RELEASE if declared.figures is None else _stored_procedure(declared.figures)
-
-
-@lru_cache(2 * MAX_IMPORTS_KEPT)  # every truck of a lot reads every import
-def _stored_procedure(figures: bytes) -> str:
-    return procedure_in(decode_part(figures))
 
 
 def import_state_text(state: str, procedure: str) -> str:
@@ -98,16 +71,6 @@ def import_state_text(state: str, procedure: str) -> str:
         return state
     is_only_approved = state in (RELEASED, RELEASED_ON_GUARANTEE) and procedure not in RELEASING
     return f"{'approved' if is_only_approved else state} ({_DESCRIPTIONS[procedure]})"
-
-
-def with_procedure(figures: Mapping[str, Any], procedure: str) -> dict[str, Any]:
-    """Return figures that state this procedure, and no other."""
-    first_item, *other_items = figures["goods"]
-    if procedure != RELEASE:
-        first_item = {**first_item, "extension": _MARK_BY_PROCEDURE[procedure]}
-    elif procedure_in(figures) != RELEASE:
-        first_item = {name: value for name, value in first_item.items() if name != "extension"}
-    return {**figures, "goods": [first_item, *other_items]}
 
 
 def counted_procedures(figures: Iterable[Mapping[str, Any] | None]) -> tuple[str, ...]:

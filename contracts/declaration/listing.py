@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity._contracts.declaration.additions import UNDER_CONTROL
+from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.import_conflicts import CONFLICT_TASK, has_unconfirmed_conflict
 from comity._contracts.declaration.import_coverage import (
     FIRST_ASSIGNING_VERSION,
     awaiting_assignment,
     possible_refusals,
-    truck_count,
 )
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.views import declaration_pending

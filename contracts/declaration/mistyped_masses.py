@@ -1,6 +1,6 @@
 """Finds a mass that can only be a typing error, so that its sender learns of it at once.
 
-No contract has this rule, so a ledger may contain such masses. Validators apply it at intake, and dry runs predict it.
+This is a guard of version 6, so it must never change. Under earlier versions only intake and dry runs apply it.
 It looks only at the new content or figures, so a record's old mistake never keeps it from being corrected.
 """
 
@@ -15,6 +15,7 @@ from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.v3.content_rules import Fault
 from comity._contracts.declaration.v3.payloads import CONTENT_3, IMPORT_FIGURES
 from comity._contracts.kernel.identifiers import MAX_MASS_G
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
 
@@ -35,6 +36,18 @@ def mistyped_mass(kind: str, payload: Mapping[Any, Any]) -> Fault | None:
         if isinstance(payload.get("figures"), dict):
             IMPORT_FIGURES.check("figures", payload["figures"])
             return _import_fault(payload["figures"])
+    return None
+
+
+@refuses(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, Outcome.DECLARATION_LIMIT_REACHED)
+def masses_are_possible(ctx: Context) -> Outcome | None:
+    """Quantities weigh at most twice the gross mass, and 1 kg more for each item. An import's total fits `mass_g`."""
+    if "content" in ctx.payload and (fault := _content_fault(ctx.payload["content"])):
+        _, ctx.detail = fault
+        return Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
+    if "figures" in ctx.payload and (fault := _import_fault(ctx.payload["figures"])):
+        _, ctx.detail = fault
+        return Outcome.DECLARATION_LIMIT_REACHED
     return None
 
 

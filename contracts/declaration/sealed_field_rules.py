@@ -3,15 +3,6 @@
 A declarant hides a consignee or a price behind a commitment, and seals its opening for the two authorities. An officer
 who corrects the declaration rewrites its entire content, and can read the envelope. If the officer wrote a sealed value
 openly, carriers and auditors could read it, and it could never be erased.
-
-## Corrections
-
-When customs corrects a declaration, it must not publish what the declarant has sealed. For example, if one item's price
-is sealed, a correction may contain only those readable prices that were readable before. Otherwise it is rejected with
-`sealed_field_opened`. Only the declarant can reveal a sealed field, by an amendment.
-
-To correct only readable fields, copy the earlier statement's commitments and `envelope_sha256`. To correct a sealed
-field, edit the output of `comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
 """
 
 from __future__ import annotations

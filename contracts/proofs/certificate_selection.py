@@ -31,7 +31,8 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from comity._contracts.declaration.import_coverage import is_import_statement, truck_count
+from comity._contracts.declaration.export_trucks import truck_count
+from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.record import Declaration, decode_declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary.imports import of_imports

@@ -199,7 +199,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.DECLARATION_NUMBER_TAKEN: Advice(
         "Another declaration has this number.",
         "Give this declaration its own number. If you think that the other declaration is wrong, find out "
-        "which one is right.",
+        "which one is right. If one import covers both exports, declare it with `shared`.",
     ),
     O.DECLARATION_NUMBER_MISSING: Advice(
         "The declaration has no number yet. The decision that accepts it must give one.", "Add `number`."
@@ -252,7 +252,8 @@ ADVICE: dict[Outcome, Advice] = {
     O.SEALED_FIELD_OPENED: Advice(
         "The content shows a field that the declarant has hidden. The ledger would keep it readable for ever.",
         "To keep the sealed fields as they are, copy `commitments` and `envelope_sha256` from the declaration's "
-        "present content. To change a sealed field, seal the new content with `comity envelope seal`.",
+        "present content. To change a sealed field, seal the new content with `comity envelope seal`. A declarant "
+        "who wants to publish it names its group in `reveals`.",
     ),
     O.NOTHING_CHANGES: Advice(
         "The declaration already has what the statement says, or a later receipt of the national system.",
@@ -270,6 +271,20 @@ ADVICE: dict[Outcome, Advice] = {
     O.DECLARATION_NOT_CARRIED: Advice(
         "A named movement does not exist, was cancelled, or does not carry this declaration.",
         "List the declaration's movements with `comity find UCR`, and name those that had the import's goods.",
+    ),
+    O.IMPORT_PROCEDURE_UNCLEAR: Advice(
+        "The import's procedure is missing, has no figures, or contradicts the mark in its figures.",
+        "Send `procedure` together with `figures`, in every amendment too. Take any other procedure's four letters out "
+        "of the first item's `extension`.",
+    ),
+    O.REFUSAL_ALREADY_APPROVED: Advice(
+        "Customs have approved that these goods are destroyed, abandoned or sent back. No amendment changes that.",
+        "If that was a mistake, send `cancel_import` with `refused` false, and declare the import again.",
+    ),
+    O.FREED_TRUCKS_DIFFER: Advice(
+        "The list would end the refusal of a truck that `frees` does not name, or a truck is in both lists.",
+        "Read the declaration again: somebody may have refused another truck. Put each refused truck in `movements` to "
+        "keep its refusal, or in `frees` to end it.",
     ),
     O.DECLARATION_LIMIT_REACHED: Advice(
         "The declaration has as many attachments, import declarations or import figures as it can hold.",

@@ -10,7 +10,8 @@ from typing import Any
 from comity._api.documents.assessment_text import _ORDINARY_PLACES, remark_text
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages.formatting import word
-from comity._contracts.declaration.import_procedures import import_state_text, procedure_in
+from comity._contracts.declaration.import_procedures import import_state_text
+from comity._contracts.declaration.procedure_marks import procedure_in
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS

@@ -11,8 +11,9 @@ from comity._api.documents.certificates.translations import EVENTS
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._contracts.declaration import additions, import_conflicts, import_coverage, import_procedures
+from comity._contracts.declaration import additions, import_conflicts, import_coverage
 from comity._contracts.declaration.newest import IMPORT_EVENTS
+from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
@@ -125,11 +126,11 @@ def tables_js() -> str:
         "HEADING_DIGITS": import_coverage.HEADING_DIGITS,
         "CHAPTER_DIGITS": import_conflicts.CHAPTER_DIGITS,
         "NATIONAL_CHAPTERS": import_conflicts.NATIONAL_CHAPTERS,
-        "PROCEDURE_MARKS": import_procedures.PROCEDURE_MARKS,
-        "RELEASING": import_procedures.RELEASING,
+        "PROCEDURE_MARKS": PROCEDURE_MARKS,
+        "RELEASING": RELEASING,
         "WHOLE_LOAD_PERCENT": import_coverage.WHOLE_LOAD_PERCENT,
-        "RETURN_CODE": import_coverage.RETURN_CODE,
-        "RELEASED_STATES": import_coverage.RELEASED_STATES,
+        "RETURN_CODE": RETURN_CODE,
+        "RELEASED_STATES": RELEASED_STATES,
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
         "DOCUMENT_CHANGES_KEPT": _CHANGES_KEPT,

@@ -282,6 +282,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
     ("declaration", 4): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=4)),
     ("declaration", 5): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=5)),
+    ("declaration", 6): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=6)),
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
@@ -439,7 +440,7 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
             payload = _payload(name, event, state, ledger)
             for sender in EVERYBODY:
                 on_behalf = (
-                    contract in (("declaration", 3), ("declaration", 4), ("declaration", 5))
+                    contract in (("declaration", 3), ("declaration", 4), ("declaration", 5), ("declaration", 6))
                     and event in ON_BEHALF
                     and sender.role == "customs.system"
                 )

@@ -1510,12 +1510,18 @@ class DeclarationStatements(Statements[R]):
         content: Content,
         reason: str,
         declarant: str | None = None,
+        reveals: list[
+            Literal["prices", "parties", "vehicles", "national_fields", "documents", "description", "specification"]
+        ]
+        | None = None,
         in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """The declarant asks to change the content.
 
         - `declarant`: the trader on whose behalf the home authority's system signs
+        - `reveals`: the sealed groups that this content may publish for ever; only if the declarant itself
+          signs
         - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.request_amendment", locals())
@@ -1904,6 +1910,7 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        shared: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
         """An authority corrects a number that it gave.
@@ -1911,6 +1918,7 @@ class DeclarationStatements(Statements[R]):
         - `wrong`: the number that was given wrongly, which becomes free
         - `number`: the right one; left out where the declaration needs none any more
         - `reason_code`: the reason, which each side reads in its language
+        - `shared`: true if the import also covers other exports, which may have its number
         """
         return self._statement("declaration.correct_number", locals())
 
@@ -1993,15 +2001,27 @@ class DeclarationStatements(Statements[R]):
         figures: ImportFigures | None = None,
         receipt: Receipt | None = None,
         note: str | None = None,
+        procedure: Literal[
+            "release", "storage", "from_storage", "back_to_storage", "refusal", "late_refusal", "other", "unknown"
+        ]
+        | None = None,
+        shared: bool | None = None,
         in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """The partner records one of its own import declarations for these goods.
+        """The partner records one of its own import declarations for these goods. Without a `procedure` it asks
+        for a release. If it covers several exports, send it for each with `shared` and only that export's
+        figures, and send every later decision for each too.
 
         - `number`: the partner's number of the import declaration
         - `version`: of the export declaration; refused if it has another
         - `figures`: as the importer declared them
         - `receipt`: the national system's message that is recorded
+        - `procedure`: what is asked for the goods: `release`; `storage` in a customs warehouse or free zone;
+          release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or
+          return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then
+          settles. All but `release` need `figures`
+        - `shared`: true if the import also covers other exports, which may have its number
         - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.declare_import", locals())
@@ -2012,13 +2032,22 @@ class DeclarationStatements(Statements[R]):
         number: str,
         figures: ImportFigures,
         note: str | None = None,
+        procedure: Literal[
+            "release", "storage", "from_storage", "back_to_storage", "refusal", "late_refusal", "other", "unknown"
+        ]
+        | None = None,
         in_the_open: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """The partner adds or replaces the figures of an import declaration.
+        """The partner adds or replaces all figures of an import declaration. Unless the import asks for a release,
+        state its `procedure` again.
 
         - `number`: the partner's number of the import declaration
         - `figures`: as the importer declared them
+        - `procedure`: what is asked for the goods: `release`; `storage` in a customs warehouse or free zone;
+          release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or
+          return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then
+          settles. All but `release` need `figures`
         - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
         """
         return self._statement("declaration.amend_import", locals())
@@ -2048,7 +2077,8 @@ class DeclarationStatements(Statements[R]):
         note: str | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """The partner releases the goods of an import declaration.
+        """The partner approves the `procedure` of an import declaration, whether that is a release, storage or a
+        destruction.
 
         - `number`: the partner's number of the import declaration
         - `guarantee`: true if released against a guarantee
@@ -2096,13 +2126,17 @@ class DeclarationStatements(Statements[R]):
             "other",
         ]
         | None = None,
+        refused: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
-        """The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.
+        """The partner cancels an import declaration, and says with `refused` whether it refuses the goods. If the
+        export has several trucks, name the refused ones with `assign_import`.
 
         - `number`: the partner's number of the import declaration
         - `receipt`: the national system's message that is recorded
         - `reason_code`: the reason, which each side reads in its language
+        - `refused`: true if the goods are refused, false if only the declaration is withdrawn. If it is left
+          out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked
         """
         return self._statement("declaration.cancel_import", locals())
 
@@ -2138,6 +2172,7 @@ class DeclarationStatements(Statements[R]):
         movements: list[str],
         cancellation: bytes | None = None,
         note: str | None = None,
+        frees: list[str] | None = None,
         latest: bool | None = None,
         idempotency_key: str | None = None,
     ) -> R:
@@ -2146,6 +2181,7 @@ class DeclarationStatements(Statements[R]):
         - `number`: the partner's number of the import declaration
         - `movements`: all the trucks with its goods; empty if it is cancelled and no goods stay refused
         - `cancellation`: the statement that cancelled it, if its number was used again
+        - `frees`: the refused trucks that `movements` leaves out on purpose; a system frees no truck without it
         - `latest`: true: you mean the latest of several imports with this number; this argument is not signed
         """
         return self._statement("declaration.assign_import", locals())

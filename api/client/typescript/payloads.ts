@@ -1513,6 +1513,8 @@ export interface DeclarationRequestAmendmentPayload {
   reason: string;
   /** the trader on whose behalf the home authority's system signs */
   declarant?: string;
+  /** the sealed groups that this content may publish for ever; only if the declarant itself signs */
+  reveals?: Array<"prices" | "parties" | "vehicles" | "national_fields" | "documents" | "description" | "specification">;
   /** true: do not warn that parties or prices are unsealed; this argument is not signed */
   in_the_open?: boolean;
 }
@@ -1653,6 +1655,8 @@ export interface DeclarationCorrectNumberPayload {
   reason?: string;
   /** the reason, which each side reads in its language */
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
+  /** true if the import also covers other exports, which may have its number */
+  shared?: boolean;
 }
 
 /** The declaration gets another carrier, or none. The earlier carrier can no longer read it. */
@@ -1677,7 +1681,7 @@ export interface DeclarationAttachPayload {
   attachments: Array<Uint8Array>;
 }
 
-/** The partner records one of its own import declarations for these goods. */
+/** The partner records one of its own import declarations for these goods. Without a `procedure` it asks for a release. If it covers several exports, send it for each with `shared` and only that export's figures, and send every later decision for each too. */
 export interface DeclarationDeclareImportPayload {
   /** the partner's number of the import declaration */
   number: string;
@@ -1688,17 +1692,23 @@ export interface DeclarationDeclareImportPayload {
   /** the national system's message that is recorded */
   receipt?: Receipt;
   note?: string;
+  /** what is asked for the goods: `release`; `storage` in a customs warehouse or free zone; release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then settles. All but `release` need `figures` */
+  procedure?: "release" | "storage" | "from_storage" | "back_to_storage" | "refusal" | "late_refusal" | "other" | "unknown";
+  /** true if the import also covers other exports, which may have its number */
+  shared?: boolean;
   /** true: do not warn that parties or prices are unsealed; this argument is not signed */
   in_the_open?: boolean;
 }
 
-/** The partner adds or replaces the figures of an import declaration. */
+/** The partner adds or replaces all figures of an import declaration. Unless the import asks for a release, state its `procedure` again. */
 export interface DeclarationAmendImportPayload {
   /** the partner's number of the import declaration */
   number: string;
   /** as the importer declared them */
   figures: ImportFigures;
   note?: string;
+  /** what is asked for the goods: `release`; `storage` in a customs warehouse or free zone; release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then settles. All but `release` need `figures` */
+  procedure?: "release" | "storage" | "from_storage" | "back_to_storage" | "refusal" | "late_refusal" | "other" | "unknown";
   /** true: do not warn that parties or prices are unsealed; this argument is not signed */
   in_the_open?: boolean;
 }
@@ -1713,7 +1723,7 @@ export interface DeclarationControlImportPayload {
   note?: string;
 }
 
-/** The partner releases the goods of an import declaration. */
+/** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. */
 export interface DeclarationReleaseImportPayload {
   /** the partner's number of the import declaration */
   number: string;
@@ -1733,7 +1743,7 @@ export interface DeclarationClearImportPayload {
   note?: string;
 }
 
-/** The partner cancels an import declaration that was withdrawn, refused or recorded by mistake. */
+/** The partner cancels an import declaration, and says with `refused` whether it refuses the goods. If the export has several trucks, name the refused ones with `assign_import`. */
 export interface DeclarationCancelImportPayload {
   /** the partner's number of the import declaration */
   number: string;
@@ -1742,6 +1752,8 @@ export interface DeclarationCancelImportPayload {
   receipt?: Receipt;
   /** the reason, which each side reads in its language */
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
+  /** true if the goods are refused, false if only the declaration is withdrawn. If it is left out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked */
+  refused?: boolean;
 }
 
 /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
@@ -1772,6 +1784,8 @@ export interface DeclarationAssignImportPayload {
   /** the statement that cancelled it, if its number was used again */
   cancellation?: Uint8Array;
   note?: string;
+  /** the refused trucks that `movements` leaves out on purpose; a system frees no truck without it */
+  frees?: Array<string>;
   /** true: you mean the latest of several imports with this number; this argument is not signed */
   latest?: boolean;
 }
@@ -1827,17 +1841,17 @@ export interface DeclarationStatements<R> {
   reopen(payload?: DeclarationReopenPayload, options?: Abortable): Promise<R>;
   /** The declarant or either authority adds sealed files. The version and its recognition stay. */
   attach(payload: DeclarationAttachPayload, options?: Abortable): Promise<R>;
-  /** The partner records one of its own import declarations for these goods. */
+  /** The partner records one of its own import declarations for these goods. Without a `procedure` it asks for a release. If it covers several exports, send it for each with `shared` and only that export's figures, and send every later decision for each too. */
   declareImport(payload: DeclarationDeclareImportPayload, options?: Abortable): Promise<R>;
-  /** The partner adds or replaces the figures of an import declaration. */
+  /** The partner adds or replaces all figures of an import declaration. Unless the import asks for a release, state its `procedure` again. */
   amendImport(payload: DeclarationAmendImportPayload, options?: Abortable): Promise<R>;
   /** The partner orders a control of the documents or goods of an import declaration. */
   controlImport(payload: DeclarationControlImportPayload, options?: Abortable): Promise<R>;
-  /** The partner releases the goods of an import declaration. */
+  /** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. */
   releaseImport(payload: DeclarationReleaseImportPayload, options?: Abortable): Promise<R>;
   /** The partner closes an import declaration. */
   clearImport(payload: DeclarationClearImportPayload, options?: Abortable): Promise<R>;
-  /** The partner cancels an import declaration that was withdrawn, refused or recorded by mistake. */
+  /** The partner cancels an import declaration, and says with `refused` whether it refuses the goods. If the export has several trucks, name the refused ones with `assign_import`. */
   cancelImport(payload: DeclarationCancelImportPayload, options?: Abortable): Promise<R>;
   /** Adds a result, a pending result or a reference to the record, in any state. The state does not change. */
   note(payload: DeclarationNotePayload, options?: Abortable): Promise<R>;

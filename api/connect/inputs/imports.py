@@ -31,8 +31,9 @@ from comity._api.documents.inbound.procedure import (
     plan_approved_refusal,
     plan_returned_truck,
 )
-from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION, listed_trucks
-from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING
+from comity._contracts.declaration.export_trucks import listed_trucks
+from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
+from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import movement_key

@@ -18,7 +18,7 @@ from comity._api.documents.formats.receipts import NationalReceipt
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.xml import outline
 from comity._api.messages import Message, message_json, plain
-from comity._contracts.declaration.import_procedures import OTHER, RELEASE
+from comity._contracts.declaration.procedure_marks import OTHER, RELEASE
 from comity._contracts.kernel.identify import IdentifierKind
 
 MAX_FILE_BYTES = 16 * 1024 * 1024

@@ -26,8 +26,8 @@ from typing import Any
 
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
-from comity._contracts.declaration.import_coverage import is_far_beyond
-from comity._contracts.declaration.import_procedures import POSSIBLY_REFUSING, UNKNOWN, procedure_in
+from comity._contracts.declaration.export_trucks import is_far_beyond
+from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING, UNKNOWN, procedure_in
 from comity._contracts.kernel.identifiers import CnNumber, IdentifierError
 from comity._contracts.kernel.released_tables import parse_national_number_1
 from comity._contracts.kernel.typed_plates import typed_vehicle, without_chinese

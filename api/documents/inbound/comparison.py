@@ -15,14 +15,9 @@ from typing import Any
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.comparison import Difference, compare, declared_totals, six_digit_codes
-from comity._contracts.declaration.import_procedures import (
-    FROM_STORAGE,
-    RELEASE,
-    STORAGE,
-    counted_procedures,
-    procedure_in,
-)
+from comity._contracts.declaration.import_procedures import counted_procedures
 from comity._contracts.declaration.private_fields import COMMITMENTS
+from comity._contracts.declaration.procedure_marks import FROM_STORAGE, RELEASE, STORAGE, procedure_in
 from comity._contracts.declaration.quantities import HS_DIGITS, add_up, from_millionths, item_totals
 
 _Declared = Mapping[str, Any]

@@ -15,9 +15,9 @@ from comity._api.documents.attachments.envelope import Envelope, seal_envelope
 from comity._api.documents.formats import model
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._contracts.declaration.commitments import Salts
-from comity._contracts.declaration.import_procedures import UNKNOWN, with_procedure
 from comity._contracts.declaration.newest import IMPORT_FIGURES, MAX_QUANTITIES
 from comity._contracts.declaration.private_fields import COMMITMENTS, ENVELOPE, conceal, default_sealed_fields
+from comity._contracts.declaration.procedure_marks import UNKNOWN, with_procedure
 from comity._contracts.declaration.quantities import (
     HS_DIGITS,
     KILOGRAM,

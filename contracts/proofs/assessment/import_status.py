@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import CANCELLED, DECLARED, RELEASED, ImportDeclaration
+from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.record import NONE, Declaration
 from comity._contracts.escort.summary.imports import of_figures
 from comity._contracts.proofs.assessment.result import ImportStatus
@@ -17,7 +18,7 @@ def import_status(record: Declaration, mrn: str) -> ImportStatus:
         released_g=sum(map(coverage.stated_mass_g, releases)),
         has_every_mass=all(map(_states_every_mass, releases)),
         exported_g=None if exported_g is None else exported_g.total(),
-        is_lot=coverage.is_lot(record),
+        is_lot=is_lot(record),
         is_refused=any(_refuses(record, each, mrn) for each in record.all_imports),
         differences=tuple(sorted({remark.value for remark in of_figures(record, mrn)})),
     )

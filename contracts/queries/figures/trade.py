@@ -31,7 +31,7 @@ from fractions import Fraction
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from comity._contracts.declaration.import_coverage import is_far_beyond, shipped_g, truck_count
+from comity._contracts.declaration.export_trucks import is_far_beyond, shipped_g, truck_count
 from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import ACCEPTED, CLEARED, NONE, RELEASED, UNDER_CONTROL, Declaration

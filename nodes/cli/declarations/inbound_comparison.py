@@ -18,7 +18,8 @@ from comity._api.documents.attachments.opening import open_sealed
 from comity._api.documents.inbound.comparison import ImportSide, comparison_report, has_sealed_values
 from comity._contracts.declaration.consignment import tolerance_at_rate_g
 from comity._contracts.declaration.goods_list import LISTED
-from comity._contracts.declaration.import_procedures import RELEASE, import_state_text
+from comity._contracts.declaration.import_procedures import import_state_text
+from comity._contracts.declaration.procedure_marks import RELEASE
 from comity._contracts.declaration.quantities import KILOGRAM
 from comity._contracts.kernel.goods_tolerances import goods_permille
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key, read_parameters

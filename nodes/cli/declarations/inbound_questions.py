@@ -8,7 +8,7 @@ from typing import Any
 from comity._api.documents.inbound.procedure import Step, is_direct_return, plan_refused_trucks
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.import_conflicts import CONFLICT_TASK
-from comity._contracts.declaration.import_procedures import UNKNOWN
+from comity._contracts.declaration.procedure_marks import UNKNOWN
 
 _View = Mapping[str, Any]
 

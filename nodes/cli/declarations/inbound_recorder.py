@@ -45,7 +45,7 @@ from comity._api.documents.inbound.versions import named_versions
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.freed_trucks import assigned_import, freed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
-from comity._contracts.declaration.import_procedures import REFUSAL
+from comity._contracts.declaration.procedure_marks import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
 from comity._contracts.kernel.outcome import Outcome

@@ -30,7 +30,7 @@ from comity._api.documents.formats.countries import COUNTRY_CODES
 from comity._api.documents.formats.interface import NationalProcedure
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
-from comity._contracts.declaration import import_procedures as procedures
+from comity._contracts.declaration import procedure_marks as procedures
 
 PROCEDURE_TABLE = "eaeu-procedures"
 _NONE = "none"

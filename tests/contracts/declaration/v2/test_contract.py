@@ -368,4 +368,5 @@ def test_the_declarant_may_open_what_it_had_sealed() -> None:
     ledger = today.ledger()
     ledger.takes(DECLARANT, "lodge", {**c.DECLARATION_STEPS[0][2], "content": sealed()})
     ledger.takes(SYSTEM, "register")
+    ledger.under("declaration", 2)
     ledger.takes(DECLARANT, "request_amendment", {"content": c.content(), **REASON})

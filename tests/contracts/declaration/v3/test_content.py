@@ -174,7 +174,7 @@ def test_trade_figures_use_the_best_net_mass_and_never_the_gross_mass():
     }
     assert masses([{"hs": "100199"}, {"hs": "640399"}], net_mass_g=9 * T) == {"1001": 0, "6403": 0, "several": 9 * T}
     assert masses([{"hs": "100199"}]) == {"1001": 0}
-    assert masses([{"hs": "100199", "quantities": [{"amount": "500", "unit": "TNE"}]}]) == {"1001": 0}
+    assert masses([{"hs": "100199", "quantities": [{"amount": "50", "unit": "TNE"}]}]) == {"1001": 0}
 
 
 def test_the_record_names_the_statement_that_has_its_content():
@@ -226,8 +226,8 @@ def test_goods_without_a_net_mass_cross_up_to_the_gross_mass_and_no_further():
     assert (record.consignment.gone_g(), record.content.payload()["goods"]) == (60 * T, goods)
 
 
-def test_new_networks_start_with_version_5():
-    assert default_versions()["declaration"] == 5
+def test_new_networks_start_with_version_6():
+    assert default_versions()["declaration"] == 6
 
 
 def test_governance_upgrades_a_network_with_declarations_under_way():

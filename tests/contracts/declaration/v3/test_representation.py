@@ -55,6 +55,7 @@ def test_a_later_request_must_name_the_declarant_of_this_declaration(event):
 
 def test_only_the_trader_itself_can_reveal_what_was_sealed():
     ledger, payload = lodged_for_trader(), {"reason": "x", "content": wheat()}
+    ledger.under("declaration", 3)
     assert ledger.says(SYSTEM, "request_amendment", {**payload, "declarant": DECLARANT}) is Outcome.SEALED_FIELD_OPENED
     assert ledger.says(DECLARANT, "request_amendment", payload) is Outcome.ACCEPTED
 

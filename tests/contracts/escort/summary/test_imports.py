@@ -7,6 +7,7 @@ import pytest
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEPT
 from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.export_trucks import shipped_g
 from comity._contracts.declaration.record import ListedGoods
 from comity._contracts.escort.summary.later_events import of_declaration
 from tests.contracts.escort.summary.imports_support import (
@@ -84,7 +85,7 @@ def test_too_great_a_total_counts_only_against_trucks_with_a_release():
 
 @pytest.mark.parametrize(("exits", "expected_g"), [(0, 0), (1, 30 * T)])
 def test_before_masses_were_tracked_a_truck_had_the_whole_export(exits, expected_g):
-    assert coverage.shipped_g(export().amended(consignment=None, exits=exits)) == expected_g
+    assert shipped_g(export().amended(consignment=None, exits=exits)) == expected_g
 
 
 @pytest.mark.parametrize(("since_ms", "topic"), [(BEFORE, "recognition"), (AFTER, "later_recognition")])

@@ -7,7 +7,7 @@ from contextlib import nullcontext
 import pytest
 
 from comity._api.documents.inbound.comparison import ImportSide, comparison_report
-from comity._contracts.declaration.import_coverage import listed_trucks
+from comity._contracts.declaration.export_trucks import listed_trucks
 from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet

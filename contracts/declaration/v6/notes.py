@@ -1,0 +1,38 @@
+"""Keeps harmless notes from filling a record, and notes the amendment of figures that a remark may have confirmed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.kernel.machine import Context
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, add_note
+
+
+def _harmless(notes: tuple[Note, ...]) -> list[Note]:
+    """Return the notes that are not pending, have no findings, and do not answer a note that has."""
+    adverse = {each.statement for each in notes if each.result == "findings"}
+    return [each for each in notes if each.status != "pending" and adverse.isdisjoint((each.statement, each.settles))]
+
+
+def drop_harmless_note(ctx: Context, after: Declaration) -> Declaration:
+    """Drop the oldest harmless note of the side that has more of them, if the statement has filled the list.
+
+    Verifiers take a full list for one that may have lost an adverse note. So a list that was full stays full.
+    """
+    has_become_full = len(ctx.record.notes) < MAX_NOTES_KEPT == len(after.notes)
+    harmless = _harmless(after.notes[:-1]) if has_become_full else []
+    if not harmless:
+        return after
+    authorities = [each.authority for each in harmless]
+    oldest = max(harmless, key=lambda each: authorities.count(each.authority))
+    return after.with_additions(notes=tuple(each for each in after.notes if each is not oldest))
+
+
+def note_amended_figures(ctx: Context, after: Declaration) -> Declaration:
+    """Add a note after the partner's remarks, because an import does not store when its figures changed."""
+    has_remark = any(each.kind == "remark" and each.authority == after.partner for each in after.notes)
+    if not has_remark or len(after.notes) >= MAX_NOTES_KEPT:
+        return after
+    payload = {"kind": "reference", "note": f"the figures of import {ctx.payload['number']} were amended"}
+    return after.with_additions(notes=add_note(replace(ctx, payload=payload), after.notes))

@@ -1,0 +1,71 @@
+"""A cancellation says whether it refuses the goods, and a system ends a refusal only by naming the truck."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from comity._contracts.declaration import procedure_marks as marks
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.export_trucks import only_truck, truck_count
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.v3 import imports as v3
+from comity._contracts.declaration.v5 import imports as v5
+from comity._contracts.kernel.machine import SYSTEM, Context, refuses
+from comity._contracts.kernel.outcome import Outcome
+
+REFUSING_REASON_CODES = ("health", "goods_differ")
+
+
+def record_refusal(ctx: Context, after: Declaration) -> Declaration:
+    """Add to a cancelled import what the statement says about its goods."""
+    before = v3._current(ctx)
+    is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
+    movements = before.movements
+    if ctx.payload.get("refused") is False:
+        movements = ()
+    elif is_refused and not movements and (mrn := only_truck(after)):
+        movements = (mrn,)
+    # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
+    loses_its_mark = marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ()
+    awaits_its_truck = is_refused and not movements and truck_count(after) <= 1
+    cancelled = next(each for each in after.imports if each.number == before.number)
+    receipt = cancelled.receipt
+    if loses_its_mark or awaits_its_truck:
+        receipt = (marks.RETURN_CODE, 0 if receipt is None else receipt[1])
+    stored = replace(cancelled, movements=movements, receipt=receipt)
+    return after.with_additions(imports=tuple(stored if each is cancelled else each for each in after.all_imports))
+
+
+def freed_trucks(before: Declaration, after: Declaration) -> list[str]:
+    """Return the MRNs that a cancellation or an approved refusal names before a statement, and not after it."""
+    cancelled_before, approved_before = _refused_trucks(before)
+    cancelled_after, approved_after = _refused_trucks(after)
+    # An approval alone may leave the verdict open, so it cannot take the place of a cancellation.
+    return sorted((cancelled_before | (approved_before - approved_after)) - cancelled_after)
+
+
+def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:
+    cancelled: set[str] = set()
+    approved: set[str] = set()
+    for declared in record.all_imports:
+        if declared.state == CANCELLED:
+            cancelled.update(declared.movements or ())
+        elif declared.movements and marks.is_approved(declared, marks.REFUSING):
+            approved.update(declared.movements)
+    return cancelled, approved
+
+
+@refuses(Outcome.FREED_TRUCKS_DIFFER)
+def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
+    """`frees` has every truck whose refusal ends, and none of `movements`. Only an officer may leave the field out."""
+    if "frees" not in ctx.payload and SYSTEM not in ctx.issuer.roles:
+        return None
+    listed = set(ctx.payload.get("frees", ()))
+    unlisted = [mrn for mrn in freed_trucks(ctx.record, v5.assign_import(ctx)) if mrn not in listed]
+    if unlisted:
+        ctx.detail = f"expected the refused truck {unlisted[0]} in movements or in frees, got it in neither"
+    elif in_both := listed.intersection(ctx.payload["movements"]):
+        ctx.detail = f"expected {min(in_both)} in movements or in frees, got it in both"
+    else:
+        return None
+    return Outcome.FREED_TRUCKS_DIFFER

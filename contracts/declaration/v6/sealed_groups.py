@@ -1,0 +1,127 @@
+"""Keeps sealed fields sealed, whoever writes a new version.
+
+## Corrections
+
+A price can be written in several fields, so fields are sealed in groups:
+
+| group | fields, of the content and of its items |
+| --- | --- |
+| `prices` | `value`, `valuation` |
+| `parties` | `consignor`, `consignee`, `parties` |
+| `vehicles`, `national_fields`, `documents`, `description`, `specification` | the field of that name |
+
+Once a version or a requested amendment has sealed a field, new content may show only those values of its group that
+are readable already. Otherwise it is rejected with `sealed_field_opened`. A new goods list must seal the same fields of
+its items, and customs cannot leave out sealed prices or parties. The declarant can always add a certificate or cite a
+crossing, because those are never sealed.
+
+Only the declarant can publish a group, by naming it in `reveals` of `request_amendment`. That takes effect at once,
+even if customs refuses the amendment.
+
+To correct only readable fields, copy the earlier statement's commitments and `envelope_sha256`. To correct a sealed
+field, edit the output of `comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
+"""
+
+from __future__ import annotations
+
+from comity._contracts.declaration.citations import is_citation
+from comity._contracts.declaration.record import Content, Declaration, content_of
+from comity._contracts.declaration.sealed_field_rules import _open_fields, sealed_field_kinds
+from comity._contracts.declaration.v3 import imports as v3
+from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.kernel.outcome import Outcome
+
+SEALED_GROUPS = {
+    "prices": ("value", "valuation", "goods/value", "goods/valuation"),
+    "parties": ("consignor", "consignee", "parties"),
+    "vehicles": ("vehicles",),
+    "national_fields": ("national_fields", "goods/national_fields"),
+    "documents": ("documents",),
+    "description": ("goods/description",),
+    "specification": ("goods/specification",),
+}
+
+
+def _sealed_key(ucr: str) -> str:
+    """Return the key of the kinds of field that stay sealed, although the record may cease to show it."""
+    return f"sealed/{ucr}"
+
+
+def _contents(record: Declaration) -> list[Content]:
+    return [record.content] if record.amendment is None else [record.content, record.amendment]
+
+
+def _is_by_declarant(ctx: Context) -> bool:
+    return ctx.statement.kind == "declaration.request_amendment" and "declarant" not in ctx.payload
+
+
+def _protected_kinds(ctx: Context) -> set[str]:
+    """Return the kinds of field that have been sealed, and that the statement is not entitled to reveal."""
+    kinds = set(ctx.working.row(_sealed_key(ctx.record.ucr)) or ())
+    kinds.update(*map(sealed_field_kinds, _contents(ctx.record)))
+    revealed = ctx.payload.get("reveals", ()) if _is_by_declarant(ctx) else ()
+    return kinds.difference(*(SEALED_GROUPS[group] for group in revealed))
+
+
+def _newly_open_kinds(ctx: Context, new: Content, protected: set[str]) -> set[str]:
+    """Return the kinds of field in which new content may show a value that the record does not."""
+    record: Declaration = ctx.record
+    payload = new.payload()
+    shown = _open_fields(new)
+    if _is_by_declarant(ctx):
+        documents = payload.get("documents", ())
+        shown["documents"] = [each for each in documents if "certificate" not in each and not is_citation(each)]
+    for known in map(_open_fields, _contents(record)):
+        shown = {kind: [each for each in values if each not in known[kind]] for kind, values in shown.items()}
+    opened = {kind for kind, values in shown.items() if values}
+    if new.listed is not None and new.listed != record.content.listed:
+        # Contracts cannot see inside a goods list.
+        in_list = {kind for kind in protected if kind.startswith("goods/") or kind in payload["goods_list"]}
+        opened |= in_list - sealed_field_kinds(new)
+    return opened
+
+
+@refuses(Outcome.SEALED_FIELD_OPENED)
+def sealed_groups_stay_sealed(ctx: Context) -> Outcome | None:
+    """The content shows nothing new of a sealed group, such as prices or parties, unless its declarant `reveals` it.
+    Customs does not drop those two.
+    """
+    if "content" not in ctx.payload or not (protected := _protected_kinds(ctx)):
+        return None
+    new = content_of(ctx.payload["content"])
+    opened = _newly_open_kinds(ctx, new, protected)
+    for group, kinds in SEALED_GROUPS.items():
+        if protected.intersection(kinds) and (shown := opened.intersection(kinds)):
+            ctx.detail = f"content: expected {min(shown)} as a commitment, because the group `{group}` is sealed"
+            return Outcome.SEALED_FIELD_OPENED
+    for group in () if _is_by_declarant(ctx) else ("prices", "parties"):
+        kinds = SEALED_GROUPS[group]
+        if sealed_field_kinds(ctx.record.content).intersection(kinds) and sealed_field_kinds(new).isdisjoint(kinds):
+            ctx.detail = f"content.commitments: expected the sealed group `{group}`, got none of its fields"
+            return Outcome.SEALED_FIELD_OPENED
+    return None
+
+
+@refuses(Outcome.SEALED_FIELD_OPENED)
+def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
+    """The figures have no open value if the export has sealed a price, or if this import has sealed its values."""
+    figures = ctx.payload.get("figures", {"goods": ()})
+    if not any("value" in holder for holder in (figures, *figures["goods"])):
+        return None
+    current = v3._find(ctx.record, ctx.payload["number"])
+    if _protected_kinds(ctx).intersection(SEALED_GROUPS["prices"]):
+        ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
+    elif current is not None and "commitments" in (current.figures_payload() or ()):
+        ctx.detail = "figures: expected values as commitments, because the present figures have sealed theirs"
+    else:
+        return None
+    return Outcome.SEALED_FIELD_OPENED
+
+
+def remember_sealed_kinds(ctx: Context, after: Declaration) -> Declaration:
+    """Store what new content drops, and what only an amendment seals, so that a later version cannot publish it."""
+    in_contents = [sealed_field_kinds(each) for each in _contents(after)]
+    kinds = sorted(_protected_kinds(ctx).union(*in_contents) - set.intersection(*in_contents))
+    if "content" in ctx.payload and kinds != list(ctx.working.row(_sealed_key(after.ucr)) or ()):
+        ctx.working.put(_sealed_key(after.ucr), tuple(kinds) or None)
+    return after

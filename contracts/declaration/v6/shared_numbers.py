@@ -1,0 +1,81 @@
+"""Lets one import declaration cover several exports. The index of numbers then lists them all, oldest first."""
+
+from __future__ import annotations
+
+from functools import wraps
+
+from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.numbers import number_can_be_given
+from comity._contracts.declaration.record import NONE, Declaration, load_declaration, number_key
+from comity._contracts.declaration.v3 import imports as v3
+from comity._contracts.declaration.v5.contract import corrected_number_is_valid
+from comity._contracts.kernel.machine import Context, Effect, refusals, refuses
+from comity._contracts.kernel.outcome import Outcome
+
+MAX_EXPORTS_PER_IMPORT = 20
+
+
+def _holders(ctx: Context, number: str) -> tuple[str, ...]:
+    return tuple(ctx.working.row(number_key(ctx.issuer.country, number)) or ())
+
+
+def _sharing_refusal(ctx: Context, *, is_of_import: bool) -> Outcome | None:
+    """Return why this export cannot have a number that another export got first, or None."""
+    holders = _holders(ctx, ctx.payload["number"])
+    if ctx.record.ucr in holders:
+        return None
+    first = load_declaration(ctx.working, holders[0])
+    if not is_of_import or first is None or first.partner != ctx.issuer.authority:
+        ctx.detail = "number: another declaration has it, and only the number of an import can be shared"
+    elif not ctx.payload.get("shared"):
+        ctx.detail = f"number: {holders[0]} has it; set `shared` if one import covers both exports"
+    elif len(holders) >= MAX_EXPORTS_PER_IMPORT:
+        ctx.detail = f"number: expected at most {MAX_EXPORTS_PER_IMPORT} exports for one import, got one more"
+    else:
+        return None
+    return Outcome.DECLARATION_NUMBER_TAKEN
+
+
+@refuses(*refusals(number_can_be_given))
+def number_is_free_or_shared(ctx: Context) -> Outcome | None:
+    """The number, if any, is a possible import number. With `shared`, up to 20 exports have it; otherwise only one."""
+    refusal = number_can_be_given(ctx) if "number" in ctx.payload else None
+    if refusal is not Outcome.DECLARATION_NUMBER_TAKEN:
+        return refusal
+    return _sharing_refusal(ctx, is_of_import=ctx.statement.kind == "declaration.declare_import")
+
+
+@refuses(Outcome.DECLARATION_NUMBER_NOT_ITS_OWN)
+def declaration_has_wrong_number(ctx: Context) -> Outcome | None:
+    """The number being corrected is one that the sender's authority gave this declaration."""
+    return None if ctx.record.ucr in _holders(ctx, ctx.payload["wrong"]) else Outcome.DECLARATION_NUMBER_NOT_ITS_OWN
+
+
+@refuses(*refusals(corrected_number_is_valid))
+def corrected_number_is_free_or_shared(ctx: Context) -> Outcome | None:
+    """The right number is another one, and can be given or shared. A recognition may be left without a number."""
+    refusal = corrected_number_is_valid(ctx)
+    if refusal is not Outcome.DECLARATION_NUMBER_TAKEN:
+        return refusal
+    is_of_import = v3._misnumbered(ctx) is not None
+    if is_of_import and v3._state(ctx.record, ctx.payload) not in (NONE, CANCELLED):
+        return refusal
+    return _sharing_refusal(ctx, is_of_import=is_of_import)
+
+
+def keeping_other_exports(effect: Effect) -> Effect:
+    """Extend an effect that gives or frees a number as if no other export had it."""
+
+    @wraps(effect)
+    def kept(ctx: Context) -> Declaration:
+        numbers = [ctx.payload[name] for name in ("number", "wrong") if name in ctx.payload]
+        holders_before = [_holders(ctx, number) for number in numbers]
+        after: Declaration = effect(ctx)
+        for number, before in zip(numbers, holders_before, strict=True):
+            if others := tuple(ucr for ucr in before if ucr != after.ucr):
+                with_this = before if after.ucr in before else (*before, after.ucr)
+                holders = with_this if after.ucr in _holders(ctx, number) else others
+                ctx.working.put(number_key(ctx.issuer.country, number), holders)
+        return after
+
+    return kept
