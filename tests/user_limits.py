@@ -59,6 +59,7 @@ Further ones are accepted, and the log keeps all of them.
 | what | at most |
 | --- | --- |
 | holders of one document | {contracts.document.v1.payloads:MAX_HOLDERS} |
+| goods lines on one truck | {contracts.escort.rules.goods_lines:MAX_TRUCK_LINES} |
 | lines of goods in one document | {contracts.document.v1.payloads:MAX_GOODS_LINES} |
 | documents presented for one declaration or movement | {contracts.official_documents.indexes:MAX_PRESENTED} |
 | times that a document is replaced | {contracts.official_documents.record:MAX_REPLACEMENTS} |

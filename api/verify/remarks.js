@@ -176,7 +176,7 @@ function* ofStates(state, { phase, flags, steps, rulings }) {
 }
 
 export function ofNote({ status, result, authority }, subject = "") {
-  const value = status === "pending" ? status : result;
+  const value = ["pending", "retracted"].includes(status) ? status : result;
   // A note without an authority only makes earlier verifiers wait for a second source.
   return authority && value ? classified("note", value, subject) : [];
 }

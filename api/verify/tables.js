@@ -2468,7 +2468,8 @@ export const YARD_STEPS = [
 
 export const REPORTING_STEPS = [
   "unload",
-  "forward"
+  "forward",
+  "release_loaded"
 ];
 
 export const BY_CUSTOMS = [
@@ -2664,6 +2665,8 @@ export const EVENTS = {
   "escort.abort": "Aborted",
   "escort.resolve_overdue": "Decision on the late movement",
   "escort.forward": "Sent on in transit",
+  "escort.release_loaded": "Released on the truck",
+  "escort.retract_note": "Retraction of a note signed",
   "escort.send_back": "Sent back",
   "escort.take_back": "Taken back: custody returns",
   "escort.reroute": "Sent over other posts",
@@ -3083,6 +3086,7 @@ export const TOPICS = {
     "values": {
       "findings": "major",
       "pending": "pending",
+      "retracted": "notice",
       "satisfactory": null
     },
     "curable": []

@@ -155,6 +155,13 @@ function findingParts(finding) {
   return answered_by === BY_RULE ? [...parts, word("verdict", "by_rule")] : parts;
 }
 
+function noteParts({ kind, status, text: words, record }) {
+  const [code] = words.split(": ");
+  const isCoded = kind === "retraction" && known(`reason.${code}`);
+  const texts = isCoded ? [word("reason", code), words.slice(code.length + 2)] : [words];
+  return [...texts, record, ["pending", "retracted"].includes(status) && text(status)].filter(Boolean);
+}
+
 function change([name, ...values]) {
   const shown = (value) => {
     if (name === "manned") return new Said(value ? "yes" : "no");
@@ -216,8 +223,7 @@ export function describe(timeline, id, title, time) {
   for (const { what } of own("steps"))
     if (["breaches_lifted", "own_hold_lifted"].includes(what)) parts.push(text(what));
   for (const each of own("breaches")) parts.push(text("breach", { what: kindOf(each) }));
-  for (const each of own("notes"))
-    parts.push(...[each.text, each.record, each.status === "pending" && text("pending")].filter(Boolean));
+  parts.push(...own("notes").flatMap(noteParts));
   if (step && step.state !== timeline.steps[timeline.steps.indexOf(own("steps")[0]) - 1]?.state)
     parts.push(text("then", { state: word("movement.state", step.state) }));
   return text("one", { each: parts });

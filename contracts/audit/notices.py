@@ -7,10 +7,12 @@ can put another movement in breach, and an authority's key is replaced at a late
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, cast
 
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
+from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.summary.cures import is_correction
@@ -40,6 +42,7 @@ NOTICED_KINDS = {
 }
 _APPOINTING = ("registry.enrol", "registry.change_roles", "registry.assign_steps", "registry.rotate")
 _ATTESTING = ("equipment.attest", "equipment.adopt")
+_RETRACTING = ("escort.retract_note", "declaration.retract_note")
 AUTHORITY_KEYS = ("registrar_key", "log_key", "ca")
 _KEY_CHANGES = tuple(last_change_key(f"{kind}/") for kind in AUTHORITY_KEYS)
 
@@ -76,6 +79,8 @@ class NoticingWorkingSet(WorkingSet):
             notices += _of_appointment(self, statement)
         elif statement is not None and statement.kind in _ATTESTING:
             notices.append(_of_attestation(statement))
+        elif statement is not None and statement.kind in _RETRACTING:
+            notices += _of_retraction(self, statement)
         if statement is not None and statement.kind in NOTICED_KINDS:
             notices += _of_statement(statement)
         elif statement is not None and statement.kind == RESOLVE:  # it may end a dispute without a timeline
@@ -154,6 +159,25 @@ def _of_appointment(working: WorkingSet, statement: Statement) -> Iterator[Notic
         what = "key_added" if statement.kind == "registry.rotate" else "appointed"
         about = ", ".join((*participant.roles, *participant.steps))
         yield Notice(Category.APPOINTMENTS, what, participant.id, about=about, signers=(statement.iss,))
+
+
+def _of_retraction(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    """Yield a retraction at its second signature, with both officers and the statement of the note."""
+    if statement.kind.startswith("escort."):
+        notes = timeline_of(cast(Movement, load_movement(working, statement.sub))).notes
+    else:
+        notes = cast(Declaration, load_declaration(working, statement.sub)).notes
+    own = next(each for each in notes if each.statement == statement.id)
+    if own.status != "pending":
+        signatures = [each for each in notes if each.statement in (own.settles, own.statement)]
+        yield Notice(
+            Category.WITHDRAWALS,
+            "note_retracted",
+            statement.sub,
+            about=cast(bytes, statement.payload["retracts"]).hex(),
+            signers=tuple(each.by for each in signatures),
+            reason="; ".join(dict.fromkeys(each.text for each in signatures)),
+        )
 
 
 def _of_attestation(statement: Statement) -> Notice:

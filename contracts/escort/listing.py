@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from comity._contracts.declaration.note_retraction import retraction_tasks
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.holds import standing_stops
+from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import OFFERED, PLANNED, STARTED, Movement
 from comity._contracts.escort.rules.scales import scale_key
-from comity._contracts.escort.summary.next_steps import LIFT_STOP
+from comity._contracts.escort.rules.second_source import withdrawn_sources
+from comity._contracts.escort.rules.versions import rules_in_force
+from comity._contracts.escort.summary.next_steps import LIFT_STOP, SECOND_ANSWER
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.escort.views import movement_pending
 from comity._contracts.governance.changes import contract_version
@@ -19,6 +23,7 @@ from comity._contracts.kernel.notes import note_tasks, notes_of
 from comity._contracts.kernel.plain_view import task_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
+from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
 
 _AT_A_POST = (PLANNED, OFFERED)
 # Since this version, an officer may sign in the place of a gate.
@@ -33,15 +38,43 @@ def _summary(record: Movement) -> Summary:
 def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
     """A truck that stands at a post waits for its officers as much as for its gate: the post may have no devices."""
     is_at_post = record.state in _AT_A_POST or (record.state == STARTED and record.truck_at_border_ms is not None)
-    for task in map(task_of, movement_pending(record)):
+    for task in _pending_tasks(record, working):
         if is_at_post and task.roles == (TERMINAL,) and contract_version(working, "escort") >= _FIRST_BY_HAND_VERSION:
             yield replace(task, roles=(TERMINAL, OFFICER))
         elif task.event == LIFT_STOP:
             yield from _for_each_holder(task, record, working)
+        elif task.event == SECOND_ANSWER:
+            yield replace(task, reason=_second_answer_reason(record, working))
         else:
             yield task
+    yield from retraction_tasks(timeline_of(record).notes, working)
     if timeline_of(record).phase in (ENDED, CLOSED):
         yield from note_tasks(timeline_of(record).notes)
+
+
+def explain_withdrawal(withdrawal: Withdrawal, working: WorkingSet) -> str:
+    rules = rules_in_force(working)
+    return withdrawal.explain(is_enforced=rules is not None and rules.discounts_withdrawn_signers)
+
+
+def _pending_tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
+    """Yield the next steps. A ruling whose signer is withdrawn goes back to that side, and holds up no other task."""
+    for proposal in live_proposals(record.timeline) if record.timeline else ():
+        if withdrawal := withdrawal_of(working, proposal.by, proposal.recorded_ms):
+            yield Task(proposal.event, proposal.authority, (OFFICER,), explain_withdrawal(withdrawal, working))
+            timeline = timeline_of(record).copy()
+            timeline.proposals = tuple(each for each in timeline.proposals if each.terms != proposal.terms)
+            record = record.amended(course=timeline)
+    yield from map(task_of, movement_pending(record))
+
+
+def _second_answer_reason(record: Movement, working: WorkingSet) -> str:
+    timeline = timeline_of(record)
+    for finding in timeline.findings:
+        if finding.number in timeline.supplement.additions.awaiting_second:
+            for withdrawal in withdrawn_sources(working, timeline, finding).values():
+                return explain_withdrawal(withdrawal, working)
+    return ""
 
 
 def _for_each_holder(task: Task, record: Movement, working: WorkingSet) -> list[Task]:

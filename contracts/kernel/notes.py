@@ -35,6 +35,8 @@ from comity._contracts.view_types.common import NoteView
 MAX_NOTES_KEPT = 64  # per record; the log has all of them
 MAX_LINE = 1_000_000
 RECORDED = "recorded"
+RETRACTED = "retracted"  # the status of a note that two officers have retracted
+RETRACTION = "retraction"  # the kind under which each of their signatures is stored
 NOTE_KINDS = ("laboratory", "inspection", "reference", "certificate", "legal", "remark")
 
 NOTE_SCHEMA = Schema(
@@ -54,7 +56,7 @@ NOTE_SCHEMA = Schema(
 
 
 class Note(NamedTuple):
-    """A note as stored in a record. `status` is `pending`, `settled` or empty."""
+    """A note as stored in a record. `status` is `pending`, `settled`, `retracted` or empty."""
 
     kind: str
     result: str
@@ -124,7 +126,8 @@ def notes_of(fields: Iterable[Any]) -> tuple[Note, ...]:
 
 def note_tasks(notes: Iterable[Note]) -> list[Task]:
     """Return a task for each authority that has announced a result and has yet to give it."""
-    authorities = dict.fromkeys(each.authority for each in notes if each.authority and each.status == "pending")
+    awaited = (each for each in notes if each.status == "pending" and each.kind != RETRACTION)
+    authorities = dict.fromkeys(each.authority for each in awaited if each.authority)
     return [Task("note", authority, (OFFICER, SYSTEM)) for authority in authorities]
 
 
@@ -134,6 +137,7 @@ def notes_view(notes: Iterable[Note]) -> list[NoteView]:
             "kind": each.kind,
             "result": each.result or None,
             "pending": each.status == "pending",
+            "retracted": each.status == RETRACTED,
             "settles": hex_view(each.settles),
             "sha256": hex_view(each.sha256),
             "record": each.record or None,

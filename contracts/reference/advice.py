@@ -687,6 +687,29 @@ ADVICE: dict[Outcome, Advice] = {
         "This officer gave the first answer, so the second must come from somebody else.",
         "Ask another officer of either side, or have the truck read at another customs lane.",
     ),
+    O.RULING_SIGNATURE_VOID: Advice(
+        "The officer who signed this ruling first has since had a key revoked, or has lost the role.",
+        "Ask the other side to have another officer sign it. Then sign it again.",
+    ),
+    O.RULING_SIGNER_SUSPENDED: Advice(
+        "A key of the officer who signed this ruling first is suspended.",
+        "Sign again once that key is resumed, or once another officer of that side has signed.",
+    ),
+    O.TOO_MANY_GOODS_LINES: Advice(
+        "The truck's declarations have more than 2,000 goods lines together.",
+        "Put some of the declarations on another truck.",
+    ),
+    **dict.fromkeys(
+        (outcome for outcome in O if outcome.name.endswith("_NOTE_NOT_RETRACTABLE")),
+        Advice(
+            "The record has no such note with findings by your side, or it is retracted, or the contract wrote it.",
+            "Take the statement from the record's `notes`. End a pending note with a `note` that `settles` it.",
+        ),
+    ),
+    **dict.fromkeys(
+        (outcome for outcome in O if outcome.name.endswith("_RETRACTION_ALREADY_SIGNED")),
+        Advice("This officer has signed the retraction already.", "Ask another officer of the same side."),
+    ),
     O.CONTAINER_TARES_DIFFER: Advice(
         "The containers' tares do not fit the containers of the plan.",
         "State each container of the plan at most once. With `by_crane`, each needs a tare.",
@@ -703,6 +726,14 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.EQUIPMENT_NEEDS_SECOND_OFFICER: Advice(
         "The officer who proposed an entry cannot attest it too.", "Ask another officer of the same side."
+    ),
+    O.EQUIPMENT_SIGNATURE_VOID: Advice(
+        "An officer who signed this entry has since had a key revoked, or has lost the role.",
+        "Check the tare, propose it with `revise`, and have a colleague attest it.",
+    ),
+    O.EQUIPMENT_SIGNER_SUSPENDED: Advice(
+        "A key of an officer who signed this entry is suspended.",
+        "Sign again once that key is resumed. Or propose the tare with `revise`, and have a colleague attest it.",
     ),
     O.WEATHER_UNKNOWN: Advice("No weather was declared under this reference.", "Check the reference."),
     O.WEATHER_ALREADY_DECLARED: Advice("This reference is taken.", "Choose another reference."),

@@ -32,6 +32,7 @@ class NoteView(TypedDict):
     kind: str
     result: str | None
     pending: bool
+    retracted: bool
     settles: str | None
     sha256: str | None
     record: str | None

@@ -12,7 +12,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | `breaches` | goods that crossed against the rules; one that a later ruling lifted says so |
 | `rulings` | joint rulings, with their result, mass and signers |
 | `corrections` | bad news about the goods that one officer dismissed or corrected, and each second answer |
-| `withdrawals` | withdrawn recognitions, official documents and attested tares, and legal bases that were struck out |
+| `withdrawals` | withdrawn recognitions, official documents and tares, retracted notes, and struck-out legal bases |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
 | `weather` | trucks on which a difference in mass was put down to declared snow or slush |

@@ -62,6 +62,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `escort` 6: mass is conserved, and confirming changes the record.
 - `escort` 7: lanes work unattended, also in an outage.
 - `escort` 8: nobody's word alone makes a crossing in order.
+- `escort` 10: a withdrawn signer is not one of two; a note can be retracted; release on the truck; 2,000 goods lines.
 - `governance` 2: parameters that the new versions of the other contracts need.
 - `governance` 3: more parameters, several dates of one article of a legal basis, and extra cosigners; a registrar's key
   has one spelling, and is no log key.
@@ -80,6 +81,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `trip` 3: the tares of containers, and loading by crane.
 - `equipment` 2: plates with Chinese or Cyrillic characters. A subject has each as `_` and four hexadecimal digits, so
   `CN/新G12345` is `CN/_65B0G12345`. The commands, the console and the SDKs take the plain plate.
+- `equipment` 3: nobody attests or adopts a tare on the word of a withdrawn signer.
 """
 
 _OUTCOMES_INTRODUCTION = """# Outcomes

@@ -14,6 +14,7 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_conflicts, import_coverage
 from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
+from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
@@ -23,7 +24,6 @@ from comity._contracts.escort.rules.quantities import _MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.summary import table, witnesses
 from comity._contracts.escort.summary.documents import APPROVALS
-from comity._contracts.escort.summary.later_events import EXCESS_NOTE
 from comity._contracts.escort.summary.movement import PLACES
 from comity._contracts.escort.timeline import (
     BY_RULE,

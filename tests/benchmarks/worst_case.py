@@ -20,7 +20,7 @@ from comity._contracts.declaration.consignment import MAX_UNDER_WAY
 from comity._contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity._contracts.document.v1.payloads import MAX_GOODS_LINES
 from comity._contracts.escort.base.fields import MAX_DECLARATIONS
-from comity._contracts.escort.rules.queries import MAX_LINES_MATCHED
+from comity._contracts.escort.rules.goods_lines import MAX_TRUCK_LINES
 from comity._contracts.governance.payloads import MAX_CHANGES
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.statement import sign_statement
@@ -87,9 +87,9 @@ def ordinary_ms(border):
 
 
 def groupage(border, part):
-    """Yield the costs of a truck with as many tariff codes as a match takes, and a certificate per declaration."""
+    """Yield the costs of a truck with as many tariff codes as it may carry, and a certificate per declaration."""
     ucrs = []
-    code_count = min(MAX_LISTED_ITEMS, MAX_LINES_MATCHED // MAX_DECLARATIONS)
+    code_count = min(MAX_LISTED_ITEMS, MAX_TRUCK_LINES // MAX_DECLARATIONS)
     codes = sorted(f"{1001 + each % MAX_GOODS_LINES}{each // MAX_GOODS_LINES:02}" for each in range(code_count))
     lines = [{"hs": str(1001 + each), "mass_g": T} for each in range(MAX_GOODS_LINES)]
     count = part(MAX_DECLARATIONS)
@@ -101,7 +101,7 @@ def groupage(border, part):
     request = {"departure": "kz-kgd", "vehicle": "KZ/123ABC02", "declarations": ucrs}
     yield "`trip`: a request for 20 declarations", border.statement_ms("trip.request", STEPPE, "REQUEST-1", request)
     mrn = border.trip(ucrs, "offered")
-    yield "`escort`: a handover of 10,000 tariff codes", border.cost_ms(lambda: border.on(mrn, "handed_over"))
+    yield "`escort`: a handover of 2,000 goods lines", border.cost_ms(lambda: border.on(mrn, "handed_over"))
 
 
 def large_lot(border, part):

@@ -541,6 +541,7 @@ TABLES = {
     ("escort", 7): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 8): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 9): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
+    ("escort", 10): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),
@@ -551,7 +552,7 @@ TABLES = {
     ("trip", 2): _trip(),
     ("trip", 3): _trip(),
     **dict.fromkeys(
-        (("equipment", 1), ("equipment", 2)),
+        (("equipment", 1), ("equipment", 2), ("equipment", 3)),
         Table(
             _taken(scales.EQUIPMENT),
             _facts(scales.EQUIPMENT_FACTS),

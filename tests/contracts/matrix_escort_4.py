@@ -82,8 +82,16 @@ read            customs.system@either      {_ALL}
 amend           customs.system@custody     nowhere
 """
 FACTS_6 = FACTS_5 + f"amend {' '.join(f'{state}@customs.system' for state in _OPEN.split())} officer_needed\n"
+# None of these movements has a note.
+TAKEN_10 = f"""{TAKEN_6}
+release_loaded  customs@destination     {_RECEIVED}
+retract_note    customs.officer@either  nowhere
+"""
+FACTS_10 = FACTS_6 + f"retract_note {_ALL} movement_note_not_retractable\n"
 
 PAYLOADS = {
+    "release_loaded": {"seals": []},
+    "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},
     "read": {"mass_g": c.MASS},
     "answer": {"findings": [1], "verdict": "misread", "reason_code": "data_error"},
     "amend": {"trailer": "KZ/12ABC16", "reason_code": "data_error"},

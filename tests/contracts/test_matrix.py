@@ -292,6 +292,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("escort", 7): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 7)),
     ("escort", 8): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 8)),
     ("escort", 9): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 9)),
+    ("escort", 10): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 10)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("trip", 3): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 3)),
@@ -302,6 +303,10 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("equipment", 2): (
         [*matrix_scales.HISTORIES["equipment"]],
         lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 2),
+    ),
+    ("equipment", 3): (
+        [*matrix_scales.HISTORIES["equipment"]],
+        lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 3),
     ),
     ("governance", 1): (PROPOSAL_STATES, proposal_in),
     ("governance", 2): (PROPOSAL_STATES, partial(proposal_in, version=2)),

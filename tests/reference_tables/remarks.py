@@ -36,7 +36,7 @@ ADVICE = {
         "inspection_finding": INSPECTOR,
         "control": PERMANENT,
         "note": "The side that announced a result records it. Findings on a document end with the same side's later "
-        "satisfactory note. Findings on a movement or a declaration stay.",
+        "satisfactory note. Findings on a movement or a declaration stay, unless two officers retract them.",
     },
     "The declaration and its imports": {
         "declaration": "The exporting side releases the declaration, or reopens one that it ended by mistake.",

@@ -325,6 +325,7 @@ class Note(Record):
     kind: str
     result: str | None
     pending: bool
+    retracted: bool
     settles: str | None
     sha256: str | None
     record: str | None

@@ -1339,6 +1339,68 @@ class MovementStatements(Statements[R]):
         """
         return self._statement("escort.free_documents", locals())
 
+    def retract_note(
+        self,
+        *,
+        retracts: bytes,
+        reason: str | None = None,
+        reason_code: Literal[
+            "checked",
+            "inspection",
+            "seal_damaged",
+            "quantity_differs",
+            "goods_differ",
+            "natural_change",
+            "document_missing",
+            "data_error",
+            "equipment_fault",
+            "vehicle_fault",
+            "outage",
+            "quota",
+            "health",
+            "trader_request",
+            "legal_order",
+            "other",
+        ]
+        | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second
+        officer of that side signs too.
+
+        - `retracts`: the statement of the note with findings
+        - `reason`: in words; required without `reason_code`
+        - `reason_code`: the reason, which each side reads in its language
+        """
+        return self._statement("escort.retract_note", locals())
+
+    def release_loaded(
+        self,
+        *,
+        seals: list[SealReading],
+        mass_g: int | None = None,
+        not_weighed: str | None = None,
+        note: str | None = None,
+        tare_g: int | None = None,
+        quantities: list[CountedQuantity] | None = None,
+        containers: list[str] | None = None,
+        vehicle: str | None = None,
+        trailer: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """Customs of destination releases the goods on the truck, which drives on loaded. If nothing differs and
+        nothing is open, this discharges the movement.
+
+        - `seals`: every seal in force
+        - `not_weighed`: why there is no mass
+        - `tare_g`: mass of the vehicle without goods, if `mass_g` includes the vehicle
+        - `quantities`: other than mass, such as `LTR` litres, `HEA` head or `XPK` packages
+        - `containers`: all containers that were seen
+        - `vehicle`: the vehicle that was seen
+        - `trailer`: the trailer's plate
+        """
+        return self._statement("escort.release_loaded", locals())
+
     def end(
         self,
         *,

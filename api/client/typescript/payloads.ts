@@ -1356,6 +1356,36 @@ export interface MovementFreeDocumentsPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
 }
 
+/** An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second officer of that side signs too. */
+export interface MovementRetractNotePayload {
+  /** the statement of the note with findings */
+  retracts: Uint8Array;
+  /** in words; required without `reason_code` */
+  reason?: string;
+  /** the reason, which each side reads in its language */
+  reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
+}
+
+/** Customs of destination releases the goods on the truck, which drives on loaded. If nothing differs and nothing is open, this discharges the movement. */
+export interface MovementReleaseLoadedPayload {
+  /** every seal in force */
+  seals: Array<SealReading>;
+  mass_g?: number;
+  /** why there is no mass */
+  not_weighed?: string;
+  note?: string;
+  /** mass of the vehicle without goods, if `mass_g` includes the vehicle */
+  tare_g?: number;
+  /** other than mass, such as `LTR` litres, `HEA` head or `XPK` packages */
+  quantities?: Array<CountedQuantity>;
+  /** all containers that were seen */
+  containers?: Array<string>;
+  /** the vehicle that was seen */
+  vehicle?: string;
+  /** the trailer's plate */
+  trailer?: string;
+}
+
 /** One side ends the movement early. */
 export interface MovementEndPayload {
   /** `cancelled` before the start; `returned` from the border, with the goods; `aborted` after a stop or a delay; `abandoned` after a long silence */
@@ -1441,6 +1471,10 @@ export interface MovementStatements<R> {
   note(payload: MovementNotePayload, options?: Abortable): Promise<R>;
   /** An officer frees the documents of goods that came back for reasons of health. */
   freeDocuments(payload?: MovementFreeDocumentsPayload, options?: Abortable): Promise<R>;
+  /** An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second officer of that side signs too. */
+  retractNote(payload: MovementRetractNotePayload, options?: Abortable): Promise<R>;
+  /** Customs of destination releases the goods on the truck, which drives on loaded. If nothing differs and nothing is open, this discharges the movement. */
+  releaseLoaded(payload: MovementReleaseLoadedPayload, options?: Abortable): Promise<R>;
   /** One side ends the movement early. */
   end(payload: MovementEndPayload, options?: Abortable): Promise<R>;
 }
@@ -2400,6 +2434,8 @@ export const KINDS = {
     "rule": "escort.rule",
     "note": "escort.note",
     "freeDocuments": "escort.free_documents",
+    "retractNote": "escort.retract_note",
+    "releaseLoaded": "escort.release_loaded",
     "end": "escort.end"
   },
   "declaration": {
@@ -2519,6 +2555,7 @@ export const IDENTIFIERS: Record<string, Record<string, string>> = {
   "escort.offer": {"seals.id": "seal", "containers": "container", "vehicle": "vehicle", "trailer": "vehicle"},
   "escort.plan": {"vehicle": "vehicle", "containers": "container", "exit_post": "place", "entry_post": "place", "route": "place", "trailer": "vehicle", "container_tares.container": "container"},
   "escort.read": {"seals.id": "seal", "containers": "container", "vehicle": "vehicle", "trailer": "vehicle", "containers_left": "container"},
+  "escort.release_loaded": {"seals.id": "seal", "containers": "container", "vehicle": "vehicle", "trailer": "vehicle"},
   "escort.reroute": {"exit_post": "place", "entry_post": "place", "route": "place"},
   "escort.resolve": {"seals.id": "seal", "seals.container": "container"},
   "escort.resume": {"seals.id": "seal", "seals.container": "container", "vehicle": "vehicle", "containers": "container", "trailer": "vehicle", "removed.container": "container"},

@@ -303,6 +303,7 @@ export interface Note {
   kind: string;
   result: string | null;
   pending: boolean;
+  retracted: boolean;
   settles: string | null;
   sha256: string | null;
   record: string | null;

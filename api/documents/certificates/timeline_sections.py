@@ -10,7 +10,8 @@ from comity._api.documents.certificates.translations import labelled, mass, tran
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.escort.account import CROSSED, Balance, Entry, account_of, balance_of
 from comity._contracts.escort.timeline import BY_RULE, GRAMS, Amendment, Breach, Finding, Reading, Ruling, Timeline
-from comity._contracts.kernel.notes import Note
+from comity._contracts.kernel.notes import RETRACTED, RETRACTION, Note
+from comity._contracts.kernel.reasons import reason_code_of
 from comity._contracts.proofs.recorded_history import RecordedHistory, SupportingDocument
 
 # Shorter delays between an event and its entry are transmission time, and are not printed.
@@ -159,7 +160,12 @@ def _amendment(amendment: Amendment, language: str) -> Iterator[str]:
 
 def _note(note: Note, language: str) -> Iterator[str]:
     yield f"{word(language, 'timeline.note', note.kind)}, {note.by}"
+    if note.kind == RETRACTION and (code := reason_code_of(note.text)):
+        yield word(language, "reason", code)
+        note = note._replace(text=note.text.partition(": ")[2])
     yield word(language, "value", note.result)
+    if note.status == RETRACTED:
+        yield translate(language, "timeline.retracted")
     if note.status == "pending":
         yield translate(language, "timeline.pending")
     if note.line is not None:

@@ -36,7 +36,7 @@ EVENTS: dict[str, str] = {
     if key.startswith("event.") and is_certificate_kind(kind := key.removeprefix("event."))
 }
 # From `escort` 4 these are recorded whatever they find, so the state that followed is printed too.
-_OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "answer", "resolve", "rule")
+_OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "release_loaded", "answer", "resolve", "rule")
 
 
 def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:

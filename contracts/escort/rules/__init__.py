@@ -70,6 +70,7 @@ enough to follow an ordinary crossing.
     - `seals`: its customs seals
     - `bookings`: its share of a declaration
     - `documents`: its certificates and permits
+    - `goods_lines`: how many lines those must cover at most
     - `order`: which truck comes first on a document
     - `settlement`: keeps all balances in step
     - `queries`: what other contracts ask

@@ -10,6 +10,12 @@ declaration cannot be cleared before a joint ruling. The undeclared mass is dedu
 breach](#breaches), and only the rest is exported. It is also written off the declaration's documents, unless the ruling
 gives the tariff codes of all the goods.
 
+### Release without unloading
+
+Customs may release goods on their truck, such as a refrigerated one that drives on to the buyer. `release_loaded` then
+takes the place of `unload`, with or without an arrival. It reads the seals, and discharges the movement. A difference
+holds the truck instead: answer the finding, and send it again.
+
 ## Transit
 
 Goods for a third country end their movement with `forward` instead of `unload`, which also frees the guarantee. **Send
@@ -83,6 +89,15 @@ def forward(ctx: Context, draft: MovementDraft) -> None:
             draft.move(states.UNLOADED)
         else:
             draft.move(states.DISCHARGED, StepKind.DISCHARGED)
+
+
+def release_loaded(ctx: Context, draft: MovementDraft) -> None:
+    """Discharge the movement with its goods on board, unless something is open."""
+    take_up_inspections(draft)
+    record_reading(draft)
+    if {*draft.timeline.flags} <= {LATE, BREACH}:
+        draft.step(StepKind.RELEASED_LOADED)
+        draft.move(states.DISCHARGED, StepKind.DISCHARGED)
 
 
 def discrepancy(ctx: Context, draft: MovementDraft) -> None:

@@ -39,6 +39,7 @@ from comity._contracts.escort.rules import superseded_version_4 as version_4
 from comity._contracts.escort.rules.attendance import attendance_fits
 from comity._contracts.escort.rules.containers import container_tares_fit
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_enough, goods_lines_are_few_enough
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
 from comity._contracts.escort.rules.result_checks import (
@@ -163,6 +164,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
             guards.plan_is_loaded_or_empty if rules.vehicle_has_own_mass else plan_has_goods_or_is_empty,
             partner_is_known,
             *_named_in_terms(rules),
+            *only_if(rules.limits_goods_lines, goods_lines_are_few_enough),
             mrn_is_of_departure_country,
             corridor_is_narrow_enough,
             *only_if(rules.checks_tare_against_register, container_tares_fit),
@@ -196,7 +198,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
         name="start",
         phases=(PLANNED,),
         senders=by.DEPARTURE,
-        guards=(has_occasion("start"), *may_start),
+        guards=(has_occasion("start"), *only_if(rules.limits_goods_lines, amended_lines_are_few_enough), *may_start),
         change=departure.start,
         to=(DEPARTING,),
     )
@@ -251,6 +253,7 @@ def _border(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             guards.decision_follows_the_stop,
             ruling_guards.signature_is_current,
+            *only_if(rules.discounts_withdrawn_signers, ruling_guards.first_signature_counts(rules)),
             guards.new_seals_fit(rules),
             _no_breach_follows(rules),
             *_record_follows(rules),
@@ -281,6 +284,15 @@ def _destination(rules: Rules) -> Iterator[Event]:
     yield Event(
         name="forward", phases=(RECEIVED,), senders=by.DESTINATION, change=destination.forward, to=(SAME, ENDED, CLOSED)
     )
+    if rules.releases_loaded_trucks:
+        yield Event(
+            name="release_loaded",
+            phases=(RECEIVED,),
+            senders=by.DESTINATION,
+            guards=(guards.officer_decides_after_breach,),
+            change=destination.release_loaded,
+            to=(SAME, CLOSED),
+        )
     yield Event(
         name="discrepancy",
         phases=(ENDED,),
@@ -415,6 +427,7 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             *_goods_are_aboard(rules),
             *_restated(rules),
+            *only_if(rules.limits_goods_lines, goods_lines_are_few_enough),
             *only_if(rules.drops_wrong_declarations, nothing_stands_against_dropped_goods),
         ),
         change=amendments.amend,
@@ -434,6 +447,14 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         guards=(guards.note_refers_to_what_exists, *only_if(is_general, guards.recovery_can_begin)),
         change=reports.note,
     )
+    if rules.retracts_notes:
+        yield Event(
+            name="retract_note",
+            phases=_ALL,
+            senders=by.OFFICER_OF_EITHER,
+            guards=(reason_is_given, guards.note_can_be_retracted),
+            change=reports.retract_note,
+        )
     if rules.health_return_keeps_documents:
         yield Event(
             name="free_documents",
@@ -490,6 +511,7 @@ def _reports_and_rulings(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             ruling_guards.ruling_is_possible,
             ruling_guards.signature_is_current,
+            *only_if(rules.discounts_withdrawn_signers, ruling_guards.first_signature_counts(rules)),
             *only_if(rules.ruling_agrees_with_record, ruling_guards.ruling_agrees_with_the_record),
             *_ruled_masses_fit(rules),
         ),

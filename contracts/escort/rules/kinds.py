@@ -30,6 +30,7 @@ class StepKind(StrEnum):
     PARTLY_UNLOADED = auto()
     UNLOADED = auto()
     FORWARDED = auto()
+    RELEASED_LOADED = auto()
     DISCREPANCY = auto()
     RECOVERY = auto()
     DISCHARGED = auto()

@@ -11,6 +11,7 @@ from functools import cache
 from types import MappingProxyType
 
 from comity._contracts.declaration.content_schemas import CONTAINER, MASS
+from comity._contracts.declaration.note_retraction import RETRACT_NOTE
 from comity._contracts.declaration.quantities import parse_decimal
 from comity._contracts.declaration.v1.payloads import PARTICIPANT
 from comity._contracts.declaration.v3.payloads import MAX_QUANTITIES, QUANTITY
@@ -215,6 +216,14 @@ def schemas(rules: Rules) -> Mapping[str, Schema]:
     if rules.health_return_keeps_documents:
         meaning = "An officer frees the documents of goods that came back for reasons of health."
         found["free_documents"] = _payload(meaning, *_REASON)
+    if rules.retracts_notes:
+        found["retract_note"] = RETRACT_NOTE
+    if rules.releases_loaded_trucks:
+        meaning = (
+            "Customs of destination releases the goods on the truck, which drives on loaded. If nothing differs and "
+            "nothing is open, this discharges the movement."
+        )
+        found["release_loaded"] = _payload(meaning, _SEALS_READ, _MASS, _NOT_WEIGHED, _NOTE, *_SEEN)
     if rules.general_events_suffice:
         found = generalised(found)
     if rules.clears_lanes:

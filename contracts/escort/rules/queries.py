@@ -16,6 +16,7 @@ from comity._contracts.escort.required_documents import _REFUSALS, movement_cove
 from comity._contracts.escort.rules.crossing import UNWEIGHED_LOAD, as_findings, missing_documents, obstacles
 from comity._contracts.escort.rules.documents import carried_g, matches
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext, Violation
+from comity._contracts.escort.rules.goods_lines import has_room_for
 from comity._contracts.escort.rules.order import movements_of
 from comity._contracts.escort.rules.quantities import tare_of
 from comity._contracts.escort.rules.settlement import used_g, write_off
@@ -145,7 +146,16 @@ def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool
     if (goods, content.gross_mass_g) == (_goods(declaration, old), old.gross_mass_g):
         return True
     work = (_work(draft, {declaration.ucr: len(goods.lines)}) for draft in _all_movements(ctx, declaration))
-    return all(total <= MAX_LINES_MATCHED for total in accumulate(work))
+    if any(total > MAX_LINES_MATCHED for total in accumulate(work)):
+        return False
+    added = len(goods.lines) - len(_goods(declaration, old).lines)
+    for draft in _all_movements(ctx, declaration) if added > 0 else ():
+        aboard = [lot.ucr for lot in draft.aboard()]
+        is_limited = draft.rules.limits_goods_lines and draft.timeline.phase in (PLANNED, DEPARTING, OFFERED)
+        if is_limited and declaration.ucr in aboard and not has_room_for(ctx.working, aboard, added):
+            ctx.detail = f"movement {draft.plan.mrn} would have more goods lines than a truck may carry"
+            return False
+    return True
 
 
 def write_off_again(ctx: Context, declaration: Declaration) -> None:

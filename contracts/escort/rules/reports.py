@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from comity._contracts.declaration.note_retraction import sign_retraction
 from comity._contracts.escort import record as states
 from comity._contracts.escort.base import positions
 from comity._contracts.escort.base.positions import newest_position, record_fixes, record_position
@@ -124,6 +125,10 @@ def note(ctx: Context, draft: MovementDraft) -> None:
     draft.timeline.notes = add_note(ctx, draft.timeline.notes)
     if ctx.payload["kind"] == RECOVERY_NOTE:
         recover(ctx, draft)
+
+
+def retract_note(ctx: Context, draft: MovementDraft) -> None:
+    draft.timeline.notes = sign_retraction(ctx, draft.timeline.notes)
 
 
 def position(ctx: Context) -> Movement:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 from itertools import pairwise
 
 from comity._contracts.escort.account import crossed_at_ms
@@ -29,6 +30,7 @@ from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.timeline import MISREAD
 from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
 
 # How long before its plan a movement may be ruled to have happened.
 MAX_BACKDATING_MS = 90 * 86_400_000
@@ -73,6 +75,28 @@ def signature_is_current(ctx: Context) -> Outcome | None:
     signed_ms = ctx.statement.iat_s * 1000
     stale = is_late(ctx) and any(signed_ms < last_decided_ms(record) for record, _ in ruled_entries(ctx))
     return Outcome.DECISION_BEFORE_STOP if stale else None
+
+
+@cache
+def first_signature_counts(rules: Rules) -> Guard:
+    # "A withdrawn signer": a side must not be bound by an officer whom it no longer trusts.
+    @refuses(Outcome.RULING_SIGNATURE_VOID, Outcome.RULING_SIGNER_SUSPENDED)
+    def first_signature_counts(ctx: Context) -> Outcome | None:
+        """If it completes a ruling, the first signer has not since had a key revoked or lost the role, and is not
+        suspended.
+        """
+        records = [record for record, _ in ruled_entries(ctx)]
+        signatures = sign(begin_ruling(rules, ctx, ctx.record), records)  # this draft is never committed
+        if signatures is None:
+            return None
+        first = signatures[0]
+        withdrawal = withdrawal_of(ctx.working, first.by, first.recorded_ms)
+        if withdrawal is None:
+            return None
+        ctx.detail = f"{withdrawal} ({first.by})"
+        return Outcome.RULING_SIGNER_SUSPENDED if withdrawal is Withdrawal.SUSPENDED else Outcome.RULING_SIGNATURE_VOID
+
+    return first_signature_counts
 
 
 # Rule 2 is judged at the time of crossing, so a convenient time could hide a breach.

@@ -103,10 +103,17 @@ from comity._ledger.cbor import encode
 
 # The two officers need not agree in these fields.
 _NOT_TERMS = ("reason", "reason_code", "seals", "unsealed")
-_AFTER_HANDOVER = (StepKind.ARRIVED, StepKind.UNLOADED, StepKind.FORWARDED)
+_AFTER_HANDOVER = (StepKind.ARRIVED, StepKind.UNLOADED, StepKind.FORWARDED, StepKind.RELEASED_LOADED)
 # A ruling says anew how the movement ended, so these steps become void.
 _ENDINGS = (StepKind.CANCELLED, StepKind.RETURNED, StepKind.ABORTED, StepKind.DISCHARGED)
-_JOURNEY_ENDS = (StepKind.UNLOADED, StepKind.FORWARDED, StepKind.RETURNED, StepKind.TAKEN_BACK, StepKind.ABORTED)
+_JOURNEY_ENDS = (
+    StepKind.UNLOADED,
+    StepKind.FORWARDED,
+    StepKind.RELEASED_LOADED,
+    StepKind.RETURNED,
+    StepKind.TAKEN_BACK,
+    StepKind.ABORTED,
+)
 BEFORE_CROSSING = (StepKind.TRUCK_AT_BORDER, StepKind.GATE_AT_BORDER, StepKind.OFFERED)
 _DENIABLE = (*BEFORE_CROSSING, StepKind.ARRIVED)
 _MILESTONES = {"delivered": states.UNLOADED, "returned": states.RETURNED, "lost": states.ABORTED}

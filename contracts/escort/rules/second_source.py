@@ -44,10 +44,10 @@ from comity._contracts.escort.additions import Witness
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import (
     CONTESTED,
-    has_witness,
     is_about_the_goods,
     is_dismissal,
     is_uncorroborated,
+    second_sources,
     signed_notes,
 )
 from comity._contracts.escort.finding_kinds import FindingKind
@@ -71,10 +71,12 @@ from comity._contracts.escort.timeline import (
     Reading,
     Timeline,
 )
-from comity._contracts.kernel.machine import OFFICER, Context, refuses
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, Context, refuses
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.terminal_steps import Standing, standing_of
+from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
 
 # Of two different witnesses, at least one is not the officer who answers.
 _WITNESSES_KEPT = 2
@@ -98,11 +100,15 @@ def answer_again(draft: MovementDraft) -> None:
     named = {*draft.payload["findings"]} & {*draft.additions.awaiting_second}
     for each in [each for each in draft.timeline.findings if each.number in named]:
         _add_witness(draft, each, draft.by)
-        if (each.verdict == CONFIRMED) != (draft.payload["verdict"] == CONFIRMED):
+        if _disagrees(draft, each):
             _contest(draft, each)
     if named:
         draft.undoable = False
         draft.step(StepKind.ANSWERED)
+
+
+def _disagrees(draft: MovementDraft, finding: Finding) -> bool:
+    return (finding.verdict == CONFIRMED) != bool(draft.payload["verdict"] == CONFIRMED)
 
 
 def _contest(draft: MovementDraft, finding: Finding) -> None:
@@ -146,10 +152,43 @@ def update_second_sources(draft: MovementDraft) -> None:
             draft.amend_additions(witnesses=tuple(others))
         elif each.answer_statement == draft.statement:
             _pair_with_earlier(draft, each, news)
-    awaiting = tuple(each.number for each in dismissals if not has_witness(timeline, each))
+    awaiting = tuple(each.number for each in dismissals if not _has_two_sources(draft, each))
     if awaiting != draft.additions.awaiting_second:
         draft.amend_additions(awaiting_second=awaiting)
         _warn_earlier_verifiers(draft, [each for each in dismissals if each.number in awaiting])
+
+
+def withdrawn_sources(working: WorkingSet, timeline: Timeline, finding: Finding) -> dict[str, Withdrawal]:
+    """Return those of a finding's answerer and witnesses whose word no longer counts."""
+    # A witness has no time on record, so it is judged from the time of the finding.
+    withdrawals = {
+        witness: withdrawal_of(working, witness, finding.recorded_ms, (OFFICER, TERMINAL))
+        for witness in second_sources(timeline, finding)
+    }
+    if finding.answered_ms is not None:
+        answerer = finding.answered_by
+        withdrawals[answerer] = withdrawal_of(working, answerer, finding.answered_ms, (OFFICER, SYSTEM))
+    return {signer: withdrawal for signer, withdrawal in withdrawals.items() if withdrawal}
+
+
+def _discounted_sources(draft: MovementDraft, finding: Finding) -> set[str]:
+    """Return the withdrawn sources of a finding, unless it had two before this statement."""
+    is_unsettled = (
+        finding.answer_statement in (None, draft.statement) or finding.number in draft.additions.awaiting_second
+    )
+    if not draft.rules.discounts_withdrawn_signers or not is_unsettled:
+        return set()
+    return set(withdrawn_sources(draft.working, draft.timeline, finding))
+
+
+def _has_two_sources(draft: MovementDraft, finding: Finding) -> bool:
+    sources = {finding.answered_by, *second_sources(draft.timeline, finding)}
+    discounted = _discounted_sources(draft, finding)
+    if draft.event == "answer" and finding.number in draft.payload["findings"]:
+        discounted.discard(draft.by)
+        if _disagrees(draft, finding):  # a new finding has taken its place
+            discounted.clear()
+    return len(sources - discounted) > 1
 
 
 def _needs_source(draft: MovementDraft, finding: Finding) -> bool:
@@ -245,14 +284,22 @@ def _pair_with_earlier(draft: MovementDraft, finding: Finding, findings: Sequenc
             _add_witness(draft, earlier, draft.by)
         # Both have seen the same snow or spare wheel. But one misreading says nothing about a later reading.
         if is_alike and finding.verdict == _OF_VEHICLE:
-            _add_witness(draft, finding, earlier.answered_by)
+            withdrawn = withdrawn_sources(draft.working, draft.timeline, earlier)
+            if not draft.rules.discounts_withdrawn_signers or earlier.answered_by not in withdrawn:
+                _add_witness(draft, finding, earlier.answered_by)
 
 
 def _add_witness(draft: MovementDraft, finding: Finding, by: str) -> None:
     numbers = {each.number for each in draft.timeline.findings}
     kept = [each for each in draft.additions.witnesses if each.finding in numbers]
     own = [each.by for each in kept if each.finding == finding.number]
-    if by not in own and len(own) < _WITNESSES_KEPT:
+    if by in own:
+        return
+    if len(own) == _WITNESSES_KEPT:  # a withdrawn witness makes room
+        for withdrawn in sorted(_discounted_sources(draft, finding).intersection(own)):
+            own.remove(withdrawn)
+            kept.remove(Witness(finding.number, withdrawn))
+    if len(own) < _WITNESSES_KEPT:
         draft.amend_additions(witnesses=(*kept, Witness(finding.number, by)))
 
 

@@ -111,6 +111,8 @@ class Rules:
     passing_a_stop_is_breach: bool = False
     # A tare is compared with the register, and containers count by their own (`attested_tares`, `containers`).
     checks_tare_against_register: bool = False
+    # A signer who has since been revoked or suspended is not one of two (`ruling_guards`, `second_source`).
+    discounts_withdrawn_signers: bool = False
 
     # Plans and amendments.
 
@@ -134,6 +136,8 @@ class Rules:
     imports_follow_goods: bool = False
     # Write-offs follow a second crossing, and leave out exactly the goods that were ruled to be undeclared.
     write_offs_follow_rulings: bool = False
+    # A truck takes only as many goods lines as a handover can match with documents quickly (`goods_lines`).
+    limits_goods_lines: bool = False
 
     # Joint rulings.
 
@@ -154,6 +158,10 @@ class Rules:
     each_side_lifts_own_stop: bool = False
     # The definition of `resolve` lists `findings_on_record`, which earlier versions return without listing it.
     lists_every_outcome: bool = False
+    # Two officers can retract a mistaken note with findings (`contracts.declaration.note_retraction`).
+    retracts_notes: bool = False
+    # A trip can end with its released goods still on the truck (`destination`).
+    releases_loaded_trucks: bool = False
 
     # Privacy.
 
@@ -234,7 +242,15 @@ VERSION_9 = replace(
     lists_every_outcome=True,
     crossed_items_come_first=True,
 )
-_NEWEST_FIRST = (VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
+VERSION_10 = replace(
+    VERSION_9,
+    version=10,
+    discounts_withdrawn_signers=True,
+    limits_goods_lines=True,
+    retracts_notes=True,
+    releases_loaded_trucks=True,
+)
+_NEWEST_FIRST = (VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")
 
 

@@ -42,7 +42,7 @@ from comity._contracts.escort.timeline import (
     Proposal,
     appended,
 )
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, notes_of
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTED, Note, notes_of
 from comity._contracts.official_documents.record import IN_FORCE, current_document
 from comity._contracts.official_documents.write_offs import movement_documents
 
@@ -109,7 +109,9 @@ def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
 
 
 def _may_be_adverse(notes: Sequence[Note]) -> bool:
-    return len(notes) >= MAX_NOTES_KEPT or any(note.result == "findings" or note.status == "pending" for note in notes)
+    standing = (note for note in notes if note.status != RETRACTED)
+    has_bad_news = any(note.result == "findings" or note.status == "pending" for note in standing)
+    return has_bad_news or len(notes) >= MAX_NOTES_KEPT
 
 
 def _imported_items(imports: Sequence[ImportDeclaration]) -> Iterator[Mapping[str, Any]]:

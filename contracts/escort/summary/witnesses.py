@@ -58,7 +58,7 @@ BY_CUSTOMS = (BOTH, DEPARTURE, DESTINATION)
 BORDER_STEPS = ("offer", "accept", "accept_with_differences")
 YARD_STEPS = ("weigh_in", "load", "seal", "arrive", "weigh_out")
 # A customs system may sign these with figures that somebody else reported.
-REPORTING_STEPS = ("unload", "forward")
+REPORTING_STEPS = ("unload", "forward", "release_loaded")
 
 
 class Observation(NamedTuple):

@@ -24,7 +24,7 @@ from collections.abc import Iterable
 from comity._contracts.escort.timeline import DEPARTING, Ruling, Step, Timeline
 
 RULED_DEPARTING, HANDOVER_ANNULLED = "ruled_departing", "handover_annulled"
-ARRIVALS = ("arrived", "unloaded", "partly_unloaded", "forwarded")
+ARRIVALS = ("arrived", "unloaded", "partly_unloaded", "forwarded", "released_loaded")
 
 
 def departing_rulings(timeline: Timeline) -> list[Ruling]:

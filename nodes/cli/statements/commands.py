@@ -32,7 +32,9 @@ from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
 
-_PLAN, _REQUEST, _UNDO = "escort.plan", "trip.request", "escort.undo"
+_PLAN, _REQUEST = "escort.plan", "trip.request"
+# The field that `--entry` fills, and what the entry is.
+_ENTRY_FIELDS = {"undo": ("statement", "decision"), "retract_note": ("retracts", "note")}
 # These put a plate on record. A reading only says what was seen.
 _NAMING_PLATES = (_PLAN, _REQUEST, "escort.amend", "escort.resume", "escort.send_back", "equipment.register")
 _DRIVER_ASSUMED = (
@@ -165,6 +167,7 @@ def event_command(kind: str, name: str = "") -> click.Command:
     if schema.superseded_by:
         text.append(f"It is a special case of {' or '.join(map(str, schema.superseded_by))}.".replace("`", ""))
     optional = {_PLAN: "[MRN]", _REQUEST: "[REQUEST]"}.get(kind)
+    entry_field, entry_noun = _ENTRY_FIELDS.get(event, ("", ""))
 
     @click.command(name or event.replace("_", "-"), help="\n\n".join(text), hidden=bool(schema.superseded_by))
     @click.argument(
@@ -176,10 +179,11 @@ def event_command(kind: str, name: str = "") -> click.Command:
     @with_decision
     def command(session: Session, subject: str | None, entry: int | None = None, **given: Any) -> None:
         meant, payload = _subject(session, kind, subject), payload_of(schema, given)
-        if kind == _UNDO and (entry is not None) == ("statement" in payload):
-            raise click.UsageError("expected either --entry, as `comity movement history` shows it, or --statement")
+        if entry_field and (entry is not None) == (entry_field in payload):
+            history = f"comity {GROUPS.get(contract, contract)} history"
+            raise click.UsageError(f"expected either --entry, as `{history}` shows it, or --{entry_field}")
         if entry is not None:
-            payload["statement"] = statement_at(session, contract, meant, entry)
+            payload[entry_field] = statement_at(session, contract, meant, entry)
         defaults.complete(session, kind, meant, payload)
         if kind in _NAMING_PLATES and not given["unusual_plate"]:
             plates = {field: payload.get(field, "") for field in ("vehicle", "trailer")}
@@ -197,8 +201,8 @@ def event_command(kind: str, name: str = "") -> click.Command:
         command.params.append(
             click.Option(["--unusual-plate"], is_flag=True, help="Sign a plate that looks impossible.")
         )
-    if kind == _UNDO:
-        about = "The decision's entry number, as `history` shows it. Required without --statement."
+    if entry_field:
+        about = f"The {entry_noun}'s entry number, as `history` shows it. Required without --{entry_field}."
         command.params.insert(1, click.Option(["--entry"], type=int, metavar="NUMBER", help=about))
     return command
 

@@ -37,6 +37,8 @@ DEFAULTED = {
         "containers",
     ),
     "escort.undo": ("statement",),
+    "escort.retract_note": ("retracts",),
+    "declaration.retract_note": ("retracts",),
     "trip.request": ("departure",),
 }
 

@@ -21,7 +21,7 @@ from tests.contracts.escort.v4.post_support import KZ, WHY, Post
 OTHER_EVENTS = {
     "escort": """accept accept_with_differences amend answer arrive consent control discharge end forward free_documents
         incident load note offer plan position reach_border read refuse_handover refuse_start reroute resolve
-        resolve_overdue resume rule seal seen start take_back unload""",
+        release_loaded resolve_overdue resume retract_note rule seal seen start take_back unload""",
     "declaration": """accept accept_amendment amend_import assign_import attach cancel_import clear clear_import control
         control_import control_result correct correct_number declare_import lodge name_carrier note refuse_amendment
         refuse_invalidation register release release_import request_amendment request_invalidation""",

@@ -245,6 +245,7 @@ export const FORMS = {
   accept_with_differences: reading({}, { found: {} }),
   unload: reading({ as_declared: {} }),
   forward: reading({ onward: {} }),
+  release_loaded: reading({}),
   take_back: reading(),
   read: { ...reading({}, { found: {} }), omit: ["not_weighed", "fix"] },
   resume: {

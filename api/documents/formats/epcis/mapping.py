@@ -95,6 +95,7 @@ ROWS: dict[str, EventMapping] = {
     "forward": EventMapping(
         OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "continues to a third country, still sealed"
     ),
+    "release_loaded": EventMapping(OBJECT, OBSERVE, "inspecting", "available", NOWHERE, "the goods stay on the truck"),
     "send_back": EventMapping(
         OBJECT, OBSERVE, "departing", "returned", NOWHERE, "on its way back; possession has not passed"
     ),
@@ -116,6 +117,7 @@ ROWS: dict[str, EventMapping] = {
         OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "the second signature has the ruled result and time"
     ),
     "note": EventMapping(OBJECT, OBSERVE, "other", "in_progress"),
+    "retract_note": EventMapping(OBJECT, OBSERVE, "other", "in_progress"),
     "end": EventMapping(
         OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "each result has the row of its special case"
     ),

@@ -1,0 +1,59 @@
+"""Limits the goods lines of a truck, under `Rules.limits_goods_lines`.
+
+### Goods lines
+
+A handover matches every goods line with the documents, and all other statements wait meanwhile. So the declarations on
+one truck have at most 2,000 lines together. Items of one declaration with the same tariff code and producer are one
+line. A plan or an amendment that adds lines beyond that is rejected, and a truck whose declarations have outgrown the
+limit cannot start. Where documents are required, they cannot outgrow it on the way to the border either. A trip that
+already has more lines can finish, and a joint ruling can record any load.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import cast
+
+from comity._contracts.declaration.record import Declaration, load_declaration
+from comity._contracts.declaration.required_documents import declared_goods
+from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.working_set import WorkingSet
+
+MAX_TRUCK_LINES = 2_000
+
+
+def _declarations(working: WorkingSet, ucrs: Iterable[str]) -> list[Declaration]:
+    return [cast(Declaration, load_declaration(working, ucr)) for ucr in ucrs]
+
+
+def line_count(working: WorkingSet, ucrs: Iterable[str]) -> int:
+    return sum(
+        len(declared_goods(each.ucr, each.declarant, each.content).lines) for each in _declarations(working, ucrs)
+    )
+
+
+def has_room_for(working: WorkingSet, ucrs: Iterable[str], added_lines: int) -> bool:
+    return line_count(working, ucrs) + added_lines <= MAX_TRUCK_LINES
+
+
+# "Goods lines": one truck's handover must not delay every other statement for seconds.
+@refuses(Outcome.TOO_MANY_GOODS_LINES)
+def goods_lines_are_few_enough(ctx: Context) -> Outcome | None:
+    """The declarations have at most 2,000 goods lines together, or no more than the truck already has."""
+    count = line_count(ctx.working, ctx.payload.get("declarations", ()))
+    aboard = [] if ctx.record is None else [ucr for ucr, _ in ctx.record.plan.declarations]
+    if count <= MAX_TRUCK_LINES or count <= line_count(ctx.working, aboard):
+        return None
+    ctx.detail = f"declarations: expected at most {MAX_TRUCK_LINES} goods lines, got {count}"
+    return Outcome.TOO_MANY_GOODS_LINES
+
+
+# "Goods lines": a declaration does not know the trucks that have yet to load it, so it can outgrow their plans.
+@refuses(Outcome.TOO_MANY_GOODS_LINES)
+def amended_lines_are_few_enough(ctx: Context) -> Outcome | None:
+    """If a declaration has a new version since the plan, there are still at most 2,000 goods lines."""
+    planned = dict(ctx.record.plan.declarations)
+    is_as_planned = all(each.version == planned[each.ucr] for each in _declarations(ctx.working, planned))
+    fits = is_as_planned or line_count(ctx.working, planned) <= MAX_TRUCK_LINES
+    return None if fits else Outcome.TOO_MANY_GOODS_LINES

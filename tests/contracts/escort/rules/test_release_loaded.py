@@ -1,0 +1,60 @@
+"""A trip can end with its released goods still on the truck."""
+
+import pytest
+
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, WHY, Post
+from tests.contracts.escort.v8.customs_support import in_order
+from tests.contracts.today import NEWEST_ESCORT
+
+
+@pytest.fixture
+def post():
+    return Post(NEWEST_ESCORT)
+
+
+def release(post, mrn, signer=CN_SYSTEM, **changes):
+    return post.say("release_loaded", signer, mrn, post.weighed(mrn, 45) | changes)
+
+
+@pytest.mark.parametrize("state", ["handed_over", "arrived"])
+def test_the_trip_ends_in_order_without_an_unloading(post, state):
+    ucr = post.declare()
+    mrn = post.trip(ucr, state)
+    assert release(post, mrn, mass_g=None) == "discharged"
+    post.wait(30 * DAY)
+    assert in_order(post, mrn) == "yes"
+    assert post.story(mrn)[-2:] == ["released_loaded", "discharged"]
+    assert post.exported(ucr) == 30
+    assert post.clear(ucr) == "accepted"
+
+
+@pytest.mark.parametrize("difference", [{"mass_g": 40_000_000}, {"seals": []}])
+def test_a_difference_holds_the_truck_until_it_is_answered(post, difference):
+    mrn = post.trip(post.declare(), "handed_over")
+    assert release(post, mrn, **difference) == "held"
+    post.answer(CN, mrn)
+    assert release(post, mrn, **difference) == "discharged"
+    assert in_order(post, mrn) == "no"
+
+
+def test_it_lifts_no_hold(post):
+    mrn = post.trip(post.declare(), "handed_over")
+    post.do("incident", CN, mrn, {"code": "customs_hold"})
+    assert release(post, mrn) == "held"
+
+
+def test_after_a_breach_it_needs_an_officer(post):
+    mrn = post.trip(post.declare(), "started")
+    post.rule(mrn, "handed_over", breach="uncontrolled")
+    assert release(post, mrn) == "officer_needed"
+    assert release(post, mrn, CN) == "discharged"
+    assert in_order(post, mrn) == "no"
+
+
+def test_it_can_be_undone_or_overruled(post):
+    mrn = post.trip(post.declare(), "handed_over")
+    release(post, mrn)
+    assert post.say("undo", CN, mrn, {"statement": post.movement(mrn).since_statement, **WHY}) == "handed_over"
+    release(post, mrn)
+    post.rule(mrn, "handed_over")
+    assert "released_loaded" not in post.story(mrn)

@@ -1,0 +1,104 @@
+"""Two officers of the side that wrote a mistaken note can retract it, and nothing else with it."""
+
+import pytest
+
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, Post
+from tests.contracts.escort.v8.customs_support import colleague, dismissed_shortage, in_order, remarks
+from tests.contracts.notes_support import FINDINGS, MISTAKE, NotedTruck
+from tests.contracts.today import NEWEST_ESCORT
+
+CONTRACTS = ["escort"]
+AWAITED = {"kind": "laboratory", "pending": True}
+
+
+@pytest.fixture
+def post():
+    return Post(NEWEST_ESCORT)
+
+
+@pytest.fixture(params=CONTRACTS)
+def truck(post, request):
+    return NotedTruck(post, request.param)
+
+
+def test_one_signature_only_asks_a_colleague(post, truck):
+    assert truck.sign(KZ) == "accepted"
+    assert truck.sign(KZ).endswith("retraction_already_signed")
+    assert in_order(post, truck.mrn) == "no"
+    assert truck.tasks() == [("retract_note or note", "kz-kgd")]
+
+
+def test_two_signatures_retract_it_and_all_three_stay_on_record(post, truck):
+    truck.retract()
+    assert in_order(post, truck.mrn) == "yes"
+    assert [each.value for each in remarks(post, truck.mrn) if each.topic == "note"] == ["retracted"]
+    assert [each.text for each in truck.notes()] == ["weevils", *["data_error: another truck's sample"] * 2]
+    assert truck.tasks() == []
+    assert truck.sign(KZ).endswith("note_not_retractable")
+
+
+def test_only_officers_of_its_side_sign_and_they_give_a_reason(truck):
+    assert truck.sign(CN).endswith("note_not_retractable")
+    assert truck.sign(KZ_SYSTEM) == "role_not_allowed"
+    assert truck.sign(GATE) == "role_not_allowed"
+    assert truck.sign(KZ, reason=None, reason_code="other").endswith("reason_missing")
+
+
+@pytest.mark.parametrize("payload", [AWAITED, {"kind": "laboratory", "result": "satisfactory"}])
+def test_a_note_without_findings_cannot_be_retracted(truck, payload):
+    assert truck.sign(KZ, truck.note(payload)).endswith("note_not_retractable")
+
+
+def test_signatures_under_different_notes_are_no_pair(post, truck):
+    truck.sign(KZ)
+    truck.sign(colleague(post), truck.note(FINDINGS))
+    assert "retracted" not in [each.status for each in truck.notes()]
+
+
+def test_a_note_cannot_pose_as_a_signature(post, truck):
+    forged = {"kind": "retraction", "pending": True, "settles": truck.adverse}
+    assert post.say(f"{truck.contract}.note", KZ_SYSTEM, truck.subject, forged).startswith("payload_")
+
+
+def test_a_declined_signature_no_longer_counts(post, truck):
+    truck.sign(KZ)
+    truck.note({"kind": "remark", "settles": truck.notes()[-1].statement}, colleague(post))
+    assert truck.tasks() == []
+    assert truck.sign(colleague(post)) == "accepted"
+    assert in_order(post, truck.mrn) == "no"
+
+
+@pytest.mark.parametrize(("other", "verdict"), [(FINDINGS, "no"), (AWAITED, "not_yet")])
+def test_another_note_still_counts(post, truck, other, verdict):
+    truck.note(other)
+    truck.retract()
+    assert in_order(post, truck.mrn) == verdict
+
+
+def test_the_result_that_it_had_settled_is_awaited_again(post, truck):
+    truck.retract()
+    truck.retract(truck.note(FINDINGS | {"settles": truck.note(AWAITED)}))
+    assert in_order(post, truck.mrn) == "not_yet"
+    assert truck.tasks() == [("note", "kz-kgd")]
+
+
+def test_a_record_that_is_full_of_findings_stays_adverse_and_bounded(post, truck):
+    statements = [truck.note(FINDINGS) for _ in range(MAX_NOTES_KEPT)]
+    truck.retract(statements[1])
+    assert len(truck.notes()) == MAX_NOTES_KEPT
+    assert in_order(post, truck.mrn) == "no"
+
+
+@pytest.mark.parametrize("contract", CONTRACTS)
+def test_a_held_truck_stays_held(post, contract):
+    truck = NotedTruck(post, contract, "at_border")
+    post.do("incident", KZ, truck.mrn, {"code": "customs_hold"})
+    truck.retract()
+    assert post.movement(truck.mrn).state == "held"
+
+
+def test_the_contracts_note_about_a_second_source_cannot_be_retracted(post):
+    mrn = dismissed_shortage(post)
+    (note,) = post.movement(mrn).timeline.notes
+    assert post.say("retract_note", CN, mrn, {"retracts": note.statement, **MISTAKE}) == "movement_note_not_retractable"
