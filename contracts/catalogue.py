@@ -43,9 +43,14 @@ def _declaration_5() -> Contract:
 
 
 def _declaration_6() -> Contract:
+    from comity._contracts.declaration.v4.contract import declaration_4
+    from comity._contracts.declaration.v5.contract import declaration_5
     from comity._contracts.declaration.v6.contract import declaration_6
+    from comity._contracts.declaration.v6.retraction import with_retraction
+    from comity._contracts.escort.rules import queries as movements
 
-    return declaration_6(_declaration_5())
+    base = declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow_and_carry)
+    return with_retraction(declaration_6(declaration_5(base, movements.carries_declaration)))
 
 
 # Where each version is defined, as `module:name` below `comity._contracts`.

@@ -2667,6 +2667,7 @@ export const EVENTS = {
   "escort.forward": "Sent on in transit",
   "escort.release_loaded": "Released on the truck",
   "escort.retract_note": "Retraction of a note signed",
+  "declaration.retract_note": "Retraction of a note signed",
   "escort.send_back": "Sent back",
   "escort.take_back": "Taken back: custody returns",
   "escort.reroute": "Sent over other posts",

@@ -12,6 +12,7 @@ from comity._contracts.declaration.import_coverage import (
     awaiting_assignment,
     possible_refusals,
 )
+from comity._contracts.declaration.note_retraction import retraction_tasks
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.views import declaration_pending
 from comity._contracts.governance.changes import contract_version
@@ -38,6 +39,7 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
         is_overtaken = record.status == CLEARED and pending["event"].startswith("invalidate")
         if not is_overtaken and (pending["event"] != "clear" or goods_have_left):
             yield task_of(pending)
+    yield from retraction_tasks(record.notes, working)
     if truck_count(record):
         yield from _import_tasks(record, working)
         yield from note_tasks(record.notes)

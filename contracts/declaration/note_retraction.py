@@ -76,12 +76,12 @@ def retraction_guard(notes_of: Callable[[Context], Notes], not_retractable: Outc
     return note_can_be_retracted
 
 
-def sign_retraction(ctx: Context, notes: Notes, add: Callable[[Context, Notes], Notes] = add_note) -> Notes:
+def sign_retraction(ctx: Context, notes: Notes) -> Notes:
     """Return the notes with the statement's signature, and with the note retracted if that is the second."""
     adverse = next(each for each in notes if each.statement == ctx.payload["retracts"])
     first = next((each for each in _valid_signatures(ctx, notes) if each.by != ctx.issuer.id), None)
     reason = ": ".join(ctx.payload[name] for name in ("reason_code", "reason") if name in ctx.payload)
-    *kept, signature = add(replace(ctx, payload={"kind": RETRACTION, "note": reason}), notes)
+    *kept, signature = add_note(replace(ctx, payload={"kind": RETRACTION, "note": reason}), notes)
     if first is None:
         return (*kept, signature._replace(status="pending", settles=adverse.statement))
     statuses = dict.fromkeys(first_signatures(notes, adverse.statement), "settled")

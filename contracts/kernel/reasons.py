@@ -11,7 +11,7 @@ from functools import wraps
 from types import MappingProxyType
 from typing import Any
 
-from comity._contracts.kernel.machine import OFFICER, Context, Contract, Effect, refuses
+from comity._contracts.kernel.machine import OFFICER, Context, Contract, Effect, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.released_tables import REASON_CODES_1
 from comity._contracts.kernel.schema import Field, choice
@@ -46,18 +46,22 @@ def reason_code_of(reason: str) -> str | None:
     return code if code in REASON_CODES else None
 
 
-def with_reason_codes(contract: Contract, missing: Outcome) -> Contract:
-    """Return the contract with `reason_code` on every decision of an officer that requires a reason.
-
-    The text becomes optional. Effects see the code at the start of the text, so the record needs no new field.
-    """
-
+def reason_guard(missing: Outcome) -> Guard:
     @refuses(missing)
     def reason_is_given(ctx: Context) -> Outcome | None:
         """There is a reason in words, or a reason code other than `other`."""
         in_words = "reason" in ctx.payload or "reasons" in ctx.payload
         return None if in_words or ctx.payload.get("reason_code", "other") != "other" else missing
 
+    return reason_is_given
+
+
+def with_reason_codes(contract: Contract, missing: Outcome) -> Contract:
+    """Return the contract with `reason_code` on every decision of an officer that requires a reason.
+
+    The text becomes optional. Effects see the code at the start of the text, so the record needs no new field.
+    """
+    reason_is_given = reason_guard(missing)
     schemas, machines = dict(contract.schemas), []
     for machine in contract.machines:
         rows = dict(machine.transitions)

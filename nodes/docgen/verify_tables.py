@@ -13,8 +13,8 @@ from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_conflicts, import_coverage
 from comity._contracts.declaration.newest import IMPORT_EVENTS
-from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
+from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
 from comity._contracts.declaration.record import Recognition
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS

@@ -531,7 +531,7 @@ TABLES = {
     ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
     ("declaration", 4): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
     ("declaration", 5): _declaration(declaration_3.TAKEN_5, declaration_3.FACTS_5),
-    ("declaration", 6): _declaration(declaration_3.TAKEN_5, declaration_3.FACTS_5),
+    ("declaration", 6): _declaration(declaration_3.TAKEN_6, declaration_3.FACTS_6),
     ("escort", 1): _escort(ESCORT),
     ("escort", 2): _escort(ESCORT_2),
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),

@@ -53,3 +53,6 @@ declare_import  {_NOT_ACCEPTED}  declaration_not_accepted
 # The assignment has an empty list, because these declarations have no trucks.
 TAKEN_5 = f"{TAKEN}assign_import  customs@partner  import:cancelled\n"
 FACTS_5 = f"{FACTS}assign_import  {_IN_FORCE}  import_transition_not_allowed\n"
+# None of these declarations has a note.
+TAKEN_6 = f"{TAKEN_5}retract_note  customs.officer@either\n"
+FACTS_6 = f"{FACTS_5}retract_note  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}  declaration_note_not_retractable\n"

@@ -91,7 +91,6 @@ FACTS_10 = FACTS_6 + f"retract_note {_ALL} movement_note_not_retractable\n"
 
 PAYLOADS = {
     "release_loaded": {"seals": []},
-    "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},
     "read": {"mass_g": c.MASS},
     "answer": {"findings": [1], "verdict": "misread", "reason_code": "data_error"},
     "amend": {"trailer": "KZ/12ABC16", "reason_code": "data_error"},

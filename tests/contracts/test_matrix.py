@@ -379,6 +379,7 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
 def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
     common = {
         "note": {"kind": "remark"},
+        "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},
         "strike_basis": {"agreement": "pilot", "article": "4", "reason": "void"},
         **({"register": {"roles": ["carrier"], "description": "aid"}} if contract == "registry" else {}),
         **{"escort": matrix_escort_4.PAYLOADS, "trip": matrix_escort_4.TRIP_PAYLOADS}.get(contract, {}),

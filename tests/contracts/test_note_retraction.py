@@ -8,7 +8,7 @@ from tests.contracts.escort.v8.customs_support import colleague, dismissed_short
 from tests.contracts.notes_support import FINDINGS, MISTAKE, NotedTruck
 from tests.contracts.today import NEWEST_ESCORT
 
-CONTRACTS = ["escort"]
+CONTRACTS = ["escort", "declaration"]
 AWAITED = {"kind": "laboratory", "pending": True}
 
 
@@ -102,3 +102,23 @@ def test_the_contracts_note_about_a_second_source_cannot_be_retracted(post):
     mrn = dismissed_shortage(post)
     (note,) = post.movement(mrn).timeline.notes
     assert post.say("retract_note", CN, mrn, {"retracts": note.statement, **MISTAKE}) == "movement_note_not_retractable"
+
+
+def test_the_contracts_note_about_an_excess_cannot_be_retracted(post):
+    truck = NotedTruck(post, "declaration")
+    post.correct(truck.ucr, 20)
+    assert "less than has left" in truck.notes()[-1].text
+    assert truck.sign(KZ, truck.notes()[-1].statement) == "declaration_note_not_retractable"
+
+
+def test_harmless_notes_on_a_declaration_push_out_nothing_that_a_retraction_needs(post):
+    truck = NotedTruck(post, "declaration").retract()
+    awaited = truck.note(AWAITED)
+    mistaken = truck.note(FINDINGS | {"settles": awaited})
+    for officer in (KZ, colleague(post)):
+        for _ in range(MAX_NOTES_KEPT):
+            truck.note({"kind": "remark"})
+        truck.sign(officer, mistaken)
+    assert in_order(post, truck.mrn) == "not_yet"
+    truck.note({"kind": "laboratory", "result": "satisfactory", "settles": awaited})
+    assert in_order(post, truck.mrn) == "yes"

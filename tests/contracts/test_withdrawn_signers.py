@@ -126,9 +126,13 @@ def retraction(post, contract="escort"):
     return Pair(second, [third], lambda: truck.notes()[0].status == "retracted")
 
 
+def retraction_on_a_declaration(post):
+    return retraction(post, "declaration")
+
+
 QUEUED = [ruling, ruling_on_a_list, dispute, second_answer, attestation]
 ADOPTIONS = [adoption_from_the_proposer, adoption_from_the_attester]
-RETRACTIONS = [retraction]
+RETRACTIONS = [retraction, retraction_on_a_declaration]
 RULES = [*QUEUED, *ADOPTIONS, *RETRACTIONS, second_reading, second_lane, answer_after_a_reading]
 
 OWN_KEY = {"kid": c.key_of(FIRST).kid, **REASON}

@@ -37,7 +37,7 @@ def versions_with(escort: int) -> dict[str, int]:
     """The newest versions that were released together with a version of `escort`."""
     versions = {**newest_versions(), "escort": escort}
     if escort < 10:
-        versions |= {"declaration": 5}
+        versions |= {"declaration": 5, "equipment": 2}
     if escort < 9:
         versions |= {"declaration": 4}
     if escort < 6:

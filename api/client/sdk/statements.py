@@ -2248,6 +2248,41 @@ class DeclarationStatements(Statements[R]):
         """
         return self._statement("declaration.assign_import", locals())
 
+    def retract_note(
+        self,
+        *,
+        retracts: bytes,
+        reason: str | None = None,
+        reason_code: Literal[
+            "checked",
+            "inspection",
+            "seal_damaged",
+            "quantity_differs",
+            "goods_differ",
+            "natural_change",
+            "document_missing",
+            "data_error",
+            "equipment_fault",
+            "vehicle_fault",
+            "outage",
+            "quota",
+            "health",
+            "trader_request",
+            "legal_order",
+            "other",
+        ]
+        | None = None,
+        idempotency_key: str | None = None,
+    ) -> R:
+        """An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second
+        officer of that side signs too.
+
+        - `retracts`: the statement of the note with findings
+        - `reason`: in words; required without `reason_code`
+        - `reason_code`: the reason, which each side reads in its language
+        """
+        return self._statement("declaration.retract_note", locals())
+
 
 class DocumentStatements(Statements[R]):
     """The statements of the contract `document`."""

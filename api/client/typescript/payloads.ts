@@ -1824,6 +1824,16 @@ export interface DeclarationAssignImportPayload {
   latest?: boolean;
 }
 
+/** An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second officer of that side signs too. */
+export interface DeclarationRetractNotePayload {
+  /** the statement of the note with findings */
+  retracts: Uint8Array;
+  /** in words; required without `reason_code` */
+  reason?: string;
+  /** the reason, which each side reads in its language */
+  reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
+}
+
 export interface DeclarationStatements<R> {
   /** A declarant lodges a declaration with its authority, and names the partner that is asked to recognise it. */
   lodge(payload: DeclarationLodgePayload, options?: Abortable): Promise<R>;
@@ -1891,6 +1901,8 @@ export interface DeclarationStatements<R> {
   note(payload: DeclarationNotePayload, options?: Abortable): Promise<R>;
   /** The partner says which trucks an import declaration concerns. This replaces any earlier list. */
   assignImport(payload: DeclarationAssignImportPayload, options?: Abortable): Promise<R>;
+  /** An officer retracts a note with findings that their side wrote by mistake. It takes effect when a second officer of that side signs too. */
+  retractNote(payload: DeclarationRetractNotePayload, options?: Abortable): Promise<R>;
 }
 
 /** A competent body issues a document, or replaces one. */
@@ -2471,7 +2483,8 @@ export const KINDS = {
     "clearImport": "declaration.clear_import",
     "cancelImport": "declaration.cancel_import",
     "note": "declaration.note",
-    "assignImport": "declaration.assign_import"
+    "assignImport": "declaration.assign_import",
+    "retractNote": "declaration.retract_note"
   },
   "document": {
     "issue": "document.issue",

@@ -10,9 +10,12 @@ from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, add_note
 
 
 def _harmless(notes: tuple[Note, ...]) -> list[Note]:
-    """Return the notes that are not pending, have no findings, and do not answer a note that has."""
+    """Return the notes that are not pending, have no findings, and neither answer nor await a note that has."""
     adverse = {each.statement for each in notes if each.result == "findings"}
-    return [each for each in notes if each.status != "pending" and adverse.isdisjoint((each.statement, each.settles))]
+    # A retraction makes the pending note that the findings had settled pending again.
+    reopenable = {each.settles for each in notes if each.result == "findings"}
+    finished = (each for each in notes if each.status != "pending" and each.statement not in reopenable)
+    return [each for each in finished if adverse.isdisjoint((each.statement, each.settles))]
 
 
 def drop_harmless_note(ctx: Context, after: Declaration) -> Declaration:

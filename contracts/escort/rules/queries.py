@@ -146,9 +146,14 @@ def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool
     if (goods, content.gross_mass_g) == (_goods(declaration, old), old.gross_mass_g):
         return True
     work = (_work(draft, {declaration.ucr: len(goods.lines)}) for draft in _all_movements(ctx, declaration))
-    if any(total > MAX_LINES_MATCHED for total in accumulate(work)):
+    return all(total <= MAX_LINES_MATCHED for total in accumulate(work))
+
+
+def can_follow_and_carry(ctx: Context, declaration: Declaration, content: Content) -> bool:
+    """Return whether `can_follow` holds, and no truck that has yet to cross would get too many goods lines."""
+    if not can_follow(ctx, declaration, content):
         return False
-    added = len(goods.lines) - len(_goods(declaration, old).lines)
+    added = len(_goods(declaration, content).lines) - len(_goods(declaration, declaration.content).lines)
     for draft in _all_movements(ctx, declaration) if added > 0 else ():
         aboard = [lot.ucr for lot in draft.aboard()]
         is_limited = draft.rules.limits_goods_lines and draft.timeline.phase in (PLANNED, DEPARTING, OFFERED)
