@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ast
+import enum
 import functools
 import importlib
 import inspect
@@ -49,8 +50,15 @@ def defined(body):
         yield from ((name, node) for name in names if public(name))
 
 
+def has_own_signature(target):
+    """Python owns the signature of an enumeration, and changes it between its versions."""
+    return not isinstance(target, enum.EnumMeta)
+
+
 def arguments(target):
-    """Write a signature as `(raw,*,wait=)`. Anything without one gives an empty string."""
+    """Write a signature as `(raw,*,wait=)`. Anything without its own gives an empty string."""
+    if not has_own_signature(target):
+        return ""
     try:
         parameters = inspect.signature(target).parameters.values()
     except (TypeError, ValueError):

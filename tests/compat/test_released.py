@@ -109,10 +109,10 @@ def test_every_released_call_is_accepted(release):
             target = resolve(importlib.import_module(module), path)
             if target is MISSING:
                 wrong[f"{module}:{path}"] = ["is gone"]
-            elif is_called and all(
-                reasons := [list(incompatibilities(arguments, each)) for each in signatures(target)]
-            ):
-                wrong[f"{module}:{path}"] = reasons[-1]
+            elif is_called and surface.has_own_signature(target):
+                reasons = [list(incompatibilities(arguments, each)) for each in signatures(target)]
+                if all(reasons):
+                    wrong[f"{module}:{path}"] = reasons[-1]
     assert wrong == {}
 
 

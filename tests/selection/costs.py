@@ -12,7 +12,8 @@ from tests.selection.runs import ROOT, RUNS
 
 TABLE = Path(__file__).with_name("costs.txt")
 HEADER = """\
-# Written by `make costs`: the seconds that each test took. A test that is not listed counts as free.
+# Written by `make costs`: the seconds that each test took. A test that is not listed counts as free,
+# unless all the listed cases of its function are costly.
 # `inf` marks a test that is known to be costly and has no measurement yet."""
 
 
@@ -41,6 +42,19 @@ def read_costs():
     return parse_costs(TABLE.read_text(encoding="utf-8"))
 
 
+def with_inherited_costs(costs, tests):
+    """Give an unlisted case the cost of its cheapest sibling, if even that is too costly for CI.
+
+    Such cases usually share a costly fixture, which a new one would otherwise bring into every run.
+    """
+    cheapest = {}
+    for test, seconds in costs.items():
+        function = test.partition("[")[0]
+        cheapest[function] = min(seconds, cheapest.get(function, seconds))
+    inherited = {test: cheapest.get(test.partition("[")[0], 0) for test in tests}
+    return {test: seconds for test, seconds in inherited.items() if seconds > RUNS["ci"].max_cost_s} | costs
+
+
 def measured_costs(measurements):
     """Return the seconds by test id. The tests that use a shared fixture divide its cost, and the last line counts.
 
@@ -60,7 +74,9 @@ def measured_costs(measurements):
 def updated_costs(known, measured, existing):
     """Return the table with the new measurements, and without the tests that are cheap or gone."""
     rounded = {test: float(f"{seconds:.2g}") for test, seconds in (known | measured).items() if test in existing}
-    return {test: seconds for test, seconds in rounded.items() if seconds > RUNS["quick"].max_cost_s}
+    costly = {test: seconds for test, seconds in rounded.items() if seconds > RUNS["quick"].max_cost_s}
+    # A cheap case stays listed if it would otherwise inherit a cost.
+    return {test: rounded[test] for test in with_inherited_costs(costly, rounded)}
 
 
 def existing_tests():

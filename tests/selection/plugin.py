@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.selection.costs import read_costs
+from tests.selection.costs import read_costs, with_inherited_costs
 from tests.selection.runs import PARTS, RUNS, Run, enclosing_names, part_of
 
 LEFT_OUT = pytest.StashKey()
@@ -41,7 +41,7 @@ def pytest_ignore_collect(collection_path, config):
 
 def pytest_collection_modifyitems(config, items):
     run = chosen_run(config)
-    costs = read_costs()
+    costs = with_inherited_costs(read_costs(), [item.nodeid for item in items])
     wanted = [item for item in items if not config.option.part or part_of(item.nodeid) == config.option.part]
     selected = [item for item in wanted if run.includes(item.nodeid, costs)]
     config.hook.pytest_deselected(items=list(set(items) - set(selected)))

@@ -136,3 +136,16 @@ def test_tests_divide_a_shared_fixture_and_a_failure_has_no_cost(tmp_path):
     run_pytest(tmp_path, conftest, source, "--record-costs=costs.jsonl")
     costs = measured_costs([json.loads(line) for line in (tmp_path / "costs.jsonl").read_text().splitlines()])
     assert {test.partition("::test_")[2]: cost for test, cost in costs.items()} == {"first": 6, "second": 7, "alone": 3}
+
+
+@pytest.mark.parametrize(("sibling_s", "is_run"), [(30, False), (0.2, True)])
+def test_an_unlisted_case_of_a_costly_test_is_left_out(tmp_path, sibling_s, is_run):
+    costs = {"tests/ledger/test_a.py::test_b[old]": sibling_s}
+    conftest = f"from tests.selection import plugin\nplugin.read_costs = lambda: {costs}"
+    source = "import pytest\n@pytest.mark.parametrize('case', ['old', 'new'])\ndef test_b(case): pass"
+    assert ("test_b[new]" in run_pytest(tmp_path, conftest, source)) == is_run
+
+
+def test_an_update_keeps_a_cheap_case_of_a_costly_test():
+    measured = {"a[costly]": 30, "a[cheap]": 0.01, "b[medium]": 0.2, "b[cheap]": 0.01}
+    assert updated_costs({}, measured, measured).keys() == {"a[costly]", "a[cheap]", "b[medium]"}

@@ -15,8 +15,13 @@ def principal(name, role="declarant"):
 
 
 async def test_a_participant_with_many_requests_gets_no_more_turns_than_one_with_few():
-    queue, order = WorkQueue(1), []
-    await asyncio.gather(*(queue.run(principal(name), order.append, name) for name in "aaaabc"))
+    queue = WorkQueue(1)
+    order = []
+    # Otherwise the first request could finish before the others have arrived.
+    async with queue.slot(None):
+        requests = asyncio.gather(*(queue.run(principal(name), order.append, name) for name in "aaaabc"))
+        await asyncio.sleep(0)
+    await requests
     assert "".join(order) == "abcaaa"
 
 

@@ -196,7 +196,7 @@ def test_output_lost_to_a_full_disk_is_not_reported_as_success() -> None:
 
 def test_binary_output_lost_to_a_full_disk_is_detected_too(tmp_path: Path) -> None:
     with open("/dev/full", "w") as full, pytest.raises(SystemExit) as ended:
-        EscapingStream(full).buffer.write(bytes(100_000))
+        EscapingStream(full).buffer.write(bytes(16 * io.DEFAULT_BUFFER_SIZE))
     assert ended.value.code == EXIT_UNAVAILABLE
 
 
