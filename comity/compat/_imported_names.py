@@ -267,6 +267,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_api.gateway.upstream.pool": {
         "NOT_CONFIRMED": "_api.gateway.upstream.submit_results:NOT_CONFIRMED",
     },
+    "_contracts.audit.state_from_archive": {
+        "StoreUnavailable": "_ledger.store.interface:StoreUnavailable",
+    },
     "_contracts.catalogue": {
         "DECLARATION": "_contracts.declaration.v1.contract:DECLARATION",
         "DECLARATION_2": "_contracts.declaration.v2.contract:DECLARATION_2",
@@ -468,6 +471,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_ledger.archive.trust": {
         "verify_checkpoint": "_ledger.tlog.policy:verify_checkpoint",
+    },
+    "_ledger.audit.replay": {
+        "StoreUnavailable": "_ledger.store.interface:StoreUnavailable",
     },
     "_nodes.cli.archives.archive_lookup": {
         "Mention": "_contracts.queries.mentions:Mention",

@@ -17,8 +17,8 @@ from comity._contracts.catalogue import contract_of, read_record
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Untrue
+from comity._ledger.machine_errors import MACHINE_ERRORS
 from comity._ledger.statement import Statement
-from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 
 # Called with each statement and its log index, after its block has been executed.
@@ -71,7 +71,7 @@ class ArchivedState:
             block = self._replay.begin_block(self._state, record.time_ms, record.height)
             outcomes = [block.execute(statement, _checked_by_validators) for statement in statements]
             self._state.apply(block.changes)
-        except StoreUnavailable:
+        except MACHINE_ERRORS:
             raise  # a local failure, not a fault in the archive
         except Exception as error:
             raise Untrue("not_executed", f"block {record.height}: {type(error).__name__}: {error}") from error

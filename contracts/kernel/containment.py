@@ -11,20 +11,7 @@ import traceback
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from comity._ledger.errors import UnknownDurableState
-from comity._ledger.store.interface import StoreUnavailable
-
-# Failures of the machine, its storage or its installation. A warning is an error only under some settings.
-_MACHINE_ERRORS = (
-    MemoryError,
-    RecursionError,
-    OSError,
-    ImportError,
-    SystemError,
-    Warning,
-    StoreUnavailable,
-    UnknownDurableState,
-)
+from comity._ledger.machine_errors import MACHINE_ERRORS
 
 
 def causes(error: BaseException) -> Iterator[BaseException]:
@@ -39,7 +26,7 @@ def causes(error: BaseException) -> Iterator[BaseException]:
 
 def is_machine_error(error: BaseException) -> bool:
     """Return whether an error, or one that led to it, need not occur on another machine."""
-    return any(isinstance(each, _MACHINE_ERRORS) for each in causes(error))
+    return any(isinstance(each, MACHINE_ERRORS) for each in causes(error))
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,17 +29,15 @@ from comity._ledger.audit.chunks import (
 from comity._ledger.audit.report import AuditCheck, Fault, FaultCode, FaultList
 from comity._ledger.audit.state import SpillingIntList
 from comity._ledger.errors import LedgerError, UnsupportedRules, Untrue
+from comity._ledger.machine_errors import MACHINE_ERRORS
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity._ledger.statement import Statement, verify_statement
-from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners
 from comity._ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis, parse_entry
 from comity._ledger.tlog.key_periods import KeyPeriods
 from comity._ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 ACCEPTED = 0
-# Errors of the auditor's machine, which are not faults of the archive.
-MACHINE_ERRORS = (StoreUnavailable, MemoryError)
 # How many numbers are sorted at a time when searching for duplicates.
 MAX_SORTED_NUMBERS = 1_000_000
 

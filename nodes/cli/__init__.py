@@ -219,6 +219,12 @@ def _run() -> None:
         if isinstance(error, MemoryError):
             click.echo("error: there is not enough memory; this says nothing about what was checked", err=True)
             raise SystemExit(EXIT_UNAVAILABLE) from error
+        if isinstance(error, ImportError):
+            click.echo(
+                f"error: the installation is broken, so comity could not check or finish this: {error}", err=True
+            )
+            click.echo("Install it again. This says nothing about your files.", err=True)
+            raise SystemExit(EXIT_UNAVAILABLE) from error
         # Python would exit with 1, which here means "invalid", but a bug gives no verdict on the input.
         traceback.print_exc()
         click.echo("error: this is a bug in comity; it says nothing about what was checked", err=True)

@@ -129,7 +129,7 @@ def test_where_the_log_cannot_be_executed_only_the_genesis_record_s_keys_are_kno
 ) -> None:
     class Broken(ContractReplay):
         def begin_block(self, state: object, time_ms: int, height: int) -> object:  # type: ignore[override]
-            raise RecursionError("deep")
+            raise KeyError("planted")
 
     world.rotate()
     raw = world.policy_of([world.new])

@@ -12,9 +12,10 @@ from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.archive.verified_blocks import Block, LogPosition, verified_blocks
 from comity._ledger.audit.archive_tree import ServedTree
 from comity._ledger.audit.periods.states import KeptStates, with_paths
-from comity._ledger.audit.replay import MACHINE_ERRORS, Replay
+from comity._ledger.audit.replay import Replay
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Untrue
+from comity._ledger.machine_errors import MACHINE_ERRORS
 from comity._ledger.merkle import Frontier
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord, Genesis

@@ -559,7 +559,7 @@ def test_contracts_that_do_not_check_the_signature_are_reported(world: World, ar
 
 
 def test_a_crashing_contract_stops_the_comparison_but_not_the_audit(world: World, archive: Path) -> None:
-    report = audit_archive(archive, world.policy(), Careless(RecursionError("deep")))
+    report = audit_archive(archive, world.policy(), Careless(KeyError("planted")))
     assert entries(report, AuditCheck.OUTCOMES) == [1]
     assert (report.not_comparable_from, report.entries) == (1, world.chain.size)
 
@@ -571,9 +571,12 @@ class Exhausted(Replay):
         raise StoreUnavailable("no room")
 
 
-def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(world: World, archive: Path) -> None:
-    with pytest.raises(MemoryError):
-        audit_archive(archive, world.policy(), Careless(MemoryError()))
+@pytest.mark.parametrize("error", [MemoryError, ImportError, RecursionError, OSError, SystemError, DeprecationWarning])
+def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(
+    world: World, archive: Path, error: type[Exception]
+) -> None:
+    with pytest.raises(error):
+        audit_archive(archive, world.policy(), Careless(error()))
     with pytest.raises(StoreUnavailable):
         audit_archive(archive, world.policy(), Exhausted())
 
