@@ -22,7 +22,7 @@ import {
   Unreachable,
   UntrueAnswer,
 } from "./errors.js";
-import { type Gateway, Http } from "./http.js";
+import { type Gateway, Http, type SetAside } from "./http.js";
 import { hasShortPosts, type Post, withCanonicalIdentifiers, withPosts } from "./identifiers.js";
 import {
   type Assessment,
@@ -56,6 +56,8 @@ export interface Options extends Abortable {
   /** How often to try a request that fails for the time being. By default, until the deadline. */
   attempts?: number;
   fetch?: typeof fetch;
+  /** Called for each page or figure that may lack records. If it throws, so does the call. By default, it warns. */
+  on_set_aside?: (records: SetAside) => unknown;
 }
 
 /** A statement that is final, and whose proof has been verified. That does not say that its news is good. */
@@ -165,6 +167,7 @@ export async function connect(url: string | URL, options: Options): Promise<Conn
     attempts,
     timeout_ms: timeout_s * 1000,
     fetcher: options.fetch ?? fetch,
+    onSetAside: options.on_set_aside,
     signal,
   };
   return new Connection(participant, identity, gateway, new FollowedTrust(bytesOf(trust)));

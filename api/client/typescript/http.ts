@@ -35,6 +35,21 @@ const LONGEST_RETRY_AFTER_MS = 600_000;
 const LIST_RESTARTS = 8;
 const POLL_MS = 200;
 
+/** The records that an answer may lack, because the servers have set them aside after an error. */
+export interface SetAside {
+  /** Those that you may see, such as `escort/MRN`. */
+  keys: string[];
+  /** How many others there may be. */
+  unnamed: number;
+}
+
+type SetAsideFields = { set_aside?: string[]; set_aside_unnamed?: number };
+
+function warnOfSetAside({ keys, unnamed }: SetAside): void {
+  const names = [...keys, ...(unnamed ? [`${unnamed} others`] : [])].join(", ");
+  console.warn(`comity: the answer may lack records that the servers have set aside after an error: ${names}`);
+}
+
 export interface Gateway {
   url: URL;
   token(): Promise<string>;
@@ -43,6 +58,7 @@ export interface Gateway {
   attempts: number;
   timeout_ms: number;
   fetcher: typeof fetch;
+  onSetAside?: (records: SetAside) => unknown;
   signal?: AbortSignal;
 }
 
@@ -154,7 +170,10 @@ export class Http {
   }
 
   async json<T>(path: string, sending: Sending = {}): Promise<T> {
-    return parsed(new TextDecoder().decode(await this.bytes(path, sending)));
+    const answer: T = parsed(new TextDecoder().decode(await this.bytes(path, sending)));
+    const { set_aside: keys, set_aside_unnamed: unnamed = 0 } = (answer ?? {}) as SetAsideFields;
+    if (Array.isArray(keys)) await (this.gateway.onSetAside ?? warnOfSetAside)({ keys, unnamed });
+    return answer;
   }
 
   /** Yield each item of a list once. A cursor is lost when its gateway restarts; the list then begins again. */

@@ -21,6 +21,8 @@
 //   recorded since. `classify(error)` says whether trying again can help.
 // - `connect`, and every call and iterator, takes an `AbortSignal` as the option `signal`. A statement's method takes
 //   it after the fields: `arrive({}, { signal })`.
+// - If a list or a figure may lack records that the servers have set aside, `console.warn` names them. To handle that
+//   yourself, give `connect` a function as `on_set_aside`. It gets `{ keys, unnamed }` before the items of that page.
 // - A page must come over HTTPS or from `localhost`, and the gateway must list its origin in `cors_origins`.
 
 import type { SealReading } from "./payloads.js";
@@ -51,6 +53,7 @@ export {
   Unreachable,
   UntrueAnswer,
 } from "./errors.js";
+export type { SetAside } from "./http.js";
 export type { Assessment, Key, Statement, Verification } from "./identity.js";
 export { verifyFile } from "./identity.js";
 export type * as payloads from "./payloads.js";

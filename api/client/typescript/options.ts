@@ -12,6 +12,7 @@ const TYPES = {
   true: (value: unknown) => value === true,
   "an array of one or more texts": (value: unknown) => Array.isArray(value) && value.length > 0 && value.every(isText),
   "an AbortSignal": (value: unknown) => value instanceof AbortSignal,
+  "a function": (value: unknown) => typeof value === "function",
   "a value": (value: unknown) => value !== null, // its user checks it
 };
 
@@ -29,6 +30,7 @@ const OPTIONS = {
     timeout_s: "a positive finite number",
     attempts: "a positive finite number",
     fetch: "a value",
+    on_set_aside: "a function",
   },
   verifyFile: { trust: "a value", statement: "a value" },
   call: {},

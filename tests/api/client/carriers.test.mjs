@@ -63,3 +63,24 @@ test("a readable price is warned of, unless that is asked for", async ({ mock })
   assert.match(warn.mock.calls[0].arguments[0], /value will be on the ledger unsealed/);
   assert.equal(asked.raw.length, warned.raw.length);
 });
+
+async function fetchWithSetAside(...request) {
+  const page = await (await fetch(...request)).json();
+  return Response.json({ ...page, set_aside: ["escort/A"], set_aside_unnamed: 2 });
+}
+
+test("an iterator warns of the records that are set aside, and yields the others", async ({ mock }) => {
+  const warn = mock.method(console, "warn", () => {});
+  const connection = await connect(url, { ...options, fetch: fetchWithSetAside });
+  const filter = { vehicle: "新G·12345" };
+  assert.deepEqual(mrns(await all(connection.trips(filter))), mrns(await all(officer.trips(filter))));
+  assert.equal(warn.mock.callCount(), 1);
+  assert.match(warn.mock.calls[0].arguments[0], /escort\/A, 2 others$/);
+});
+
+test("a program can refuse a list that may lack records", async ({ mock }) => {
+  const refuse = mock.fn(() => Promise.reject(new Error("incomplete")));
+  const connection = await connect(url, { ...options, fetch: fetchWithSetAside, on_set_aside: refuse });
+  await assert.rejects(connection.declarations().next(), /incomplete/);
+  assert.deepEqual(refuse.mock.calls[0].arguments, [{ keys: ["escort/A"], unnamed: 2 }]);
+});
