@@ -29,7 +29,7 @@ from comity._ledger.keys.token import KeyUnavailable
 
 # After a long standstill, a message is tried this often before its age counts: what it waits for may be next in line.
 _LEAST_ATTEMPTS = 4
-_OF_ALL_MESSAGES = (
+OF_ALL_MESSAGES = (
     Unreachable,
     Overloaded,
     NotAuthenticated,
@@ -101,7 +101,7 @@ def for_one_message(name: str) -> Iterator[None]:
     """Turn a failure that may concern only this message into one of the errors above, so that it stops no other."""
     try:
         yield
-    except (BadMessageError, NotYetError, ObsoleteError, *_OF_ALL_MESSAGES):
+    except (BadMessageError, NotYetError, ObsoleteError, *OF_ALL_MESSAGES):
         raise
     except (Unavailable, _WebPage) as error:
         raise NotTakenError(f"the gateway failed: {error}") from error

@@ -1,10 +1,15 @@
-"""Keeps one record on which the gateway's code fails from failing a whole page."""
+"""Keeps one record on which the gateway's code fails from failing a whole page.
+
+Every list goes through its records with `UnreadableRecords.map`, or with `map_batch` if they share queries. A loop
+that keeps a cursor uses `skipping`. All three contain an error in the same function.
+"""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from typing import TypeVar
 
 import structlog
 
@@ -14,6 +19,9 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.containment import ContainedError, is_machine_error
 
 _MAX_REMEMBERED = 1_000
+
+_T = TypeVar("_T")
+_R = TypeVar("_R")
 
 
 def concerns_a_record(error: Exception) -> bool:
@@ -28,11 +36,12 @@ class UnreadableRecords:
         self._logged: set[str] = set()
         self._failed_s: float | None = None
 
-    def contain(self, key: str, error: Exception) -> None:
-        """Report an error in showing a record. Any other error is raised."""
+    def _contain(self, key: str, error: Exception) -> None:
+        """Report an error in showing a record, and name the record in the answer. Any other error is raised."""
         if not concerns_a_record(error):
             raise error
         contained = ContainedError.of(error)
+        note_missing_records([key])
         self._failed_s = time.monotonic()
         # A console asks for the same page every few seconds.
         if key not in self._logged:
@@ -49,8 +58,42 @@ class UnreadableRecords:
         try:
             yield
         except Exception as error:
-            self.contain(key, error)
-            note_missing_records([key])
+            self._contain(key, error)
+
+    def map(
+        self, records: Mapping[str, _T], read: Callable[[_T], _R], fallback: Callable[[_T], _R] | None = None
+    ) -> dict[str, _R]:
+        """Return the result for each record, by key and in order. One that fails is named in the answer, and left out.
+
+        Where its absence would mislead, `fallback` gives its result instead. An error in that fails the request.
+        """
+        results: dict[str, _R] = {}
+        for key, record in records.items():
+            try:
+                results[key] = read(record)
+            except Exception as error:
+                self._contain(key, error)
+                if fallback is not None:
+                    results[key] = fallback(record)
+        return results
+
+    async def map_batch(
+        self, records: Mapping[str, _T], read: Callable[[list[_T]], Awaitable[Sequence[_R]]]
+    ) -> dict[str, _R]:
+        """Like `map`, for a function that takes many records at once. Bisection finds those on which it fails."""
+        if not records:
+            return {}
+        try:
+            return dict(zip(records, await read(list(records.values())), strict=True))
+        except Exception as error:
+            if not concerns_a_record(error):
+                raise
+            if len(records) == 1:
+                self._contain(next(iter(records)), error)
+                return {}
+        items = list(records.items())
+        half = len(items) // 2
+        return await self.map_batch(dict(items[:half]), read) | await self.map_batch(dict(items[half:]), read)
 
     def observations(self, gateway: str) -> Iterator[Observation]:
         if self._failed_s is not None and time.monotonic() - self._failed_s < CONTAINED_ERROR_SHOWN_S:

@@ -105,16 +105,16 @@ class _ProvingPool(_LocalPool):
         return ValidatorStatus(origin=ORIGIN, final_size=self._size)
 
 
-def _app_of(border):
+def app_of(border, **settings):
     endpoints = (ValidatorEndpoint("kz-kgd-1", "127.0.0.1", 1),)  # never dialled
-    config = GatewayConfig(name="gateway", authority="kz-kgd", origin=ORIGIN, validators=endpoints)
+    config = GatewayConfig(name="gateway", authority="kz-kgd", origin=ORIGIN, validators=endpoints, **settings)
     return create_app(Gateway(config, _ProvingPool(border, endpoints), wall_clock=lambda: border.now_ms / 1000))
 
 
 @cache
 def asked_routes():
     async def document():  # a gateway can be created only in an event loop
-        return _app_of(ProvingBorder()).openapi()
+        return app_of(ProvingBorder()).openapi()
 
     left_out = tuple(itertools.chain(*NOT_ASKED.values()))
     paths = asyncio.run(document())["paths"]
@@ -151,7 +151,7 @@ def ask_everything(border):
 
     async def ask():
         answers = []
-        async with httpx.AsyncClient(transport=httpx.ASGITransport(_app_of(border)), base_url="http://gateway") as http:
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(app_of(border)), base_url="http://gateway") as http:
             for route in routes:
                 for query, who in itertools.product(_QUERIES.get(route, ("",)), _ASKERS.get(route, (KZ,))):
                     for url in _filled(border, f"{route}?{query}"):

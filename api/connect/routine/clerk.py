@@ -19,6 +19,7 @@ from comity._api.connect.followers.agenda import Agenda
 from comity._api.connect.followers.records import Records
 from comity._api.connect.inputs.signing import Signer
 from comity._api.connect.routine.decision import RoutineJudge
+from comity._api.connect.routine.failures import FailedRecordError, RecordFailures, check_independent
 from comity._api.connect.routine.referrals import referral_of
 from comity._api.connect.routine.sampling import is_kept_back, is_selected_and_unstarted
 from comity._api.connect.routine.unplanned import explained, reasons_within
@@ -59,6 +60,8 @@ class RoutineClerk:
         self._records = Records(store, session.me, session.ledger.genesis_sha256, is_complete=True)
         self._signer = Signer(session.ledger, self._records, session.secrets.key)
         self._watched: set[str] = set()
+        self._failures = RecordFailures()
+        self._unreadable: dict[str, bytes] = {}  # the trips and requests that the judge has to do without
         self._sent_s: dict[str, float] = {}
         self._to_review: set[str] = set()
         self._review_at_s = 0.0
@@ -118,18 +121,38 @@ class RoutineClerk:
             self._unplanned[key] = error.reason
         self._agenda.put(key, str(error))
 
-    def _first_step(self, keys: list[str]) -> tuple[str, Statement] | None:
+    def _leave_to_officers(self, key: str, record: object, error: Exception) -> None:
+        self._to_review.discard(key)
+        self._note_reason(key, record, error)
+        self._left.add(key)
+
+    def _read(self, keys: list[str]) -> tuple[dict[str, Any], RoutineJudge]:
+        """Return the readable ones of these and the watched records, and a judge who knows them."""
         now_ms = int(time.time() * 1000)
-        records = {key: self._records.get(key) for key in (*keys, *self._watched)}
-        movements = {key: each for key, each in records.items() if isinstance(each, Movement)}
-        selected = {
-            key: each for key, each in movements.items() if is_selected_and_unstarted(self._routine, each, now_ms)
-        }
-        kept_back = {key: each for key, each in movements.items() if is_kept_back(each, now_ms)}
-        unstarted = {key: each for key, each in movements.items() if timeline_of(each).phase == PLANNED}
+        records: dict[str, Any] = {}
+        selected: dict[str, Movement] = {}
+        kept_back: dict[str, Movement] = {}
+        unstarted: dict[str, Movement] = {}
+        self._unreadable = {}
+        for key in dict.fromkeys((*keys, *self._watched)):
+            try:
+                with self._failures.for_one_record(key):
+                    record = self._records.get(key)
+                    if isinstance(record, Movement):
+                        if is_selected_and_unstarted(self._routine, record, now_ms):
+                            selected[key] = record
+                        if is_kept_back(record, now_ms):
+                            kept_back[key] = record
+                        if timeline_of(record).phase == PLANNED:
+                            unstarted[key] = record
+                    records[key] = record
+            except FailedRecordError as error:
+                self._leave_to_officers(key, None, error)
+                if not key.startswith("declaration/"):  # a step that needs a declaration reads it itself
+                    self._unreadable[key] = self._store.get(key) or b""
         vehicles = {movement.vehicle for movement in unstarted.values()}
         requests = {key: trip for key, trip in records.items() if isinstance(trip, Trip) and trip.vehicle in vehicles}
-        self._watched = {*selected, *kept_back, *unstarted, *requests}
+        self._watched = {*selected, *kept_back, *unstarted, *requests, *self._unreadable}
         countries = {each.name: each.country for each in self._session.ledger.genesis.authorities}
         authority = self._session.me.authority
         own = [each for each in selected.values() if each.plan.departure == authority]
@@ -145,20 +168,32 @@ class RoutineClerk:
             [*requests.values()],
             self._session.me.id,
         )
-        for key in sorted(keys, key=lambda each: records[each].since_ms):
+        return records, judge
+
+    def _first_step(self, keys: list[str]) -> tuple[str, Statement] | None:
+        records, judge = self._read(keys)
+        for key in sorted(records.keys() & keys, key=lambda each: (records[each].since_ms, each)):
             self._to_review.discard(key)
             try:
-                if statement := self._statement(judge, key, records[key]):
-                    if self._unplanned.pop(key, None):
-                        self._reported = None
-                    return key, statement
-            except (NotRoutineError, BadMessageError) as error:
-                self._note_reason(key, records[key], error)
-                if isinstance(error, NotDueError) and not judge.is_late(records[key]):
-                    self._left.discard(key)
-                else:
-                    self._left.add(key)
+                with self._failures.for_one_record(key):
+                    if statement := self._review(judge, key, records[key]):
+                        return key, statement
+            except FailedRecordError as error:
+                self._leave_to_officers(key, records[key], error)
         return None
+
+    def _review(self, judge: RoutineJudge, key: str, record: Any) -> Statement | None:
+        """Return a record's routine step, or note why it has none."""
+        try:
+            statement = self._statement(judge, key, record)
+        except (NotRoutineError, BadMessageError) as error:
+            self._leave_to_officers(key, record, error)
+            if isinstance(error, NotDueError) and not judge.is_late(record):
+                self._left.discard(key)
+            return None
+        if statement and self._unplanned.pop(key, None):
+            self._reported = None
+        return statement
 
     def _statement(self, judge: RoutineJudge, key: str, record: Any) -> Statement | None:
         intent = judge.next_step(key, record)
@@ -166,6 +201,8 @@ class RoutineClerk:
             self._agenda.drop(key)
             self._left.discard(key)
             return None
+        if intent.kind in ("escort.plan", "escort.start"):
+            check_independent(record, self._unreadable)
         if self._records.is_signed(intent):
             raise NotRoutineError("this step was taken before, and no longer stands")
         if not self._may_take(record):
@@ -179,11 +216,13 @@ class RoutineClerk:
     def _first_referral(self) -> tuple[str, Statement] | None:
         authority = self._session.me.authority
         for key in self._agenda.taken_since(self._since_ms):
-            intent = referral_of(self._routine, authority, self._records.get(key), self._store, self._since_ms)
-            if intent is None or self._records.is_signed(intent):
-                self._agenda.drop_taken(key)
-            elif f"{intent.kind} {intent.subject}" not in self._sent_s:
-                return key, self._signer.sign(intent, self._records.cti(intent)).statement
+            # An officer has taken this step already. A referral that fails stays due.
+            with suppress(FailedRecordError), self._failures.for_one_record(key):
+                intent = referral_of(self._routine, authority, self._records.get(key), self._store, self._since_ms)
+                if intent is None or self._records.is_signed(intent):
+                    self._agenda.drop_taken(key)
+                elif f"{intent.kind} {intent.subject}" not in self._sent_s:
+                    return key, self._signer.sign(intent, self._records.cti(intent)).statement
         return None
 
     def _is_held(self, statement: Statement) -> bool:
@@ -194,10 +233,20 @@ class RoutineClerk:
         obstacles = self._session.ledger.client._obstacles(statement.sub)["obstacles"]
         return any(obstacle["kind"] == CUSTOMS_HOLD for obstacle in obstacles)
 
+    def _reason_not_to_send(self, key: str, statement: Statement) -> str | None:
+        try:
+            return "an officer holds the truck" if self._is_held(statement) else None
+        except ProblemError as error:
+            if error.status != HTTPStatus.INTERNAL_SERVER_ERROR:
+                raise
+            reason = "the gateway cannot tell whether an officer holds the truck"
+            self._failures.report(key, reason)
+            return reason
+
     def _send(self, key: str, statement: Statement) -> None:
-        if self._is_held(statement):
+        if reason := self._reason_not_to_send(key, statement):
             with self._store.transaction():
-                self._agenda.put(key, "an officer holds the truck")
+                self._agenda.put(key, reason)
             self._left.add(key)
             return
         (result,) = send_in_order(self._session.ledger.client, [statement.raw])

@@ -49,6 +49,7 @@ from comity._api.gateway.cache.reports import ReportCache
 from comity._api.gateway.citations.certificates import CitedCertificates, CitedLeg
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.opening import SealedDataOpener
+from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._contracts.declaration.citations import MAX_CITATIONS, Citation, noted_citation
 from comity._contracts.declaration.record import Declaration, decode_declaration
@@ -118,25 +119,30 @@ class CitationChecker:
         await self._certificates.reload()
         return await self._check(record, await self._transports([record]), self._citing)
 
-    async def waiting(self) -> list[CitationResult]:
+    async def waiting(self, unreadable: UnreadableRecords | None = None) -> list[CitationResult]:
         """Return the open declarations that need an officer, oldest first. Without trust files there are none."""
         if not self._config.other_ledgers:
             return []
         await self._certificates.reload()
-        records = [decode_declaration(raw) for raw in await self._listed(_CITATIONS, (OPEN,))]
-        transports = await self._transports(records)
+        unreadable = unreadable or UnreadableRecords()
+        records = unreadable.map(await self._listed(_CITATIONS, (OPEN,)), decode_declaration)
         open_ucrs: dict[str, list[str]] = {}
-        for record in records:
-            for citation in recorded_citations(record):
-                open_ucrs.setdefault(citation.key, []).append(record.ucr)
+        for key, citations in unreadable.map(records, recorded_citations).items():
+            for citation in citations:
+                open_ucrs.setdefault(citation.key, []).append(records[key].ucr)
 
         def citing(citation: Citation) -> Awaitable[Sequence[str]]:
             # A declaration is open before it is cleared, so a new one changes the key.
             key = (citation.key, *open_ucrs[citation.key])
             return self._others.get(key, _OTHERS_TTL_S, partial(self._citing, citation))
 
-        results = [await self._check(record, transports, citing) for record in records]
-        return sorted(filter(self._needs_officer, results), key=lambda each: each.record.lodged_ms)
+        async def check_all(batch: list[Declaration]) -> list[CitationResult | None]:
+            transports = await self._transports(batch)
+            results = [await self._check(record, transports, citing) for record in batch]
+            return [result if self._needs_officer(result) else None for result in results]
+
+        waiting = await unreadable.map_batch(records, check_all)
+        return sorted(filter(None, waiting.values()), key=lambda each: each.record.lodged_ms)
 
     def _needs_officer(self, found: CitationResult) -> bool:
         if found.result in ("agrees", "agrees_so_far") or found.answer_of(self._config.authority):
@@ -169,12 +175,12 @@ class CitationChecker:
         reply = await self._pool.listed(_CITATIONS, [(citation.key,)], limit=_OTHERS_SHOWN + 1)
         return [each.key.partition("/")[2] for each in reply.records]
 
-    async def _listed(self, name: str, *facets: Sequence[str]) -> list[bytes]:
-        raws: list[bytes] = []
+    async def _listed(self, name: str, *facets: Sequence[str]) -> dict[str, bytes]:
+        raws: dict[str, bytes] = {}
         after, more = b"", True
         while more:
             reply = await self._pool.listed(name, facets, after=after, limit=_PAGE_RECORDS)
-            raws += (each.value for each in reply.records)
+            raws |= {each.key: each.value for each in reply.records}
             after, more = reply.records[-1].position if reply.records else b"", reply.more and bool(reply.records)
         return raws
 
@@ -186,11 +192,13 @@ class CitationChecker:
         counts = filter(None, (each.consignment for each in records))
         keys = sorted({movement_key(mrn) for each in counts for mrn, _ in (*each.under_way, *each.gone)})
         for start in range(0, len(keys), RECORDS_PER_QUERY):
-            raws += (await self._pool.records(keys[start : start + RECORDS_PER_QUERY])).values()
-        return await asyncio.to_thread(_by_declaration, raws)
+            raws |= await self._pool.records(keys[start : start + RECORDS_PER_QUERY])
+        return await asyncio.to_thread(_by_declaration, list(raws.values()), [each.ucr.encode() for each in records])
 
 
-def _by_declaration(raws: Sequence[bytes]) -> dict[str, list[Transport]]:
+def _by_declaration(raws: Sequence[bytes], ucrs: Sequence[bytes]) -> dict[str, list[Transport]]:
+    # Other trucks are not decoded, so one that is unreadable fails only its own declarations.
+    raws = [raw for raw in raws if any(ucr in raw for ucr in ucrs)]
     transports = {each.mrn: each for each in (transport_of(decode_movement(raw)) for raw in raws)}
     found: dict[str, list[Transport]] = {}
     for _, transport in sorted(transports.items()):

@@ -12,6 +12,7 @@ from pydantic import BeforeValidator, WithJsonSchema
 
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import NUMBER
+from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
@@ -126,8 +127,9 @@ class PeriodSource:
     to read. A few records outside it may remain.
     """
 
-    def __init__(self, pool: ValidatorPool, period: Period) -> None:
+    def __init__(self, pool: ValidatorPool, period: Period, unreadable: UnreadableRecords) -> None:
         self._pool = pool
+        self._unreadable = unreadable
         self._period = period
         self._bounds: tuple[bytes, bytes] | None = None
 
@@ -157,5 +159,10 @@ class PeriodSource:
         reply = await self._pool.listed(TRIPS, ((ALL,),), after=after, limit=1, newest_first=is_before)
         if not reply.records:
             return b""
-        plan = await self._pool.statement(decode_movement(reply.records[0].value).plan.planned_statement)
+        # Without this bound the scan only takes longer, because its callers check each record's time.
+        nearest = reply.records[0]
+        movement = self._unreadable.map({nearest.key: nearest.value}, decode_movement).get(nearest.key)
+        if movement is None:
+            return b""
+        plan = await self._pool.statement(movement.plan.planned_statement)
         return plan.index.to_bytes(NUMBER_BYTES, "big") if plan.found else b""

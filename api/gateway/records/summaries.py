@@ -61,12 +61,21 @@ async def evaluate_on_state(
         state.values |= await source.records(sorted(missing))
 
 
+def found_by_key(found: Sequence[Found]) -> dict[str, Found]:
+    return {each[0]: each for each in found}
+
+
 async def visible_to(gateway: Gateway, caller: Principal, found: Sequence[Found]) -> list[Found]:
     """Return those of the records that the caller may see."""
     if caller.sees_all:
         return list(found)
-    viewers = await viewers_by_key(gateway.access, {key: record for key, record, _ in found})
-    return [each for each in found if viewers[each[0]].include(caller)]
+
+    async def are_visible(batch: list[Found]) -> list[bool]:
+        viewers = await viewers_by_key(gateway.access, {key: record for key, record, _ in batch})
+        return [viewers[key].include(caller) for key, _, _ in batch]
+
+    is_visible = await gateway.unreadable.map_batch(found_by_key(found), are_visible)
+    return [each for each in found if is_visible.get(each[0])]
 
 
 async def describe(
@@ -91,12 +100,13 @@ async def scales_to_check(gateway: Gateway, caller: Principal) -> list[Found]:
     raws = await gateway.pool.records([participant_key(lane) for lane in lanes]) if lanes else {}
     found: list[Found] = []
     for key, raw in sorted(raws.items()):
-        record_type, record = read_record("registry", raw)
-        task = await scale_task(gateway, record)
-        if task is not None and task.by == caller.authority:
-            (work,) = await evaluate_on_state(gateway.pool, [partial(work_of, "registry", record)])
-            if not work.tasks:
-                found.append((key, record, record_type.view(record)))
+        with gateway.unreadable.skipping(key):
+            record_type, record = read_record("registry", raw)
+            task = await scale_task(gateway, record)
+            if task is not None and task.by == caller.authority:
+                (work,) = await evaluate_on_state(gateway.pool, [partial(work_of, "registry", record)])
+                if not work.tasks:
+                    found.append((key, record, record_type.view(record)))
     return found
 
 

@@ -15,11 +15,11 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
-from comity._api.gateway.records.trips import planned_within
+from comity._api.gateway.records.trips import planned_within, visible_movements
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import MAX_TEXT_CHARS
 from comity._contracts.kernel.typed_plates import plate_spellings, typed_vehicle
@@ -74,7 +74,7 @@ async def scan_trips(
         return
     plates = await plates_meant(gateway, wanted.vehicle) if wanted.vehicle else []
     terms = [(_VEHICLE, plate) for plate in plates] if wanted.vehicle else [("ucr", wanted.ucr)]
-    source = PeriodSource(gateway.pool, wanted.period)
+    source = PeriodSource(gateway.pool, wanted.period, gateway.unreadable)
     more = True
     while more:
         replies = [await source.find(kind, identifier, after, _BATCH_RECORDS) for kind, identifier in terms]
@@ -103,7 +103,7 @@ async def trip_page(
     async for position, listed in scan_trips(gateway, caller, wanted, after.encode("latin-1")):
         if scanned == SCAN_MAX_RECORDS:
             return found, after
-        if listed is not None and keep(listed):
+        if listed is not None and gateway.unreadable.map({listed.key: listed}, keep).get(listed.key):
             if len(found) == limit:  # only now, so that `next` does not reveal that hidden trips follow
                 return found, after
             found.append(listed)
@@ -140,16 +140,14 @@ async def _selected(
 ) -> dict[str, wire.ListedRecord]:
     keys = [key for key in keys if key.startswith(movement_key(""))]
     raws = await gateway.pool.records(keys) if keys else {}
-    movements = {}
-    for key, raw in raws.items():
-        movement = decode_movement(raw)
+
+    def is_wanted(movement: Movement) -> bool:
         has_vehicle = not wanted.vehicle or not _vehicles_of(movement).isdisjoint(plates)
         has_goods = not wanted.ucr or wanted.ucr in movement.came_with()
-        if has_vehicle and has_goods and wanted.period.includes(movement.plan.planned_ms):
-            movements[key] = movement
-    viewers = await gateway.access.movements_viewers(list(movements.values()))
-    visible = (key for key, who in zip(movements, viewers, strict=True) if who.include(caller))
-    return {key: wire.ListedRecord(key=key, value=raws[key]) for key in visible}
+        return has_vehicle and has_goods and wanted.period.includes(movement.plan.planned_ms)
+
+    matches = gateway.unreadable.map(await visible_movements(gateway, caller, raws), is_wanted)
+    return {key: wire.ListedRecord(key=key, value=raws[key]) for key, is_match in matches.items() if is_match}
 
 
 def _vehicles_of(movement: Movement) -> set[str]:

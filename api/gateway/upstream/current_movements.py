@@ -89,7 +89,7 @@ class CurrentMovementSource:
         raws = await self.records(key for key in set_aside.keys if key.startswith(movement_key("")))
         if set_aside.unnamed:  # any movement may be one of them
             raws |= await self._all_open()
-        records = {key: decode_movement(raw) for key, raw in raws.items()}
+        records = {key: decode_movement(raw) for key, raw in raws.items() if _may_have(raw, identifier)}
         return [key for key, each in records.items() if timeline_of(each).phase != CLOSED and _has(each, identifier)]
 
     async def _all_open(self) -> dict[str, bytes]:
@@ -112,8 +112,13 @@ class CurrentMovementSource:
             if problem.code != "index_incomplete":
                 raise
             return []
-        records = (decode_movement(row.value) for row in reply.records)
+        records = (decode_movement(row.value) for row in reply.records if _may_have(row.value, identifier))
         return [movement_key(record.plan.mrn) for record in records if _has(record, identifier)]
+
+
+def _may_have(raw: bytes, identifier: str) -> bool:
+    """Search a movement's CBOR without decoding it, so that an unreadable one fails only the look-ups of its truck."""
+    return identifier.encode() in raw
 
 
 def _has(record: movements.Movement, identifier: str) -> bool:

@@ -15,6 +15,7 @@ import pytest
 
 from comity._api.gateway.records.periods import Period, PeriodSource
 from comity._api.gateway.server.certificates import GatewayCertificates
+from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._contracts.official_documents.ids import document_id
 from comity._nodes.config.gateway import load_gateway_config
@@ -115,7 +116,8 @@ async def test_a_period_reads_only_the_trucks_trips_within_it(world, planned):
     await pool.start()
     try:
         await settled(pool)
-        reply = await PeriodSource(pool, Period(planned[6][3], planned[11][3])).find("vehicle", "KZ/17KMB16", b"", 2)
+        source = PeriodSource(pool, Period(planned[6][3], planned[11][3]), UnreadableRecords())
+        reply = await source.find("vehicle", "KZ/17KMB16", b"", 2)
     finally:
         await pool.close()
     assert ([each.key for each in reply.found], reply.more) == ([f"escort/{planned[9][0]}"], False)

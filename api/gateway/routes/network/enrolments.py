@@ -119,11 +119,12 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
 async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Response:
     require_own_role(gateway, caller, REGISTRAR)
     waiting = await in_storage_thread(gateway.asking.waiting)
-    enrolled = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
+    raws = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
+    enrolled = gateway.unreadable.map(raws, lambda raw: read_record("registry", raw)[1])
     requested: list[dict[str, Any]] = []
     for each in waiting:
-        raw = enrolled.get(f"registry/{each.participant}")
-        if raw is not None and read_record("registry", raw)[1].key(each.key.kid) is not None:
+        participant = enrolled.get(f"registry/{each.participant}")
+        if participant is not None and participant.key(each.key.kid) is not None:
             with suppress(Problem):  # if the disk is full, the request stays hidden until it expires
                 await in_storage_thread(gateway.asking.settle, each.key.kid)
             continue
@@ -135,7 +136,7 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Res
                 "roles": list(each.roles),
                 "description": each.description,
                 "since_ms": int(each.since_s * 1000),
-                "enrolled": raw is not None,
+                "enrolled": f"registry/{each.participant}" in raws,
             }
         )
     return json_response({"asked": requested}, 200, NO_STORE)

@@ -153,7 +153,8 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
     # Read after the lists, so a proposal may already be in a later state.
     proposals, _ = await _records(gateway, [proposal_key(name) for name in (*opened, *approved)], "local")
     keys = await _authority_keys(gateway, [str(name) for name in (working.row(ROOT) or ())[1:]])
-    shown = {name: proposal_view(decode_proposal(raw)) for name, raw in proposals.items()}
+    shown = gateway.unreadable.map(proposals, lambda raw: proposal_view(decode_proposal(raw)))
+    proposals = {key: proposals[key] for key in shown}
     bases = await gateway.pool.list_records(LEGAL_BASIS_PREFIX, "", MAX_LEGAL_BASES)
     document = {
         "size": size,

@@ -24,7 +24,9 @@ from comity._api.gateway.routes.downloads import download_headers
 from comity._api.gateway.routes.proofs.bundle_index import BundledTrip, index_csv
 from comity._api.gateway.routes.proofs.certificates import Annex, Language, _certificate, _render_pdf, assessment_of
 from comity._api.gateway.routes.reports.filters import PostDep
+from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
+from comity._contracts.escort.record import movement_key
 from comity._contracts.proofs.certificate import SUFFIX
 from comity._ledger.archive import export
 from comity._ledger.errors import LedgerError
@@ -39,6 +41,7 @@ MAX_BUNDLED_PDFS = 200
 # A browser holds a download in memory until it is complete.
 MAX_ARCHIVE_ENTRIES = 1_000_000
 ZIP = "application/zip"
+_SET_ASIDE = "the gateway has set this trip aside after an error"
 _OCTETS = "application/octet-stream"
 
 router = APIRouter()
@@ -116,12 +119,20 @@ async def get_certificates(
         raise Problem("not_printed")
     limit = MAX_BUNDLED_PDFS if pdf else MAX_BUNDLED_CERTIFICATES
     trips: list[BundledTrip] = []
+    unreadable: list[str] = []
+
+    def selected(listed: wire.ListedRecord) -> list[BundledTrip]:
+        return [BundledTrip.of(view_of(listed.value))] if not post or board_row(listed).passes(post) else []
+
     async for _, listed in scan_trips(gateway, caller, wanted):
-        if listed is None or (post and not board_row(listed).passes(post)):
+        if listed is None:
             continue
-        if len(trips) == limit:
+        if read := gateway.unreadable.map({listed.key: listed}, selected):
+            trips += read[listed.key]
+        else:
+            unreadable.append(listed.key.partition("/")[2])
+        if len(trips) + len(unreadable) > limit:
             raise Problem("too_many", f"expected at most {limit} trips: choose a shorter period")
-        trips.append(BundledTrip.of(view_of(listed.value)))
     corridor = await fetch_corridor(gateway.pool) if index else None
 
     async def files() -> Files:
@@ -129,7 +140,9 @@ async def get_certificates(
             async for name, data in _files_of(gateway, caller, trip, (language, second, annex) if pdf else None, index):
                 trip.files.append(name)
                 yield name, data
-        if missing := [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]:
+        missing = [f"{trip.mrn}: {trip.problem}\n" for trip in trips if trip.problem]
+        missing += (f"{mrn}: {_SET_ASIDE}\n" for mrn in unreadable)
+        if missing:
             yield "missing.txt", "".join(missing).encode()
         if corridor is not None:
             yield "index.csv", index_csv(trips, corridor, language)
@@ -146,15 +159,18 @@ async def _files_of(
 ) -> Files:
     """Yield a trip's certificate and its PDF. If one cannot be made, note why in the trip."""
     try:
-        async with gateway.work.documents.slot(caller):
-            certificate = await _certificate(gateway, caller, trip.mrn, declarations=True)
-            if is_indexed:
-                trip.assessment = await assessment_of(gateway, certificate)
-        yield f"{trip.mrn}{SUFFIX}", certificate
-        if pdf_options is not None:
+        with gateway.unreadable.skipping(movement_key(trip.mrn)):
             async with gateway.work.documents.slot(caller):
-                printed = await _render_pdf(gateway, certificate, *pdf_options)
-            yield f"{trip.mrn}.pdf", printed
+                certificate = await _certificate(gateway, caller, trip.mrn, declarations=True)
+                if is_indexed:
+                    trip.assessment = await assessment_of(gateway, certificate)
+            yield f"{trip.mrn}{SUFFIX}", certificate
+            if pdf_options is not None:
+                async with gateway.work.documents.slot(caller):
+                    printed = await _render_pdf(gateway, certificate, *pdf_options)
+                yield f"{trip.mrn}.pdf", printed
+            return
+        trip.problem = _SET_ASIDE
     except Problem as problem:
         trip.problem = problem.detail or problem.code
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from functools import partial
 from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Query
@@ -20,7 +21,7 @@ from comity._api.gateway.routes.subjects import ParticipantInPath
 from comity._api.gateway.upstream.recent import RecentMovementSource
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.record import Movement, decode_movement
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.proofs.expected_trucks import (
     EXPECTED_STATES,
@@ -40,7 +41,8 @@ _PROBLEMS = problems("bad_request", "bad_cursor", "not_found", *AUTHENTICATION, 
 class ExpectedTruck(Model):
     """A new `revision` outdates the truck's pass. It is `stopped` by its own state, or by that of a declaration.
 
-    It is `suspended` if the partner has suspended or withdrawn the recognition of a declaration.
+    It is `suspended` if the partner has suspended or withdrawn the recognition of a declaration. A truck on which the
+    gateway fails is both, and has an empty `revision`.
     """
 
     mrn: str
@@ -77,8 +79,13 @@ async def _terminal(gateway: Gateway, name: str) -> Participant:
     return found
 
 
-async def _movements(gateway: Gateway, states: Sequence[str], after: str) -> tuple[list[Movement], str | None]:
-    """Return one batch and the position of the next. Lanes ask often, so no views are built."""
+async def _movements(
+    gateway: Gateway, states: Sequence[str], after: str
+) -> tuple[dict[str, Movement], list[str], str | None]:
+    """Return one batch by key, the keys that cannot be decoded, and the position of the next batch.
+
+    Lanes ask often, so no views are built.
+    """
     facets = ((ALL,), states)
     try:
         reply = await gateway.pool.listed(MOVEMENTS, facets, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
@@ -89,9 +96,13 @@ async def _movements(gateway: Gateway, states: Sequence[str], after: str) -> tup
         if not recent.found:  # a validator of an earlier release always says so
             raise
         raws = await gateway.pool.records([match.key for match in recent.found])
-        return [record for record in map(decode_movement, raws.values()) if record.state in states], None
-    following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
-    return [decode_movement(row.value) for row in reply.records], following
+        following = None
+    else:
+        raws = {row.key: row.value for row in reply.records}
+        following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
+    decoded = gateway.unreadable.map(raws, decode_movement)
+    found = {key: record for key, record in decoded.items() if record.state in states}
+    return found, [key for key in raws if key not in decoded], following
 
 
 def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
@@ -125,20 +136,20 @@ async def list_expected_trucks(
     cursor: Cursor = None,
 ) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, step)
-    found, following = await _movements(gateway, EXPECTED_STATES, position_of(cursor, filters, gateway.cursors))
-    found = [each for each in found if expects(terminal, step, each)]
-    records = await gateway.pool.records({declaration_key(ucr) for each in found for ucr, _ in each.plan.declarations})
-    views = [_expected_truck(gateway, records, each) for each in found]
-    return list_response("trucks", views, following, filters, gateway.cursors)
+    after = position_of(cursor, filters, gateway.cursors)
+    found, undecoded, following = await _movements(gateway, EXPECTED_STATES, after)
+    is_expected = gateway.unreadable.map(found, partial(expects, terminal, step))
+    expected = {key: record for key, record in found.items() if is_expected.get(key)}
+    ucrs = {ucr for record in expected.values() for ucr, _ in record.plan.declarations}
+    declarations = await gateway.pool.records({declaration_key(ucr) for ucr in ucrs})
+    views = gateway.unreadable.map(expected, partial(expected_view, declarations.get))
+    rows = [views.get(key) or _stopped_truck(key) for key in (*found, *undecoded) if is_expected.get(key, True)]
+    return list_response("trucks", rows, following, filters, gateway.cursors)
 
 
-def _expected_truck(gateway: Gateway, declarations: Mapping[str, bytes], record: Movement) -> dict[str, Any]:
-    """Return a truck's row. If it cannot be worked out, the truck is stopped and the lane drops its pass."""
-    try:
-        return expected_view(declarations.get, record)
-    except Exception as error:
-        gateway.unreadable.contain(movement_key(record.plan.mrn), error)
-        return {"mrn": record.plan.mrn, "revision": "", "stopped": True, "suspended": False}
+def _stopped_truck(key: str) -> dict[str, Any]:
+    """Return the row of a truck that cannot be judged. A lane drops its pass, and does not take it for free online."""
+    return {"mrn": key.partition("/")[2], "revision": "", "stopped": True, "suspended": True}
 
 
 @router.get(
@@ -156,9 +167,23 @@ def _expected_truck(gateway: Gateway, declarations: Mapping[str, bytes], record:
 )
 async def list_plates_in_use(gateway: GatewayDep, caller: CallerDep, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")
-    found, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
-    rows = plate_rows(each for each in found if is_on_open_route(terminal, each))
-    return list_response("plates", rows, following, filters, gateway.cursors)
+    found, undecoded, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
+    if undecoded:
+        # A lane takes a plate that is not listed for a misreading of another. After an error, it keeps its last list.
+        raise Problem("validators_unreachable", "a movement cannot be read, so the list would lack its plates")
+    is_on_route = gateway.unreadable.map(found, partial(is_on_open_route, terminal))
+    on_route = {key: record for key, record in found.items() if is_on_route.get(key, True)}
+    rows: dict[str, dict[str, str]] = {}
+    for plates in gateway.unreadable.map(on_route, lambda record: plate_rows([record]), fallback=_bare_plates).values():
+        for row in plates:
+            rows.setdefault(row["id"], {}).update(row)
+    return list_response("plates", [rows[plate] for plate in sorted(rows)], following, filters, gateway.cursors)
+
+
+def _bare_plates(record: Movement) -> list[dict[str, str]]:
+    """Return the plates of a movement whose radio tags cannot be worked out."""
+    trailer = record.timeline.trailer if record.timeline else ""
+    return [{"id": plate} for plate in (record.vehicle, trailer) if plate]
 
 
 @router.get(

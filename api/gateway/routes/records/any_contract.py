@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from functools import partial
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Query
@@ -16,7 +17,7 @@ from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import RecordPage, RecordView, StateCounts, WorkCounts
 from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, listed_records, viewers_of
 from comity._api.gateway.records.scales import scales_behind_stop
-from comity._api.gateway.records.summaries import Found, describe, scales_to_check, visible_to
+from comity._api.gateway.records.summaries import Found, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -140,7 +141,8 @@ async def list_records(
         return state in ("", summary.state) and category in ("", summary.category) and concerns_post(record, post)
 
     page = await listed_records(gateway, name, facets, after, page_size(gateway, limit), wanted, newest_first=True)
-    described = await describe(gateway, caller, await visible_to(gateway, caller, page.found))
+    visible = found_by_key(await visible_to(gateway, caller, page.found))
+    described = list((await gateway.unreadable.map_batch(visible, partial(describe, gateway, caller))).values())
     await add_why_not_planned(gateway, caller, described)
     return list_response("records", described, page.next, filters, gateway.cursors)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any, Literal
 
 from fastapi import APIRouter
@@ -138,8 +139,11 @@ async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) 
 async def list_citations(gateway: GatewayDep, caller: CallerDep) -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
-    waiting = await gateway.reports.get("citations", _QUEUE_TTL_S, gateway.citations.waiting)
-    shown = [_view(each, gateway.config.authority) for each in waiting[:_SHOWN]]
+    waiting = await gateway.reports.get(
+        "citations", _QUEUE_TTL_S, partial(gateway.citations.waiting, gateway.unreadable)
+    )
+    first = {declaration_key(each.record.ucr): each for each in waiting[:_SHOWN]}
+    shown = list(gateway.unreadable.map(first, partial(_view, authority=gateway.config.authority)).values())
     return json_response({"declarations": shown, "count": len(waiting)}, 200, NO_STORE)
 
 

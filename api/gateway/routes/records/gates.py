@@ -28,15 +28,13 @@ from comity._api.gateway.routes.common import (
     read_model,
     require_own_role,
 )
-from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.record import load_movement
+from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, TRUCK
-from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.dwell import post_code
 from comity._contracts.queries.figures.posts import posts_of
-from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.record import decode_participant, participant_key
 
 MAX_BODY_BYTES = 16 * 1024
 MAX_LANE_CHARS = 64
@@ -195,11 +193,21 @@ async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
 async def at_post(gateway: Gateway, gates: list[dict[str, Any]], post: str) -> list[dict[str, Any]]:
     """An alert whose post is unknown is every post's, so that somebody sees it."""
 
-    def posts(working: WorkingSet, gate: dict[str, Any]) -> set[str]:
-        terminal = load_participant(working, gate["terminal"])
-        found = {post_code(terminal.post)} if terminal is not None and terminal.post else set()
-        return found.union(posts_of(load_movement(working, gate["movement"])) if gate.get("movement") else ())
+    def posts_of_terminal(raw: bytes) -> tuple[str, ...]:
+        terminal = decode_participant(raw)
+        return (post_code(terminal.post),) if terminal.post else ()
 
-    return await evaluate(
-        gateway, lambda working, _: [each for each in gates if post in (posts(working, each) or {post})]
+    terminals = {participant_key(gate["terminal"]) for gate in gates}
+    movements = {movement_key(gate["movement"]) for gate in gates if gate.get("movement")}
+    raws = await gateway.pool.records(sorted(terminals | movements)) if gates else {}
+    posts = gateway.unreadable.map({key: raws[key] for key in raws.keys() & terminals}, posts_of_terminal)
+    posts |= gateway.unreadable.map(
+        {key: raws[key] for key in raws.keys() & movements}, lambda raw: posts_of(decode_movement(raw))
     )
+
+    def is_shown(gate: dict[str, Any]) -> bool:
+        keys = raws.keys() & {participant_key(gate["terminal"]), movement_key(gate.get("movement") or "")}
+        known = {each for key in keys for each in posts.get(key, (post,))}
+        return not known or post in known
+
+    return list(filter(is_shown, gates))

@@ -179,7 +179,10 @@ async def rows_needing(
         return rows
     steps = {(lane["step"], participant_key(lane["terminal"])) for lane in live}
     terminals = await gateway.pool.records(sorted({key for _, key in steps})) if steps else {}
-    lanes = [(step, cast(Issuer, decode_participant(terminals[key]))) for step, key in steps if key in terminals]
+    issuers = gateway.unreadable.map(terminals, decode_participant)
+    lanes = [(step, cast(Issuer, issuers[key])) for step, key in steps if key in issuers]
     parameters = await evaluate(gateway, lambda _, in_force: in_force)
     queue = QueueFilter(caller, [report.content for report in reports], lanes, parameters, int(now_s * 1000))
-    return [row for row, (_, record, _) in zip(rows, found, strict=True) if queue.needs_officer(row, record)]
+    pairs = {key: (row, record) for row, (key, record, _) in zip(rows, found, strict=True)}
+    is_needed = gateway.unreadable.map(pairs, lambda pair: queue.needs_officer(*pair))
+    return [row for row in rows if is_needed.get(row["key"], True)]

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query, Request
@@ -27,7 +28,9 @@ from comity._api.gateway.models.records import (
     ParticipantResponse,
 )
 from comity._api.gateway.records.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
+from comity._api.gateway.records.summaries import visible_to
 from comity._api.gateway.records.trip_filter import ALL_TRIPS, TripFilterDep, trip_page
+from comity._api.gateway.records.trips import by_key
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
@@ -63,7 +66,7 @@ from comity._api.gateway.routes.subjects import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.record import Movement, decode_movement, movement_authors, movement_key
+from comity._contracts.escort.record import Movement, decode_movement, movement_authors
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, UNDER_WAY, phase_of
@@ -222,10 +225,7 @@ async def list_movements(
         listed, following = await trip_page(
             gateway, caller, trips, after, limit, lambda each: wanted(decode_movement(each.value))
         )
-        views = []
-        for trip in listed:
-            with gateway.unreadable.skipping(trip.key):
-                views.append(_view("escort", trip.value))
+        views = list(gateway.unreadable.map(by_key(listed), lambda trip: _view("escort", trip.value)).values())
         return list_response("movements", views, following, filters, gateway.cursors, selection)
     try:
         found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)
@@ -250,10 +250,12 @@ async def _still_visible_views(
     def is_doubtful(movement: Movement) -> bool:
         return caller.id in movement_authors(movement) or caller.id in former_devices(movement)
 
-    doubtful = [] if caller.sees_all else [each for _, each, _ in found if is_doubtful(each)]
-    seen = await _visible(gateway, caller, doubtful) if doubtful else []
-    hidden = {each.plan.mrn for each, visible in zip(doubtful, seen, strict=True) if visible is None}
-    return [view for _, movement, view in found if movement.plan.mrn not in hidden]
+    if caller.sees_all:
+        return [view for _, _, view in found]
+    doubts = gateway.unreadable.map({key: movement for key, movement, _ in found}, is_doubtful)
+    confirmed = await visible_to(gateway, caller, [each for each in found if doubts.get(each[0])])
+    visible = {key for key, has_doubt in doubts.items() if not has_doubt} | {key for key, _, _ in confirmed}
+    return [view for key, _, view in found if key in visible]
 
 
 async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, limit: int, post: str) -> ListedPage:
@@ -263,18 +265,22 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
     at, more, asked, scanned = after.encode("latin-1"), True, DUE_FIRST_BATCH, 0
     while more and scanned < DUE_SCAN_LIMIT:
         reply = await gateway.pool.listed(DUE, ((),), after=at, limit=asked)
-        read = [(each.position, *read_record("escort", each.value)) for each in reply.records]
-        due = [each for each in read if (each[2].deadline_s or until_s) <= until_s]
-        visible = await _visible(gateway, caller, [movement for _, _, movement in due])
-        for (position, kind, _), movement in zip(due, visible, strict=True):
+        read = gateway.unreadable.map(by_key(reply.records), lambda each: read_record("escort", each.value))
+        due = {key: movement for key, (_, movement) in read.items() if (movement.deadline_s or until_s) <= until_s}
+        visible = await gateway.unreadable.map_batch(due, partial(_visible, gateway, caller))
+        for listed in reply.records:
+            if listed.key in read and listed.key not in due:
+                continue
             if len(views) == limit:
                 return ListedPage(views, at.decode("latin-1"))
-            at = position
-            if movement is not None and concerns_post(movement, post):
-                with gateway.unreadable.skipping(movement_key(movement.plan.mrn)):
-                    views.append(kind.view(movement))
+            at = listed.position
+            if visible.get(listed.key) is not None:
+                record_type, movement = read[listed.key]
+                with gateway.unreadable.skipping(listed.key):
+                    if concerns_post(movement, post):
+                        views.append(record_type.view(movement))
         more = reply.more and len(due) == len(read)
-        scanned += len(read)
+        scanned += len(reply.records)
         asked = DUE_SCAN_LIMIT - DUE_FIRST_BATCH
     return ListedPage(views, at.decode("latin-1") if more else None)
 
@@ -293,15 +299,17 @@ async def _scan_page(
     while more and scanned < SCAN_MAX_RECORDS:
         page = await gateway.pool.list_records(prefix, after, SCAN_PAGE_RECORDS)
         more = page.more and bool(page.records)
-        read = [read_record(prefix.rstrip("/"), record.value) for record in page.records]
-        keeps = await kept([record for _, record in read])
-        for listed, (record_type, record), keep in zip(page.records, read, keeps, strict=True):
+        raws = {listed.key: listed.value for listed in page.records}
+        read = gateway.unreadable.map(raws, partial(read_record, prefix.rstrip("/")))
+        keeps = await gateway.unreadable.map_batch({key: record for key, (_, record) in read.items()}, kept)
+        for listed in page.records:
             after = listed.key
             scanned += 1
-            if not keep:
+            if not keeps.get(listed.key):
                 continue
             if full is not None:
                 return ListedPage(views, full)
+            record_type, record = read[listed.key]
             with gateway.unreadable.skipping(listed.key):
                 views.append(record_type.view(record))
             if len(views) == limit:

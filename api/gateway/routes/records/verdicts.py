@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from functools import partial
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query
@@ -17,6 +18,7 @@ from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.records.trips import visible_movements
 from comity._api.gateway.records.verdicts import TripVerdict, verdict_in
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -29,7 +31,8 @@ from comity._api.gateway.routes.common import (
     validate_identifier,
 )
 from comity._api.gateway.routes.related_records import States, fetch_related, included_states, permitted_keys
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identifiers import parse_mrn
 
 MAX_VERDICTS = 100
@@ -94,9 +97,11 @@ async def get_verdicts(
     for number in mrn:
         validate_identifier(parse_mrn, number)
     records = await gateway.pool.records(sorted(map(movement_key, set(mrn))))
-    movements = [decode_movement(raw) for raw in records.values()]
-    viewers = await gateway.access.movements_viewers(movements)
-    visible = [movement for movement, who in zip(movements, viewers, strict=True) if who.include(caller)]
-    verdicts = await verdicts_of(gateway, caller, visible)
-    by_mrn = {movement.plan.mrn: verdict for movement, verdict in zip(visible, verdicts, strict=True)}
+    visible = await visible_movements(gateway, caller, records)
+    verdicts = await gateway.unreadable.map_batch(visible, partial(verdicts_of, gateway, caller))
+    # A client that asks about one trip takes an empty answer to mean that there is no such trip.
+    is_only_trip_missing = len(set(mrn)) == 1 and bool(records) and not verdicts
+    if is_only_trip_missing and await gateway.access.may_see_movement(caller, mrn[0]):
+        raise Problem("internal", f"the verdict of {mrn[0]} cannot be worked out")
+    by_mrn = {visible[key].plan.mrn: verdict for key, verdict in verdicts.items()}
     return json_response({"verdicts": by_mrn}, 200, NO_STORE)

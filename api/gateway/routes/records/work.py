@@ -27,7 +27,7 @@ from comity._api.gateway.models.records import (
     WorkPage,
 )
 from comity._api.gateway.records.lists import ListedRecords, listed_records, viewers_of
-from comity._api.gateway.records.summaries import Found, bare_row, describe, scales_to_check, visible_to
+from comity._api.gateway.records.summaries import Found, bare_row, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.totals import onward_loads_of
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
 from comity._api.gateway.routes.common import (
@@ -46,7 +46,6 @@ from comity._api.gateway.routes.records.contracts import MAX_CONTRACT_CHARS
 from comity._api.gateway.routes.records.own_work import rows_needing
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, PostDep
 from comity._api.gateway.routes.spelling import require_one_of
-from comity._api.gateway.unreadable_records import concerns_a_record
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
@@ -231,7 +230,10 @@ async def list_declarations(
         onward = await onward_loads_of(gateway, record.ucr) if record.exits else NOTHING_ONWARD
         return view | {"share_g": trade_share(record, amount, heading, flow, onward)}
 
-    views = [await with_share(record, view) for _, record, view in page.found]
+    async def with_shares(batch: list[Found]) -> list[dict[str, Any]]:
+        return [await with_share(record, view) for _, record, view in batch]
+
+    views = list((await gateway.unreadable.map_batch(found_by_key(page.found), with_shares)).values())
     return list_response("declarations", views, page.next, filters, gateway.cursors)
 
 
@@ -307,25 +309,20 @@ async def _queue_rows(
     known: Mapping[str, bytes | None],
 ) -> list[dict[str, Any]]:
     """Return the row of each record. One that cannot be described gets a bare row, so that the queue still opens."""
-    try:
-        rows = await describe(gateway, caller, found, known)
-        await add_obstacles(gateway, caller, rows, found)
-        for row, (_, record, _) in zip(rows, found, strict=True):
+
+    async def rows_of(batch: list[Found]) -> list[dict[str, Any]]:
+        rows = await describe(gateway, caller, batch, known)
+        await add_obstacles(gateway, caller, rows, batch)
+        for row, (_, record, _) in zip(rows, batch, strict=True):
             row["possible"] = actions.possible(row["contract"], record)
             if [each["event"] for each in row["tasks"] if each["mine"]] == ["clear"]:
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
         return rows
-    except Exception as error:
-        if not found or not concerns_a_record(error):
-            raise
-        if len(found) == 1:
-            gateway.unreadable.contain(found[0][0], error)
-            return [bare_row(found[0])]
-    half = len(found) // 2
-    first = await _queue_rows(gateway, caller, actions, found[:half], known)
-    return first + await _queue_rows(gateway, caller, actions, found[half:], known)
+
+    described = await gateway.unreadable.map_batch(found_by_key(found), rows_of)
+    return [described.get(each[0]) or bare_row(each) for each in found]
 
 
 async def _with_scales(

@@ -204,7 +204,10 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[l
     traffic = [each for each in traffic if each.time_ms not in divided or each.is_blockage]
     for time_ms in divided:
         async for listed in records_within(gateway, CROSSINGS, ((),), Period(time_ms, time_ms + step_ms)):
-            traffic += (each for each in crossings.traffic_of([decode_movement(listed.value)]) if not each.is_blockage)
+            with gateway.unreadable.skipping(listed.key):
+                traffic += [
+                    each for each in crossings.traffic_of([decode_movement(listed.value)]) if not each.is_blockage
+                ]
     return traffic, has_causes
 
 
@@ -236,10 +239,11 @@ async def list_crossings(
             following = after.decode("latin-1")
             break
         scanned, after = scanned + 1, listed.position
-        crossing = crossings.crossing_of(decode_movement(listed.value))
-        if crossing is not None and crossing.route.passes(post):
-            row = crossing._asdict()
-            rows.append(row.pop("route")._asdict() | row)
+        with gateway.unreadable.skipping(listed.key):
+            crossing = crossings.crossing_of(decode_movement(listed.value))
+            if crossing is not None and crossing.route.passes(post):
+                row = crossing._asdict()
+                rows.append(row.pop("route")._asdict() | row)
     return list_response("crossings", rows, following, filters, gateway.cursors)
 
 
@@ -260,6 +264,7 @@ async def get_foreign_vehicles(gateway: GatewayDep, post: PostDep) -> Response:
     entries = [totals.vehicle_entry_of(each.group) for each in found]
     entries = [each for each in entries if post in ("", each.exit_post, each.entry_post)]
     hosts, carriers = await _countries(gateway, entries)
+    entries = [each for each in entries if each.carrier in carriers]  # an unreadable carrier is named in the answer
     foreign = [each for each in entries if crossings.home_country(each, carriers) != hosts[each.host]]
     foreign.sort(key=lambda each: each.since_ms)
     return json_response({"vehicles": [each._asdict() for each in foreign]}, 200, NO_STORE)
@@ -270,8 +275,8 @@ async def _countries(gateway: Gateway, entries: list[VehicleEntry]) -> tuple[dic
     keys = sorted({participant_key(each.carrier) for each in entries})
     enrolled_by = {}
     for start in range(0, len(keys), RECORDS_PER_QUERY):
-        for raw in (await gateway.pool.records(keys[start : start + RECORDS_PER_QUERY])).values():
-            carrier = decode_participant(raw)
+        stored = await gateway.pool.records(keys[start : start + RECORDS_PER_QUERY])
+        for carrier in gateway.unreadable.map(stored, decode_participant).values():
             enrolled_by[carrier.id] = carrier.authority
     names = sorted({*enrolled_by.values(), *(each.host for each in entries)})
     raws = await gateway.pool.records([authority_key(name) for name in names]) if names else {}
