@@ -34,7 +34,7 @@ from threading import Lock
 from typing import Final, Protocol
 
 from comity._ledger.errors import Misuse, UnknownDurableState
-from comity._ledger.store.interface import Batch, Store, flush, get_many
+from comity._ledger.store.interface import Batch, Store, compact, flush, get_many, read_tables
 
 CHECKSUM_BYTES: Final = 4
 FORMAT_KEY: Final = b"\x00"
@@ -240,6 +240,12 @@ class ChecksummedStore(_CheckedReads):
     def flush(self) -> None:
         """Flush the underlying store's write-ahead log to its tables, if it has one."""
         flush(self._inner)
+
+    def compact(self, start: bytes, stop: bytes) -> Iterator[None]:
+        return compact(self._inner, start, stop)
+
+    def read_tables(self) -> Iterator[int]:
+        return read_tables(self._inner)
 
 
 def remove_checksums(

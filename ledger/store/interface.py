@@ -6,7 +6,9 @@ the iteration began. Two calls of ``get`` may see different states; use `Store.v
 
 There are three errors. `StoreUnavailable`: the call had no effect and may be retried. `UnknownDurableState`: it is not
 known whether the batch is on disk, or the stored data is inconsistent; close the store, reopen it and recompute all
-derived state. `Misuse`: the store is closed, or a key or batch is too large.
+derived state. `Misuse`: the store is closed, or a key is too long.
+
+A batch may have any size, because a block must be written whole, however many deadlines fall due in it.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from comity._ledger.errors import LedgerError, Misuse
 
 # A key is an index prefix, a subject of at most a few hundred bytes, and a position.
 MAX_KEY_BYTES = 1024
-# A block of the largest permitted size with its tiles, state and indexes stays well under this.
+# The most that an index may derive from one statement or record.
 MAX_BATCH_BYTES = 256 * 1024 * 1024
 
 
@@ -53,12 +55,17 @@ class Store(Protocol):
         """Release the store's resources. Closing twice is harmless."""
 
 
-def check_batch(batch: Batch) -> int:
-    """Return the size of ``batch`` in bytes; raise `Misuse` if it exceeds a limit."""
+def batch_bytes(batch: Batch) -> int:
+    """Return the size of ``batch`` in bytes; raise `Misuse` if a key is too long."""
     longest_bytes = max(map(len, batch), default=0)
     if longest_bytes > MAX_KEY_BYTES:
         raise Misuse(f"key is too long: expected at most {MAX_KEY_BYTES} bytes, got {longest_bytes}")
-    total_bytes = sum(map(len, batch)) + sum(map(len, filter(None, batch.values())))
+    return sum(map(len, batch)) + sum(map(len, filter(None, batch.values())))
+
+
+def check_batch(batch: Batch) -> int:
+    """Return the size of ``batch`` in bytes; raise `Misuse` if it exceeds `MAX_BATCH_BYTES`, or a key is too long."""
+    total_bytes = batch_bytes(batch)
     if total_bytes > MAX_BATCH_BYTES:
         raise Misuse(f"batch is too large: expected at most {MAX_BATCH_BYTES} bytes, got {total_bytes}")
     return total_bytes
@@ -73,6 +80,23 @@ def flush(store: Store) -> None:
     method = getattr(store, "flush", None)
     if method is not None:
         method()
+
+
+def compact(store: Store, start: bytes, stop: bytes) -> Iterator[None]:
+    """Compact a range of an on-disk store, a few tables in each step. Does nothing for other stores.
+
+    Until then, every look-up of a missing key passes all the deleted keys that follow it.
+    """
+    method = getattr(store, "compact", None)
+    if method is not None:
+        yield from method(start, stop)
+
+
+def read_tables(store: Store) -> Iterator[int]:
+    """Read the files of an on-disk store's tables, and yield the size of each piece. Other stores have none."""
+    method = getattr(store, "read_tables", None)
+    if method is not None:
+        yield from method()
 
 
 def get_many(store: Store, keys: Iterable[bytes]) -> dict[bytes, bytes]:
@@ -109,7 +133,7 @@ class MemoryStore:
 
     def write(self, batch: Batch, sync: bool = True) -> None:
         self._check_open()
-        check_batch(batch)
+        batch_bytes(batch)
         with self._lock:
             for key, value in batch.items():
                 if value is None:

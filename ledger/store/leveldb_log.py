@@ -26,8 +26,6 @@ HEADER_BYTES = 7
 SECTOR_BYTES = 512
 # Fewer zeros than this at the end of a record are as likely to be its contents as a sector that was not written.
 MIN_UNWRITTEN_BYTES = 16
-# LevelDB starts a new log when its write buffer is full; one batch may exceed it.
-MAX_LOG_BYTES = 512 * 1024 * 1024
 
 _CRC_MASK_DELTA = 0xA282EAD8
 _CRC_POLYNOMIAL = 0x82F63B78
@@ -37,8 +35,6 @@ def drop_torn_tail(directory: Path) -> bool:
     """Cut a torn last record off each log in ``directory``; False if there is none, and nothing was changed."""
     found = False
     for path in directory.glob("*.log"):
-        if path.stat().st_size > MAX_LOG_BYTES:
-            continue
         torn = find_torn_tail(path.read_bytes())
         if torn is not None:
             found = True
@@ -53,10 +49,7 @@ def has_hole(directory: Path) -> bool:
 
     LevelDB treats such zeros as preallocated space and silently skips the rest of that block.
     """
-    for path in directory.glob("*.log"):
-        if path.stat().st_size <= MAX_LOG_BYTES and _begins_with_zeros_somewhere(path.read_bytes()):
-            return True
-    return False
+    return any(_begins_with_zeros_somewhere(path.read_bytes()) for path in directory.glob("*.log"))
 
 
 def _begins_with_zeros_somewhere(log: bytes) -> bool:

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from comity._ledger.errors import Misuse, UnknownDurableState
-from comity._ledger.store.interface import Batch, MemoryStore, Store, StoreUnavailable, check_batch
+from comity._ledger.store.interface import Batch, MemoryStore, Store, StoreUnavailable, batch_bytes
 from comity._nodes.validator.machine.data_files import DataFiles
 from tests.simulation.world import Crash
 
@@ -260,7 +260,7 @@ class SimulatedStore:
 
     def write(self, batch: Batch, sync: bool = True) -> None:
         self._check()
-        check_batch(batch)
+        batch_bytes(batch)
         disk = self.disk
         disk.operations += 1
         crash = disk.crash_at is not None and disk.operations >= disk.crash_at

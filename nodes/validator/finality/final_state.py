@@ -1,8 +1,8 @@
 """Retains the state of the newest final checkpoint, so that status proofs can be made while execution continues.
 
 By the time a checkpoint is final, the state has often changed again. So this module keeps a view of the store for each
-block that is not final yet, and for the newest final one. Views are LevelDB snapshots, and cost only the disk space of
-values overwritten meanwhile. At most `MAX_VIEWS` are kept, and only for `WANTED_S` after the last request for a proof.
+block that is not final yet, and for the newest final one. A view keeps the tables that compaction replaces
+meanwhile. At most `MAX_VIEWS` are kept, and only for `WANTED_S` after the last request for a proof.
 
 `latest` returns a checkpoint and the state of the same block. The checkpoint is final and stored here, and the state
 matches the root in its block record. If no such checkpoint becomes final in time, it raises `FinalStateUnavailable`.

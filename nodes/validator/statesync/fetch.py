@@ -375,6 +375,9 @@ class SnapshotFetcher:
             self._filled[peer] = (2 * took if self._target == INCREMENT else took) + MORE_ROOM_BYTES
         if self._transferring or not isinstance(error, InsufficientDiskSpace):
             await self._make_room()
+        if self._target == INCREMENT:
+            # Its view of our ledger would repeat an error for ever, and keeps old tables on the disk.
+            await self.close()
 
     async def _make_room(self) -> None:
         """Discard the staged snapshot if its records filled the disk, so that the Raft log has room to continue.

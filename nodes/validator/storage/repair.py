@@ -31,6 +31,7 @@ from comity._ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity._ledger.store.checksummed import _LaterFormat, has_valid_checksum
 from comity._ledger.store.interface import Store, StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
+from comity._ledger.store.leveldb_files import read_file
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.machine.data_files import DataFiles, give_to_owner
 from comity._nodes.validator.ordering.raft_store import RaftStore
@@ -125,16 +126,29 @@ def _lock_stores(data: Path) -> Iterator[None]:
         yield
 
 
+def _data_files(path: Path) -> list[Path]:
+    """Return a store's files, except its lock and LevelDB's diagnostic messages."""
+    return sorted(file for file in path.iterdir() if file.is_file() and file.name not in ("LOCK", "LOG", "LOG.old"))
+
+
+def _read_files(path: Path, on_progress: Progress) -> None:
+    """Read each file before LevelDB maps it into memory, where an error of the disk would end this process."""
+    read_bytes = 0
+    for file in _data_files(path):
+        read_bytes += sum(read_file(file))
+        on_progress(f"{path.name}: the file {file.name}", read_bytes)
+
+
 @contextlib.contextmanager
 def _copy(path: Path) -> Iterator[Store]:
     """Open a temporary copy of the store at ``path``, as startup would see it, without writing to the original."""
     with tempfile.TemporaryDirectory(prefix="comity-check-") as folder:
         copy = Path(folder, path.name)
         copy.mkdir()
-        for file in path.iterdir():
+        for file in _data_files(path):
             if file.suffix in (".ldb", ".sst"):
                 (copy / file.name).symlink_to(file.resolve())
-            elif file.is_file() and file.name != "LOCK":
+            else:
                 shutil.copyfile(file, copy / file.name)
         try:
             # The copy is discarded, so it needs no disk reserve.
@@ -197,6 +211,7 @@ def _check_part(
         part.present, part.fault = False, f"{path} does not exist"
         return
     try:
+        _read_files(path, on_progress)
         with _copy(path) as store:
             read(store)
             for step in walk(store):

@@ -7,8 +7,8 @@ record. They are generators of `ScrubStep`, so the caller controls their speed. 
 record. While a ledger lacks old entries, its log and indexes are verified only by their checksums.
 
 `Scrubber` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each
-pass first flushes the write-ahead log to a table, because those records would otherwise be read from memory. A fault
-stops the validator.
+pass first reads the tables as plain files, so that it can name one that the disk cannot deliver. It then flushes the
+write-ahead log to a table, because those records would otherwise be read from memory. A fault stops the validator.
 
 Damage on the medium is not seen while the operating system has the page cached. `comity storage check` runs the same
 checks on a stopped validator.
@@ -29,6 +29,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator
 from concurrent.futures import Executor
+from contextlib import closing
 from dataclasses import dataclass
 
 import structlog
@@ -38,7 +39,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import LedgerError, UnknownDurableState
 from comity._ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, Frontier, leaf_hash
 from comity._ledger.state.statestream import StateBuilder, state_chunks
-from comity._ledger.store.interface import Store, StoreUnavailable, flush
+from comity._ledger.store.interface import Store, StoreUnavailable, flush, read_tables
 from comity._ledger.tlog.checkpoint import parse_checkpoint
 from comity._ledger.tlog.entry import BlockRecord
 from comity._ledger.tlog.note import parse_note
@@ -274,24 +275,24 @@ class Scrubber:
         self._executor.shutdown(wait=True)
 
     async def _pass(self, name: str, store: Store, walk: Callable[[Store], Iterator[ScrubStep]]) -> None:
+        await self._read_slowly(name, (ScrubStep(size, "the files of its tables") for size in read_tables(store)))
+        await asyncio.get_running_loop().run_in_executor(self._executor, flush, store)
+        with closing(store.view()) as view:
+            await self._read_slowly(name, walk(view))
+
+    async def _read_slowly(self, name: str, steps: Iterator[ScrubStep]) -> None:
         loop = asyncio.get_running_loop()
-        await loop.run_in_executor(self._executor, flush, store)
-        view = store.view()
-        steps = walk(view)
-        try:
-            while True:
-                if self._catching_up():
-                    # Scrubbing competes with catching up for the GIL, and catching up is more urgent.
-                    await asyncio.sleep(GIVE_WAY_S)
-                    continue
-                size, what = await loop.run_in_executor(self._executor, _advance, steps)
-                self.read_bytes += size
-                if what is None:
-                    return
-                self.at = f"{name}: {what}"
-                await asyncio.sleep(size / self._rate)
-        finally:
-            view.close()
+        while True:
+            if self._catching_up():
+                # Scrubbing competes with catching up for the GIL, and catching up is more urgent.
+                await asyncio.sleep(GIVE_WAY_S)
+                continue
+            size, what = await loop.run_in_executor(self._executor, _advance, steps)
+            self.read_bytes += size
+            if what is None:
+                return
+            self.at = f"{name}: {what}"
+            await asyncio.sleep(size / self._rate)
 
 
 def _advance(steps: Iterator[ScrubStep]) -> tuple[int, str | None]:

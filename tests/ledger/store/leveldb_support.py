@@ -1,4 +1,4 @@
-"""Finds the newest write-ahead log of a LevelDB store."""
+"""Finds and damages the files of a LevelDB store."""
 
 from __future__ import annotations
 
@@ -7,3 +7,10 @@ from pathlib import Path
 
 def newest_log(directory: Path) -> Path:
     return max(directory.glob("*.log"), key=lambda path: int(path.stem))
+
+
+def make_unreadable(file):
+    """Replace a file by one whose first read fails with EIO: no process has memory at address 0."""
+    file.unlink()
+    file.symlink_to("/proc/self/mem")
+    return file

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
 import os
 import shutil
@@ -22,6 +23,7 @@ from comity._nodes.validator.storage.checksummed_stores import downgrade_stores,
 from comity._nodes.validator.storage.repair import RepairRefused, check, read_obsolete_records, repair
 from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.commands import run_command
+from tests.ledger.store.leveldb_support import make_unreadable
 from tests.nodes.stored import Stored, make
 from tests.nodes.world import World
 
@@ -556,3 +558,31 @@ def test_a_later_format_is_not_damage_and_hides_none(data: Path) -> None:
         repair(data)
     flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
     assert run("check", str(data))[0] == 1
+
+
+@pytest.mark.parametrize("pattern", ["*.ldb", "*.log", "MANIFEST-*"])
+@pytest.mark.parametrize(("part", "verdict"), [("ledger", "repairable"), ("order", "replace")])
+def test_a_file_that_the_disk_cannot_deliver_is_named(data, pattern, part, verdict):
+    file = make_unreadable(max((data / part).glob(pattern)))
+    report = check(data)
+    assert report.verdict == verdict
+    assert getattr(report, part).fault == f"the file {file} cannot be read: Input/output error"
+
+
+def test_a_ledger_with_an_unreadable_table_is_moved_aside(data):
+    make_unreadable(max((data / "ledger").glob("*.ldb")))
+    _, result = repair(data)
+    assert result.aside == data / "ledger.damaged-1"
+
+
+def test_a_missing_permission_is_not_taken_for_damage(data, monkeypatch):
+    open_file = Path.open
+
+    def refuse_tables(path, *arguments, **options):
+        if path.suffix == ".ldb":
+            raise PermissionError(errno.EACCES, "Permission denied")
+        return open_file(path, *arguments, **options)
+
+    monkeypatch.setattr(Path, "open", refuse_tables)
+    with pytest.raises(StoreUnavailable, match="ldb cannot be read: Permission denied"):
+        check(data)

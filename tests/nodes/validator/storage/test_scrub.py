@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import pytest
 
@@ -12,7 +13,9 @@ from comity._ledger.chain import store_keys
 from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.interface import MemoryStore, Store
+from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
+from tests.ledger.store.leveldb_support import make_unreadable
 from tests.nodes.stored import Stored
 from tests.nodes.world import HandClock, World
 from tests.waiting import PATIENCE_S, until
@@ -186,12 +189,12 @@ async def test_a_pass_pauses_while_blocks_wait_and_then_reads_the_rest(filled, m
 
     def catching_up():
         read.append(scrub.read_bytes)
-        return 2 <= len(read) < 6
+        return 3 <= len(read) < 7
 
     scrub = await scrubbing({}, catching_up=catching_up)
     await scrub._pass("ledger", store, walk_ledger)
     scrub.close()
-    assert 0 < read[1] == read[5] < read[6]
+    assert 0 < read[2] == read[6] < read[7]
     assert scrub.read_bytes == sum(step.bytes for step in walk_ledger(store))
 
 
@@ -213,3 +216,17 @@ async def test_a_rate_of_zero_disables_the_scrub(filled: dict[str, MemoryStore])
     await scrub.run()
     assert scrub.read_bytes == 0
     scrub.close()
+
+
+@pytest.mark.parametrize(
+    ("damage", "cause"), [(make_unreadable, "cannot be read"), (lambda table: table.write_bytes(b""), "is truncated")]
+)
+async def test_a_table_that_would_end_the_process_with_sigbus_is_named(tmp_path, damage, cause):
+    with closing(open_checksummed(tmp_path)) as store:
+        store.write({b"key": bytes(100_000)})
+        store.flush()
+        (table,) = tmp_path.glob("*.ldb")
+        damage(table)
+        scrub = await scrubbing({})
+        with closing(scrub), pytest.raises(UnknownDurableState, match=f"{table.name} {cause}"):
+            await scrub._pass("ledger", store, walk_ledger)
