@@ -475,6 +475,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_ledger.audit.replay": {
         "StoreUnavailable": "_ledger.store.interface:StoreUnavailable",
     },
+    "_ledger.store.leveldb": {
+        "check_batch": "_ledger.store.interface:check_batch",
+    },
     "_nodes.cli.archives.archive_lookup": {
         "Mention": "_contracts.queries.mentions:Mention",
         "ScratchStore": "_ledger.audit.state:ScratchStore",
@@ -627,6 +630,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.validator.indexes.log_index": {
         "course_dwell_writes": "_nodes.validator.indexes.dwell_index:course_dwell_writes",
+        "flush": "_ledger.store.interface:flush",
         "keeps_courses": "_contracts.queries.timelines:keeps_timelines",
     },
     "_nodes.validator.indexes.state_lists": {

@@ -1528,6 +1528,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "sealed": "with_checksum",
         "write_unchecked": "remove_checksums",
     },
+    "_ledger.store.leveldb_log": {
+        "MAX_LOG_BYTES": "compat._removed:MAX_LOG_BYTES",
+    },
     "_ledger.store.overlay": {
         "fold": "apply_overlay",
     },
@@ -1803,6 +1806,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.validator.indexes.log_index": {
         "Derived": "DerivedIndex",
+        "FRAGMENT": "_nodes.validator.indexes.fragment_index:FRAGMENT",
         "Found": "LookupMatch",
         "Incomplete": "IndexIncomplete",
         "REMEMBERED_MAX_SUBJECTS": "SUBJECT_CACHE_SIZE",
@@ -1832,6 +1836,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Listed": "ListedRecord",
         "MAX_ROWS_BYTES": "compat._removed:MAX_ROWS_BYTES",
         "RECENT_READ_BLOCKS": "compat._removed:RECENT_READ_BLOCKS",
+        "SHARES_OF": "_nodes.validator.indexes.list_encoding:SHARES_OF",
         "REMEMBERED_MAX_DECLARANTS": "DECLARANT_CACHE_SIZE",
         "REMEMBERED_MAX_RECORDS": "RECORD_CACHE_SIZE",
         "RecordsWait": "RecordsDeferred",

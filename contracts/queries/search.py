@@ -55,6 +55,17 @@ def fragments(kind: str, text: str) -> list[str]:
     return sorted(filter(is_searchable, found))
 
 
+def fragment_bounds(kind: str, text: str) -> tuple[int, int]:
+    """Return at most how many `fragments` a text has, and how many bytes each of their keys, without building them."""
+    if kind == FINGERPRINT:
+        return 0, 0
+    words = _words(text)
+    folded = "".join(words)
+    count = min(len(folded), len(words) + _TAIL_CHARS.get(kind, _DEFAULT_TAIL_CHARS))
+    widest_bytes = len(max(folded, default="").encode())
+    return count, min(len(folded), FRAGMENT_CHARS) * widest_bytes + len(fragment_key("", kind, text))
+
+
 def fragment_key(fragment: str, kind: str, text: str) -> bytes:
     """Return the sort key of a match. The position of a result is this key, followed by its position under `text`."""
     return f"{fragment}\x00{kind}\x00{text}\x00".encode()

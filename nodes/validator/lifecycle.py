@@ -11,7 +11,7 @@ blocks, and a few threads check signatures.
 ## Exit status of a validator
 
 A node runs in the foreground, and stops on SIGTERM, SIGINT or SIGHUP. The systemd units and the containers do not
-restart it after status 2, 4, 5 or 6.
+restart it after status 2, 4, 5 or 6, and systemd does not after SIGBUS.
 
 | status | meaning | what to do |
 | --- | --- | --- |
@@ -21,6 +21,7 @@ restart it after status 2, 4, 5 or 6.
 | 4 | Its stored data is inconsistent. | Keep `data`, and [check it](docs/guides/repair.md#check-and-repair-a-disk). |
 | 5 | It was stopped after it had halted. | See [below](#when-a-validator-stops-or-halts). |
 | 6 | It was removed from the membership. | Keep its data, and destroy its keys. |
+| SIGBUS, or 135 | The disk cannot deliver a file. The log says nothing. | As for 4. The check names the file. |
 
 ## When a validator stops or halts
 
@@ -138,6 +139,7 @@ class Validator(ValidatorComponents):
             (self.upkeep.list_deferred_records(self.stores.state_lists), "waiting records"),
             (self.upkeep.list_deferred_work(self.stores.state_lists), "waiting work"),
             (self.upkeep.summarise_dwell_times(), "dwell times"),
+            (self.upkeep.write_deferred_search_rows(), "search rows"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)

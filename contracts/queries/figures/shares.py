@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection
 
 from comity._contracts.kernel.identifiers import MAX_MASS_G
 from comity._ledger.errors import Misuse
@@ -16,6 +16,6 @@ class ShareOutOfRange(Misuse):
     """A record's amount is too large for a total. The message never quotes the amount."""
 
 
-def check_share(amounts: Iterable[int]) -> None:
-    if not all(0 <= amount <= MAX_SHARE for amount in amounts):
+def check_share(amounts: Collection[int]) -> None:
+    if amounts and (min(amounts) < 0 or max(amounts) > MAX_SHARE):
         raise ShareOutOfRange(f"expected amounts from 0 to {MAX_SHARE:,} in a total: look for a mistyped number")

@@ -13,7 +13,11 @@ from comity._ledger.errors import Malformed, Misuse, UnknownDurableState
 from comity._ledger.store.interface import check_batch
 
 PREFIX = b"listed/"
+AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"
+ROWS_OF = PREFIX + b"k/"
+SHARES_OF = PREFIX + b"s/"
+TRADE = PREFIX + b"t/"
 NUL = b"\x00"
 
 

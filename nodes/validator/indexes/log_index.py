@@ -6,18 +6,17 @@ current records would forget an amended container.
 
 The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
 index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the
-validator runs. It answers no queries until it covers all entries. Only fragments may be written before their block:
-they can be hundreds of times its size, and find nothing without its other rows.
+validator runs. It answers no queries until it covers all entries.
 
 If a statement cannot be indexed, its record is set aside, and the record's later statements are tried as usual. The
 statement itself never changes, so only another release can index it. That release rebuilds the index.
 
-Only the executing thread may call `additions` and `catch_up`. Any thread may call the rest.
+Only the executing thread may call `additions`, `catch_up` and `write_deferred`. Any thread may call the rest.
 
     index/at                                                     -> version, how many entries are covered
     index/m/ kind NUL identifier NUL first entry of the subject, record key   -> the last entry that mentions it
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
-    index/s/ fragment NUL kind NUL identifier NUL                -> nothing, see `contracts.queries.search`
+    index/s/, index/t/                                           -> see `nodes.validator.indexes.fragment_index`
     index/a/                                                     -> see `nodes.validator.indexes.set_aside`
     index/p/, index/d/, index/h/, index/u/, index/f/             -> dwell times, see
     `nodes.validator.indexes.dwell_index`
@@ -53,29 +52,29 @@ from comity._contracts.queries.timelines import keeps_timelines
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
-from comity._ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState
+from comity._ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity._ledger.statement import Statement
-from comity._ledger.store.interface import Store, StoreUnavailable, check_batch, flush
+from comity._ledger.store.interface import Store, StoreUnavailable, check_batch, compact
 from comity._ledger.tlog.entry import parse_entry
 from comity._nodes.validator.execution.statement_results import read_results
 from comity._nodes.validator.indexes.dwell_index import DwellRange, dwell_writes, passages_in, timeline_dwell_writes
 from comity._nodes.validator.indexes.dwell_times import DwellTimes
+from comity._nodes.validator.indexes.fragment_index import FragmentIndex
 from comity._nodes.validator.indexes.set_aside import DWELL_TIMES, SEARCH, SetAsideRecords, Writes
+from comity._nodes.validator.indexes.slices import Slice, SlicedJob, deletions
+from comity._nodes.validator.machine.clock import Clock
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
-VERSION = 9
+VERSION = 10
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
-FRAGMENT = b"index/s/"
 SET_ASIDE = b"index/a/"
 MAX_AT_BYTES = 64
 NUMBER_BYTES = 8
 # How much is indexed or deleted in one step. Blocks are executed between steps.
 SLICE_ENTRIES = 256
-DELETE_KEYS = 2_000
-# With keys of the greatest length, this many take an eighth of a batch.
-PENDING_FRAGMENTS_MAX = 32_768
+DELETE_KEYS = 10_000
 PAUSE_S = 0.02
 RETRY_S = 1.0
 SUBJECT_CACHE_SIZE = 16_384
@@ -106,17 +105,15 @@ class LookupMatch:
 class LogIndex:
     """Finds records by the identifiers that their statements mention, and stores dwell times."""
 
-    def __init__(self, store: Store, chain: Chain) -> None:
+    def __init__(self, store: Store, chain: Chain, clock: Clock | None = None) -> None:
         self._store = store
         self._chain = chain
+        self._clock = clock
         self.dwell_times = DwellTimes(store, chain, MEASURED_MAX)
         # Cache of the first entry of active subjects: a look-up in the chain costs as much as executing a statement.
         self._first_entries: dict[str, int] = {}
-        # Texts whose fragments are known to be stored: a crossing mentions the same ones many times.
-        self._searchable: set[Mention] = set()
-        self._becoming_searchable: set[Mention] = set()
-        # The fragment rows of the write in progress that are not stored yet.
-        self._pending_fragments: Writes = {}
+        self._fragments = FragmentIndex(store)
+        self._clearing = SlicedJob()
         stored = store.get(AT)
         # None if the stored index is missing or of another version.
         self._covered = None if stored is None else _decode_at(stored)
@@ -127,6 +124,8 @@ class LogIndex:
         self._setting_aside: Writes = {}
         if self.set_aside.has_other_release():
             self._covered = None
+        if self._covered is not None:
+            self._fragments.load_deferred()
 
     @property
     def covered(self) -> int:
@@ -162,15 +161,13 @@ class LogIndex:
         if not self.complete:
             return {}
         first = self._chain.size
-        self._becoming_searchable = set()
-        self._pending_fragments = {}
+        self._fragments.begin()
 
         def state(key: str) -> bytes | None:
             return changes[key] if changes and key in changes else self._chain.state.get(key)
 
         writes: Writes = {}
         self._index_block(writes, state, self._chain.height + 1, first, statements, time_ms)
-        writes.update(self._pending_fragments)
         writes[AT] = _encode_at(first + len(statements) + 1)
         return writes
 
@@ -178,25 +175,30 @@ class LogIndex:
         """Record that a block of `count` statements has been written with its additions."""
         if self._covered == self._chain.size - count - 1:
             self.set_aside.written(self._setting_aside)
+            self._fragments.written()
             self._covered = self._chain.size
-            if len(self._searchable) >= SUBJECT_CACHE_SIZE:
-                self._searchable.clear()
-            self._searchable |= self._becoming_searchable
+
+    def write_deferred(self) -> bool:
+        """Write a slice of the search rows that blocks had no room for. Return False if there are none."""
+        return self._fragments.write_deferred(Slice(self._clock))
 
     def catch_up(self) -> bool:
         """Index the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._covered is None:
-            return self._delete_some()
+            self._clearing.advance(self._clear)
+            return True
+        if self.write_deferred():
+            return True
         chain, at = self._chain, self._covered
-        self._becoming_searchable = set()
-        self._pending_fragments = {}
+        self._fragments.begin()
         if at >= chain.size:
             return False
         if (gap := chain._gap) is not None:
             raise OldEntriesMissing(gap)
         # Index complete blocks: a statement's time is in the block record that follows it.
         record = chain.block_of(at)
-        writes: Writes = {}
+        part = Slice(self._clock)
+        writes = part.writes
         while True:
             statements = []
             for raw in chain.entries(record.first, record.first + record.count):
@@ -209,36 +211,32 @@ class LogIndex:
                 statements.append(entry)
             self._index_block(writes, chain.state.get, record.height, record.first, statements, record.time_ms)
             after = record.first + record.count + 1
-            if after >= chain.size or after - at >= SLICE_ENTRIES:
+            if after >= chain.size or after - at >= SLICE_ENTRIES or part.is_full():
                 break
             record = chain.block_of(after)
-        writes.update(self._pending_fragments)
         writes[AT] = _encode_at(after)
         # Synced: otherwise a later block could persist the index position while these rows are lost.
         self._store.write(writes, sync=True)
         self.set_aside.written(writes)
+        self._fragments.written()
         self._covered = after
         return after < chain.size
 
-    def _delete_some(self) -> bool:
-        # The position goes first. Without it, a restart halfway through continues to delete.
-        batch: Writes = {AT: None}
-        for key, _ in self._store.iterate(PREFIX, PREFIX + b"\xff"):
-            batch[key] = None
-            if len(batch) >= DELETE_KEYS:
-                break
-        all_gone = len(batch) < DELETE_KEYS
-        if all_gone:
-            batch[AT] = _encode_at(1)
-        # Synced for the same reason: rows of another version must not reappear among the new ones.
-        self._store.write(batch, sync=True)
-        self.set_aside.written(batch)
-        if all_gone:
-            self._covered = 1
-            if len(batch) > 1:
-                # Otherwise each passage look-up scans the deleted rows until LevelDB compacts them.
-                flush(self._store)
-        return True
+    def _clear(self) -> Iterator[None]:
+        """Delete the stored index, and yield after each slice."""
+        has_deleted = False
+        for batch in deletions(self._store, PREFIX, DELETE_KEYS):
+            # The position goes first. Without it, a restart halfway through continues to delete.
+            batch[AT] = None
+            # Synced for the same reason: rows of another version must not reappear among the new ones.
+            self._store.write(batch, sync=True)
+            self.set_aside.written(batch)
+            has_deleted = True
+            yield
+        if has_deleted:
+            yield from compact(self._store, PREFIX, PREFIX + b"\xff")
+        self._store.write(self.beginning(), sync=True)
+        self.begun()
 
     def _index_block(
         self,
@@ -249,7 +247,7 @@ class LogIndex:
         statements: Sequence[Statement],
         time_ms: int,
     ) -> None:
-        """Add a block's rows, except fragments, to `writes`. A statement's rows in a part are all added, or none."""
+        """Add a block's rows to `writes`. A statement's rows in a part are all added, or none."""
 
         def get(key: bytes) -> bytes | None:
             return writes[key] if key in writes else self._store.get(key)
@@ -273,32 +271,22 @@ class LogIndex:
                     writes.update(dwell_writes(get, index, [statement], time_ms))
             except Exception as error:
                 self._setting_aside |= self.set_aside.add(_record_key(statement), DWELL_TIMES, error)
-            if len(self._pending_fragments) > PENDING_FRAGMENTS_MAX:
-                self._store.write(self._pending_fragments, sync=True)
-                self._pending_fragments = {}
         writes.update(self._setting_aside)
 
     def _mention_rows(
         self, statement: Statement, index: int, terms: Collection[Mention], begun: Mapping[str, int]
     ) -> Writes:
-        """Return the rows by which these terms find a statement's record, and add their fragments to those pending."""
+        """Return the rows by which these terms, and fragments of them, find a statement's record."""
         if not terms:
             return {}
         since = self._first_entry(statement.sub, begun)
         key = _record_key(statement)
         rows: Writes = {}
-        new_terms = [term for term in terms if term[0] != BATCH and term not in self._searchable]
         for kind, text in terms:
             at = index if kind == BATCH else since
             rows[_mention_key(kind, text, at, key)] = index.to_bytes(NUMBER_BYTES, "big")
-        fragments: Writes = {}
-        for kind, text in new_terms:
-            for fragment in search.fragments(kind, text):
-                fragments[FRAGMENT + search.fragment_key(fragment, kind, text)] = b""
-        check_batch(rows | fragments)
-        self._pending_fragments.update(fragments)
-        self._becoming_searchable.update(new_terms)
-        return rows
+        check_batch(rows)
+        return rows | self._fragments.rows(terms)
 
     def _first_entry(self, sub: str, begun: Mapping[str, int]) -> int:
         """Return the first entry about a subject. `begun` has the current block's, which the chain has not indexed
@@ -342,19 +330,11 @@ class LogIndex:
         return found[:limit], len(found) > limit
 
     def _containing(self, query: str, after: bytes) -> Iterator[LookupMatch]:
-        prefix = FRAGMENT + query[: search.FRAGMENT_CHARS].encode()
-        start, resume = prefix, b""
-        if after:
-            fragment, kind, text, resume = search.split_position(after)
-            start = FRAGMENT + search.fragment_key(fragment, kind, text)
-        for scanned, (key, _) in enumerate(self._store.iterate(start, prefix + b"\xff")):
-            if scanned == MAX_NAMES_SCANNED:
-                raise Misuse(f"q: over {MAX_NAMES_SCANNED} names begin like this text: search for another part of it")
-            head = key[len(FRAGMENT) :]
-            fragment, kind, text, _ = search.split_position(head)
-            if search.matching_fragment(query, kind, text) == fragment:
-                for match in self._mentioning(kind, text, resume if key == start else b"", True):
-                    yield replace(match, position=head + match.position)
+        resume = search.split_position(after)[3] if after else b""
+        start = after.removesuffix(resume)
+        for key, term in self._fragments.matches(query, start, MAX_NAMES_SCANNED):
+            for match in self._mentioning(*term, resume if key == start else b"", True):
+                yield replace(match, position=key + match.position)
 
     def _mentioning(self, kind: str, text: str, after: bytes, newest_first: bool) -> Iterator[LookupMatch]:
         start = _identifier_prefix(kind, text)

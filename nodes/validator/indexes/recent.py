@@ -1,6 +1,7 @@
 """Answers about today's crossings while old entries are missing, or the look-up index is being built.
 
-They need only the state and the recent entries, so their cost does not grow with the history.
+They need only the state and the recent entries, so their cost does not grow with the history. As in any index,
+an error sets one record aside, and every answer names it.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from heapq import nlargest
 
 from comity._contracts.catalogue import read_record
 from comity._contracts.escort.record import container_key, decode_movement, movement_key, seal_key, vehicle_key
+from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.lists import OPEN, phase_of
 from comity._contracts.queries.mentions import BATCH, Mention, mentions
@@ -17,8 +19,10 @@ from comity._contracts.queries.work import LISTINGS
 from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
 from comity._ledger.merkle import TILE_WIDTH
-from comity._ledger.statement import STATEMENT_START, parse_statement, parse_statement_header
+from comity._ledger.statement import STATEMENT_START, Statement, parse_statement, parse_statement_header
+from comity._ledger.store.interface import MemoryStore
 from comity._nodes.validator.indexes.log_index import NUMBER_BYTES, LookupMatch
+from comity._nodes.validator.indexes.set_aside import SEARCH, SetAsideRecords
 
 _STATE_KEYS = {"vehicle": vehicle_key, "container": container_key, "seal": seal_key}
 _MOST_FOUND = 50
@@ -44,7 +48,14 @@ def history_start(chain: Chain, subject: str) -> int:
 def _creation_times(chain: Chain, subject: str) -> Iterator[int]:
     for name, listing in LISTINGS.items():
         if (raw := chain.state.get(f"{name}/{subject}")) is not None:
-            yield listing.summary(read_record(name, raw)[1]).began_ms or 0
+            try:
+                began_ms = listing.summary(read_record(name, raw)[1]).began_ms
+            except Exception as error:
+                if is_machine_error(error):
+                    raise
+                # The time only shortens a search, which then covers the whole history.
+                began_ms = None
+            yield began_ms or 0
 
 
 class RecentMovements:
@@ -59,6 +70,7 @@ class RecentMovements:
         # By identifier and MRN: the last entry that names both.
         self._named: dict[Mention, dict[str, int]] = {}
         self._maybe_open: set[str] = set()
+        self.set_aside = SetAsideRecords(MemoryStore(), b"")
 
     def find(self, kind: str, text: str) -> list[LookupMatch]:
         """Return the newest first. The number of an entry that is not at hand is 0.
@@ -78,7 +90,15 @@ class RecentMovements:
 
     def _is_open(self, mrn: str) -> bool:
         raw = self._chain.state.get(movement_key(mrn))
-        return raw is not None and phase_of(decode_movement(raw).state) == OPEN
+        try:
+            return raw is not None and phase_of(decode_movement(raw).state) == OPEN
+        except Exception as error:
+            self._set_aside(mrn, error)
+            # A lane must not take its truck for a free one.
+            return True
+
+    def _set_aside(self, mrn: str, error: Exception) -> None:
+        self.set_aside.written(self.set_aside.add(movement_key(mrn), SEARCH, error))
 
     def _scan(self) -> None:
         size = self._chain.size
@@ -87,12 +107,17 @@ class RecentMovements:
             # Most statements are positions, which name nothing. The header is much cheaper to parse than the whole.
             kind = parse_statement_header(raw)[1] if raw.startswith(STATEMENT_START) else ""
             if kind.startswith("escort.") and kind != "escort.position":
-                statement = parse_statement(raw)
-                self._maybe_open.add(statement.sub)
-                for mention in mentions(kind, statement.sub, statement.payload):
-                    if mention[0] != BATCH:
-                        self._named.setdefault(mention, {})[statement.sub] = index
+                self._add(parse_statement(raw), index)
         self._scanned = size
+
+    def _add(self, statement: Statement, index: int) -> None:
+        self._maybe_open.add(statement.sub)
+        try:
+            for mention in mentions(statement.kind, statement.sub, statement.payload):
+                if mention[0] != BATCH:
+                    self._named.setdefault(mention, {})[statement.sub] = index
+        except Exception as error:
+            self._set_aside(statement.sub, error)
 
     def _match(self, mrn: str, last: int) -> LookupMatch:
         try:

@@ -10,6 +10,7 @@ Guarantees:
 - The time to read a page does not depend on the total number of records.
 - A block only marks the keys that it changes as deferred. They are listed between blocks, a slice at a time, with the
   records that depend on them. No page is returned while a deferred key could change it.
+- A slice is bounded in records, bytes and time. It lists at least one record, and defers those that it has no room for.
 - A reader of the work list waits only for that list. The keys stay deferred for the other lists and the totals, which
   cost more and are read less often. Only memory knows of this head start: after a restart, it is made again.
 - Lists that are missing, incomplete or of another version are rebuilt between blocks, and cannot be read until then.
@@ -24,20 +25,18 @@ Only the executing thread may call `additions`, `catch_up`, `list_waiting` and `
     listed/d/ state key NUL record key                     -> nothing: the record's rows depend on this key
     listed/c/ state key                                    -> nothing: its rows, and those that depend on it, are stale
     listed/a/                                              -> see `nodes.validator.indexes.set_aside`
-    listed/s/ record key                                   -> what this record adds to the totals
-    listed/t/ kind NUL rest of the group                   -> the sums (`contracts.queries.figures.totals`)
+    listed/s/, listed/t/                                   -> see `nodes.validator.indexes.running_totals`
 """
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict
+from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from heapq import merge
 from itertools import chain as chained
 from itertools import groupby, islice
-from operator import itemgetter
 from typing import Any, NamedTuple
 
 from comity._contracts.catalogue import read_record
@@ -65,27 +64,42 @@ from comity._contracts.queries.work import LISTINGS, TrackedState
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Malformed, Misuse
-from comity._ledger.store.interface import Store, check_batch
-from comity._nodes.validator.indexes.list_encoding import NUL, PREFIX, ROW, decode_stored, group_key, row_keys, share_of
+from comity._ledger.store.interface import Store
+from comity._nodes.validator.indexes.expiring_documents import expiring_totals
+from comity._nodes.validator.indexes.list_clearing import clear_lists
+from comity._nodes.validator.indexes.list_encoding import (
+    AT,
+    NUL,
+    PREFIX,
+    ROW,
+    ROWS_OF,
+    TRADE,
+    decode_stored,
+    group_key,
+    row_keys,
+)
 from comity._nodes.validator.indexes.log_index import IndexIncomplete
 from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.running_totals import read_last_totals, read_totals, replace_share
 from comity._nodes.validator.indexes.set_aside import LISTS, TOTALS, PartsByRecord, SetAsideRecords, Writes
+from comity._nodes.validator.indexes.slices import Slice, SlicedJob
+from comity._nodes.validator.machine.clock import Clock
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 17
-AT = PREFIX + b"at"
-ROWS_OF = PREFIX + b"k/"
+VERSION = 18
 DEPENDENCY = PREFIX + b"d/"
 # Earlier releases use `w/`, and would fail on a key there that is not a listed record.
 WAITING = PREFIX + b"c/"
 SET_ASIDE = PREFIX + b"a/"
-SHARES_OF = PREFIX + b"s/"
-TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
 # Around the ranks of the work list. A gateway continues the list with positions that begin with 0xfe.
 _FIRST_RANK = bytes(NUMBER_BYTES)
 _LAST_RANK = b"\xfd" * NUMBER_BYTES
 _MOVEMENT = "escort/"
+_DOCUMENT = "document/"
+_WITH_TOTALS = (DECLARED, _MOVEMENT, _DOCUMENT)
+# It sorts after every record key.
+_AFTER_ALL_DEPENDENTS = "\U0010ffff"
 LISTED_PREFIXES = tuple(sorted(f"{name}/" for name in LISTINGS))
 SLICE_RECORDS = 200
 # Limits deferred keys, because the first reader waits until all of them are listed.
@@ -126,10 +140,15 @@ class RecordsDeferred(IndexIncomplete):
 class StateLists:
     """Maintains the lists of state records and the running totals, and reads pages from them."""
 
-    def __init__(self, store: Store, chain: Chain, records: RecordIndex) -> None:
+    def __init__(self, store: Store, chain: Chain, records: RecordIndex, clock: Clock | None = None) -> None:
         self._store = store
         self._chain = chain
         self._records = records
+        self._clock = clock
+        stored = store.get(AT)
+        position = (-1, "") if stored is None else _decode_at(stored)
+        # Until the lists of another version are gone, nothing is listed or deferred. The rebuild then reads everything.
+        self._clearing = SlicedJob() if position is None else None
         self._rows: dict[str, _Listed] = {}
         self._changed: dict[str, _Listed] = {}
         self._declarants: dict[str, str] = {}
@@ -142,6 +161,8 @@ class StateLists:
         )
         self.set_aside = SetAsideRecords(store, SET_ASIDE)
         self._waiting.update(dict.fromkeys(self.set_aside.parts))
+        if self._clearing is not None:
+            self._waiting.clear()
         # Those that the work list still lacks, each with the last of its dependents that is listed again.
         self._waiting_work = dict.fromkeys(self._waiting, "")
         # The first segments of the keys that some record's rows depend on. Any other key affects only its own rows.
@@ -150,8 +171,7 @@ class StateLists:
         self._deferring: Mapping[str, bytes | None] = {}
         # A cache of state values. It holds only keys whose changes are deferred, so `added` keeps it current.
         self._values: dict[str, bytes | None] = {}
-        stored = store.get(AT)
-        size, after = (-1, "") if stored is None else _decode_at(stored)
+        size, after = position or (-1, "")
         # If blocks were executed without updating the lists, any record may have changed.
         self._after = after if chain.initialised and size == chain.size else ""
         # How many records the rebuild has to list, and the last one counted; None once all are counted.
@@ -180,6 +200,8 @@ class StateLists:
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """Return the writes to store with the next block, which extends the log to `size`."""
+        if self._clearing is not None:
+            return {}
         self._deferring = {key: value for key, value in changes.items() if self._affects_lists(key)}
         marks = {WAITING + key.encode(): b"" for key in self._deferring}
         return {AT: _encode_at(size, self._after), **marks}
@@ -234,12 +256,19 @@ class StateLists:
             if not room:
                 break
         unmarked = [] if only_work else finished
-        self._list(list(records), {WAITING + key.encode(): None for key in unmarked}, only_work=only_work)
+        left_over = self._list(list(records), {WAITING + key.encode(): None for key in unmarked}, only_work=only_work)
         self._waiting_work.update(unfinished)
         for key in finished:
             self._waiting_work.pop(key, None)
         for key in unmarked:
             del self._waiting[key]
+        self._defer(left_over)
+
+    def _defer(self, keys: Iterable[str]) -> None:
+        """Defer the records that a slice had no room for. Their dependents have had their turn."""
+        for key in keys:
+            self._waiting[key] = None
+            self._waiting_work.setdefault(key, _AFTER_ALL_DEPENDENTS)
 
     def _dependents(self, key: str, after: str) -> Iterator[str]:
         """Yield the records whose rows depend on a key, in order, starting after `after`."""
@@ -249,19 +278,23 @@ class StateLists:
             for row, _ in self._store.iterate(prefix + after.encode() + NUL, prefix + b"\xff"):
                 yield row[len(prefix) :].decode()
 
-    def _list(self, keys: Sequence[str], writes: dict[bytes, bytes | None], *, only_work: bool = False) -> None:
-        """List each record once, and store the rows together with `writes`."""
-        self._changed, self._carried = {}, {}
+    def _list(self, keys: Sequence[str], marks: Writes, *, only_work: bool = False) -> list[str]:
+        """List each record once, and store the rows together with `marks`. Return those that the caller must defer."""
+        self._changed = {}
+        self._carried = {}
+        part = Slice(self._clock)
         read = cache(self._value)  # most records depend on the same few keys
-        for key in keys:
-            if not key.startswith(DECLARED):
-                self._put(writes, key, read, only_work)
-        # Declarations come last, because their posts follow from the movements.
-        for key in dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried]):
-            self._put(writes, key, read, only_work)
+        unlisted = self._declarations_last(keys)
+        for key in unlisted:
+            self._put(part.writes, key, read, only_work)
+            if part.is_full():
+                break
+        left_over = list(unlisted)
         # The other lists will not see these declarations' posts change, so they must be told.
         deferred = dict.fromkeys(self._carried if only_work else ())
-        writes.update({WAITING + key.encode(): b"" for key in deferred})
+        writes = part.writes
+        writes.update(marks)
+        writes.update({WAITING + key.encode(): b"" for key in (*deferred, *left_over)})
         if writes:
             # Synced: later writes are differences from these rows, and could otherwise outlive them.
             self._store.write(writes, sync=True)
@@ -270,6 +303,12 @@ class StateLists:
         if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
         self._rows.update(self._changed)
+        return left_over
+
+    def _declarations_last(self, keys: Sequence[str]) -> Iterator[str]:
+        """Yield the other records, and then the declarations, including those whose posts have changed meanwhile."""
+        yield from (key for key in keys if not key.startswith(DECLARED))
+        yield from dict.fromkeys([*(key for key in keys if key.startswith(DECLARED)), *self._carried])
 
     def _value(self, key: str) -> bytes | None:
         if key in self._values:
@@ -292,6 +331,9 @@ class StateLists:
             self._replace_rows(writes, key, _Listed(None, (), False, []), state)
             return
         inputs = None if key.startswith(DECLARED) else _inputs_if_known(record)
+        size_bytes = len(raw or b"")
+        if inputs is not None and key.startswith(_DOCUMENT):
+            inputs = (inputs, size_bytes)  # its size is its share of a total
         is_unchanged = known is not None and inputs is not None and known.inputs == inputs
         if known is not None and is_unchanged and (only_work or not known.only_work) and not is_set_aside:
             return
@@ -306,7 +348,7 @@ class StateLists:
                 self._replace_rows(writes, key, listed._replace(inputs=inputs), state)
                 return
         # A record that has failed is always listed in full, which shows whether its rows or its totals are at fault.
-        carried = self._put_totals(writes, key, record, posts, onward)
+        carried = self._put_totals(writes, key, record, size_bytes, posts, onward)
         rows = self._derive_rows(writes, key, record, posts, onward, state)
         self._replace_rows(writes, key, _Listed(inputs, rows, False, carried), state)
 
@@ -321,11 +363,13 @@ class StateLists:
         kept = [row for row in self._present_rows(key) if not row.startswith(_OF_WORK)]
         return _Listed(None, (*kept, *current), True, carried)
 
-    def _put_totals(self, writes: Writes, key: str, record: Any, posts: list[str], onward: OnwardLoads) -> list[Total]:
+    def _put_totals(
+        self, writes: Writes, key: str, record: Any, size_bytes: int, posts: list[str], onward: OnwardLoads
+    ) -> list[Total]:
         """Replace what a record adds to the totals, or set it aside. Return what it adds to `carried`."""
         try:
-            added = list(totals.totals_of(record, posts, onward))
-            if key.startswith((DECLARED, _MOVEMENT)):
+            added = [*totals.totals_of(record, posts, onward), *expiring_totals(record, size_bytes)]
+            if key.startswith(_WITH_TOTALS):
                 self._add_up(writes, key, added)
         except Exception as error:
             writes.update(self.set_aside.add(key, TOTALS, error))
@@ -367,36 +411,15 @@ class StateLists:
         self._changed[key] = listed._replace(rows=after)
         if after == before:
             return
-        for row in set(before).symmetric_difference(after):
-            writes[row] = b"" if row in after else None
+        # The rows stay in the order of their keys, in which LevelDB inserts them fastest.
+        kept = set(before).intersection(after)
+        writes.update({row: None for row in before if row not in kept})
+        writes.update({row: b"" for row in after if row not in kept})
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
     def _add_up(self, writes: Writes, key: str, added: Iterable[Total], prefix: bytes = b"") -> None:
         """Replace a record's old contribution to the totals whose groups begin with `prefix`: wholly, or not at all."""
-        place = SHARES_OF + key.encode()
-        stored = self._store.get(place)
-        before: list[Any] = [] if stored is None else decode_stored(stored)
-        after: list[Any] = [share_of(each) for each in added]
-        after += (each for each in before if not each[0].startswith(prefix))
-        after.sort()
-        if after == before:
-            return
-        own: Writes = {}
-        changes = Counter(map(tuple, after))
-        changes.subtract(map(tuple, before))
-        # Subtract first, so that no sum is ever larger than its result.
-        for (group, *amounts), times in sorted(changes.items(), key=itemgetter(1)):
-            if not times:
-                continue
-            row = TRADE + group
-            found = own[row] if row in own else writes[row] if row in writes else self._store.get(row)
-            sums: Any = [0] * len(amounts) if found is None else decode_stored(found)
-            sums = [old + times * new for old, new in zip(sums, amounts, strict=True)]
-            own[row] = cbor.encode(sums) if any(sums) else None
-        check_batch(own)
-        writes[place] = cbor.encode(after) if after else None
-        writes.update(own)
-        for row in own:
+        for row in replace_share(self._store, writes, key, added, prefix):
             if row.startswith(TRADE + _CARRIED):
                 self._carried.setdefault(DECLARED + row.split(NUL)[1].decode(), set()).add(row)
 
@@ -433,14 +456,22 @@ class StateLists:
         """List the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._after is None:
             return False
+        if self._clearing is not None:
+            self._clearing.advance(self._clear)
+            return True
         if self._counted_to is not None:
             counted, self._counted_to = self._names(self._counted_to, _COUNTED_PER_LISTED * SLICE_RECORDS)
             self._to_list += len(counted)
         keys, last = self._names(self._after, SLICE_RECORDS)
-        self._list(keys, {AT: _encode_at(self._chain.size, last)})
+        self._defer(self._list(keys, {AT: _encode_at(self._chain.size, last)}))
         self._done += len(keys)
         self._after = last
         return last is not None
+
+    def _clear(self) -> Iterator[None]:
+        yield from clear_lists(self._store, self._clock)
+        self.set_aside = SetAsideRecords(self._store, SET_ASIDE)
+        self._clearing = None
 
     def _names(self, after: str, most: int) -> tuple[list[str], str | None]:
         """Return the next listed records, and where to continue; None at the end."""
@@ -520,7 +551,7 @@ class StateLists:
         """Return the bilateral trade of these months (as `2026-12`). Raises IndexIncomplete."""
         self._begin_read()
         prefix = (totals.TRADE, "", BILATERAL)
-        found = self._totals(group_key((*prefix, first_month)), group_key((*prefix, last_month)))
+        found = read_totals(self._store, group_key((*prefix, first_month)), group_key((*prefix, last_month)))
         return [TradeTotal._make((*group[3:], *amounts[:4])) for group, amounts in found if amounts[0]]
 
     def totals(
@@ -533,20 +564,9 @@ class StateLists:
         """
         self._begin_read()
         limit = min(limit or _PAGE_MAX_TOTALS, _PAGE_MAX_TOTALS)
-        read = self._last_totals if only_last else self._totals
-        found = list(islice(read(group_key(first), group_key(last)), limit + 1))
+        read = read_last_totals if only_last else read_totals
+        found = list(islice(read(self._store, group_key(first), group_key(last)), limit + 1))
         return found[:limit], found[limit].group if len(found) > limit else ()
-
-    def _totals(self, first: bytes, last: bytes, *, reverse: bool = False) -> Iterator[Total]:
-        for key, value in self._store.iterate(TRADE + first, TRADE + last + b"\x01", reverse=reverse):
-            amounts = decode_stored(value)
-            yield Total(tuple(key[len(TRADE) :].decode().split("\x00")), tuple(amounts))
-
-    def _last_totals(self, first: bytes, last: bytes) -> Iterator[Total]:
-        while (found := next(self._totals(first, last), None)) is not None:
-            shared = group_key(found.group[:2])
-            yield next(self._totals(shared, shared, reverse=True), found)
-            first = shared + b"\x01"
 
     def _begin_read(self, *, only_work: bool = False) -> None:
         """Raise IndexIncomplete unless the lists match the state."""
@@ -625,9 +645,10 @@ def _encode_at(size: int, after: str | None) -> bytes:
     return cbor.encode([VERSION, size, after])
 
 
-def _decode_at(stored: bytes) -> tuple[int, str | None]:
+def _decode_at(stored: bytes) -> tuple[int, str | None] | None:
+    """Return the size of the log and the last listed record, or None if the lists have another version."""
     try:
         value: Any = cbor.decode(stored, max_bytes=1024)
     except Malformed:
-        return -1, ""
-    return (value[1], value[2]) if isinstance(value, list) and len(value) == 3 and value[0] == VERSION else (-1, "")
+        return None
+    return (value[1], value[2]) if isinstance(value, list) and len(value) == 3 and value[0] == VERSION else None

@@ -121,6 +121,14 @@ class IndexUpkeep:
 
     async def summarise_dwell_times(self) -> None:
         """Summarise the dwell times of finished hours, between blocks."""
+        await self._repeat(self._log_index.dwell_times.summarise)
+
+    async def write_deferred_search_rows(self) -> None:
+        """Write the search rows that blocks had no room for, between blocks."""
+        await self._repeat(self._log_index.write_deferred)
+
+    async def _repeat(self, work: Callable[[], bool]) -> None:
+        """Do work that no reader waits for: slice after slice while there is some, and then at long intervals."""
         more = False
         while True:
             await asyncio.sleep(PAUSE_S if more else _SUMMARY_INTERVAL_S)
@@ -128,8 +136,7 @@ class IndexUpkeep:
             if self._log_index.complete and not self._applying.is_catching_up():
                 with contextlib.suppress(StoreUnavailable):
                     async with self._applying.executing:
-                        summarise = self._log_index.dwell_times.summarise
-                        more = await self._applying.in_thread(summarise)
+                        more = await self._applying.in_thread(work)
 
     async def list_waiting(self) -> None:
         """Ask `list_deferred_records` to list the deferred records, and wait until it has tried."""

@@ -22,6 +22,7 @@ from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import StateLists
+from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.membership.roster import Roster
@@ -90,8 +91,13 @@ class Stores:
         self.order.check()
 
 
-def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environment: _StorageEnvironment) -> Stores:
-    """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
+def open_stores(
+    config: ValidatorConfig, identity: ValidatorIdentity, environment: _StorageEnvironment, clock: Clock | None = None
+) -> Stores:
+    """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError.
+
+    `clock` limits how long the indexes work between two blocks.
+    """
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / ROLLBACK_MARKER):
         raise UnknownDurableState(
@@ -125,8 +131,8 @@ def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environmen
             raise _missing_store_error(config, "ledger")
         roster = Roster(identity.genesis, order_store)
         records = RecordIndex(ledger)
-        lists = StateLists(ledger, chain, records)
-        stores = Stores(ledger, records, LogIndex(ledger, chain), chain, order, roster, lists)
+        lists = StateLists(ledger, chain, records, clock)
+        stores = Stores(ledger, records, LogIndex(ledger, chain, clock), chain, order, roster, lists)
         _initialise_and_check(config, identity, stores)
     except BaseException:
         for store in opened:

@@ -288,13 +288,14 @@ def test_nothing_of_an_index_of_another_version_comes_back_with_a_power_cut(monk
     assert Ledger(store.synced).rows() == live
 
 
-def test_the_deleted_rows_of_another_version_are_flushed_before_the_rebuild() -> None:
-    ledger, rows_at_flush = Ledger(), []
+def test_the_deleted_rows_of_another_version_are_compacted_before_the_rebuild() -> None:
+    ledger = Ledger()
+    rows_at_compaction = []
     a_crossing(ledger)
     ledger.store.write({AT: b"of another version"})
-    ledger.store.flush = lambda: rows_at_flush.append(list(ledger.rows()))
+    ledger.store.compact = lambda *_: [rows_at_compaction.append(ledger.rows())]
     Ledger(ledger.store).made_again()
-    assert rows_at_flush == [[AT]]
+    assert rows_at_compaction == [{}]
 
 
 def test_blocks_executed_during_a_rebuild_are_indexed_in_turn(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,11 +2,14 @@
 
 import random
 
+import pytest
+
 from comity._contracts.execute import execute_block
 from comity._contracts.queries.search import TEXT, fold
 from comity._ledger.statement import sign_statement
 from comity._ledger.store import interface
-from comity._nodes.validator.indexes import log_index
+from comity._nodes.validator.indexes import fragment_index, log_index, slices
+from comity._nodes.validator.intake.statement_cost import search_bytes
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import AGRO
 from tests.contracts.today import NEWEST_ESCORT
@@ -43,25 +46,83 @@ def lodge_in_one_block(border, names):
 
     execution, _, _ = execute_block(border.state, border.now_ms, border.height, execute_all)
     border._append(execution, statements)
+    return statements
 
 
-def test_a_block_whose_search_rows_exceed_a_batch_is_written_searched_and_indexed_again(monkeypatch):
+NAMES = [long_name(seed) for seed in range(12)]
+
+
+def pages_of_one(index, text):
+    found = []
+    more = True
+    while more:
+        page, more = index.find(TEXT, fold(text), limit=1, after=found[-1].position if found else b"")
+        found += page
+    return found
+
+
+def answers(index):
+    return [pages_of_one(index, text) for text in (EXPANDING, NAMES[0][-20:], NAMES[-1][-20:], NAMES[5])]
+
+
+def rows(border):
+    return dict(border.store.iterate(log_index.PREFIX, log_index.PREFIX + b"\xff"))
+
+
+@pytest.fixture(scope="module")
+def undeferred():
+    """The rows of these names take about 700 kB, which one block writes."""
     border = ChainedBorder(NEWEST_ESCORT)
-    names = [long_name(seed) for seed in range(12)]
-    # The rows of these names take about 700 kB.
-    monkeypatch.setattr(interface, "MAX_BATCH_BYTES", 256 * 1024)
-    monkeypatch.setattr(log_index, "PENDING_FRAGMENTS_MAX", 256)
-    lodge_in_one_block(border, names)
-    border.store.write({log_index.AT: None})
-    monkeypatch.setattr(log_index, "DELETE_KEYS", 256)
+    lodge_in_one_block(border, NAMES)
+    assert not border.index.write_deferred()
+    assert [len(each) for each in answers(border.index)] == [12, 1, 1, 1]
+    return border
 
-    def found_by_name(index):
-        return [[each.key for each in index.find(TEXT, fold(name[-20:]), limit=5)[0]] for name in names]
 
-    declarations = [[f"declaration/{c.make_ucr(serial)}"] for serial in range(1, 13)]
-    assert found_by_name(border.index) == declarations
-    rebuilt = log_index.LogIndex(border.store, border.chain)
-    while rebuilt.catch_up():
+@pytest.fixture
+def deferring(undeferred, monkeypatch):
+    monkeypatch.setattr(fragment_index, "IMMEDIATE_BYTES", 100_000)
+    monkeypatch.setattr(slices, "SLICE_BYTES", 100_000)
+    border = ChainedBorder(NEWEST_ESCORT)
+    write = border.store.write
+
+    def bounded_write(batch, sync=True):
+        assert interface.batch_bytes({key: value for key, value in batch.items() if value is not None}) < 300_000
+        write(batch, sync)
+
+    border.store.write = bounded_write
+    lodge_in_one_block(border, NAMES)
+    return border
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_search_gives_the_same_pages_however_many_rows_are_deferred(undeferred, deferring, restarts):
+    expected = answers(undeferred.index)
+    index = deferring.index
+    assert rows(deferring) != rows(undeferred)
+    assert answers(index) == expected
+    while index.write_deferred():
+        if restarts:
+            index = log_index.LogIndex(deferring.store, deferring.chain)
+        assert answers(index) == expected
+    assert rows(deferring) == rows(undeferred)
+
+
+def test_a_rebuild_writes_the_rows_of_one_block_in_slices(undeferred, deferring):
+    deferring.store.write({log_index.AT: None})
+    rebuilt = log_index.LogIndex(deferring.store, deferring.chain)
+    while rebuilt.catch_up() or rebuilt.write_deferred():
         pass
-    assert found_by_name(rebuilt) == declarations
-    assert not rebuilt.set_aside.parts
+    assert rows(deferring) == rows(undeferred)
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["Wheat", "a " * 32, "冷冻去骨牛肉", "Пшеница мягкая", NAMES[0], "\ufdfa" * 64, "\U00020000 " * 32],
+    ids=range(7),
+)
+def test_a_budget_is_charged_for_no_fewer_search_rows_than_are_written(name):
+    border = ChainedBorder(NEWEST_ESCORT)
+    before_bytes = interface.batch_bytes(rows(border))
+    (statement,) = lodge_in_one_block(border, [name])
+    assert 0 < interface.batch_bytes(rows(border)) - before_bytes <= search_bytes(statement)

@@ -15,7 +15,7 @@ from comity._contracts.queries.mentions import BATCH
 from comity._contracts.queries.work import LISTINGS
 from comity._ledger.errors import Misuse, UnknownDurableState
 from comity._ledger.store.interface import StoreUnavailable
-from comity._nodes.validator.indexes import dwell_index, log_index, set_aside, state_lists
+from comity._nodes.validator.indexes import dwell_index, list_encoding, log_index, recent, set_aside, state_lists
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.intake import service
@@ -293,7 +293,7 @@ def test_an_error_of_the_machine_is_never_contained(border, part, error, monkeyp
 
 
 def test_a_stored_row_that_cannot_be_read_is_damage(border):
-    border.store.write({state_lists.SHARES_OF + DECLARATION.encode(): b"\x82"})
+    border.store.write({list_encoding.SHARES_OF + DECLARATION.encode(): b"\x82"})
     with pytest.raises(UnknownDurableState):
         play(border, lot.declare_import("30000"))
 
@@ -339,3 +339,18 @@ def test_a_truck_whose_onward_load_cannot_be_stored_is_set_aside(border, monkeyp
     with expected(Misuse):
         play(border, *lot.TO_THE_FAR_GATE)
     assert border.lists.set_aside.parts == {MOVEMENT: ("totals",)}
+
+
+@pytest.mark.parametrize("function", ["mentions", "decode_movement"])
+def test_the_look_up_of_a_rebuild_names_a_trip_that_fails_and_keeps_it_among_the_open_ones(monkeypatch, function):
+    border = ChainedBorder(NEWEST_ESCORT)
+    odd = border.trip(border.declare(), None, vehicle="KZ/111AAA02")
+    other = border.trip(border.declare(), None, vehicle="KZ/222BBB02")
+    for mrn in (odd, other):
+        border.on(mrn, "planned")
+    plant(monkeypatch, recent, function, lambda *arguments: odd in repr(arguments))
+    index = recent.RecentMovements(border.chain)
+    with expected(PlantedError):
+        assert [each.key for each in index.find("vehicle", "KZ/222BBB02")] == [f"escort/{other}"]
+        assert [each.key for each in index.find("mrn", "")] == [f"escort/{odd}", f"escort/{other}"]
+    assert index.set_aside.parts == {f"escort/{odd}": ("search",)}
