@@ -17,7 +17,7 @@ from comity._ledger.errors import Malformed
 from comity._nodes.config import ValidatorConfig
 from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.execution.apply_loop import ApplyLoop
-from comity._nodes.validator.execution.executor import Accepted, BlockProcessor, ExecutedBlock, Rejected
+from comity._nodes.validator.execution.executor import BLOCK_FULL, Accepted, BlockProcessor, ExecutedBlock, Rejected
 from comity._nodes.validator.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity._nodes.validator.finality.attestations import AttestationService, AttesterContext
 from comity._nodes.validator.finality.cosignature_broadcast import CosignatureBroadcaster
@@ -32,6 +32,7 @@ from comity._nodes.validator.finality.history_ends import PeriodEnds
 from comity._nodes.validator.finality.history_keeper import HistoryKeeper, HistoryPeers
 from comity._nodes.validator.finality.proof_service import ProofService
 from comity._nodes.validator.indexes.block_indexes import Indexes
+from comity._nodes.validator.indexes.expiring_documents import expiring_bytes
 from comity._nodes.validator.indexes.upkeep import IndexUpkeep
 from comity._nodes.validator.intake.budgets import Budgets
 from comity._nodes.validator.intake.pending import StatementQueue
@@ -86,7 +87,7 @@ class ValidatorComponents(ABC):
         self._log = structlog.get_logger().bind(part="validator")
         self.metrics = Metrics(config.name)
         self.halted: str | None = None
-        self.stores = open_stores(config, identity, self.environment)
+        self.stores = open_stores(config, identity, self.environment, self.environment.clock)
         self._store, self.chain, self.records = self.stores.ledger, self.stores.chain, self.stores.records
         self.promises = SigningWatermark(
             self.stores.order,
@@ -137,7 +138,12 @@ class ValidatorComponents(ABC):
         self.peer_clocks = PeerClocks(self.clock)
         self.clock_doubt = ClockSkewGuard(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
         self.rejections = RejectionLimits(self.clock)
-        self.budgets = Budgets(tuning, self.clock, lambda key: self.chain.state.get(key))
+        self.budgets = Budgets(
+            tuning,
+            self.clock,
+            lambda key: self.chain.state.get(key),
+            lambda issuer: expiring_bytes(self._store, issuer),
+        )
         self.transport = environment.transport(
             config,
             identity.network,
@@ -571,11 +577,12 @@ class ValidatorComponents(ABC):
                 self.traces.executed(each)
             for raw, result in each.results:
                 self.proposals.executed(raw, result, None if isinstance(result, Accepted) else each.index)
-                if isinstance(result, Rejected):
+                if isinstance(result, Rejected) and result is not BLOCK_FULL:
                     self.rejections.charge(self.checks.statement(raw), each.time_ms)
                     self.metrics.rejected.labels(result.outcome.fact).inc()
                 elif isinstance(result, Accepted) and not result.duplicate:
-                    self.budgets.charge(self.checks.statement(raw).iss, len(raw), each.time_ms)
+                    statement = self.checks.statement(raw)
+                    self.budgets.charge(statement.iss, self.budgets.cost_bytes(statement, each.time_ms), each.time_ms)
             self.checks.forget(each.block.statements)
             self.proposals.block_executed(each.block.proposer, each.time_ms)
         if grown:

@@ -81,6 +81,7 @@ class BlockExecutor:
         while state_lists is not None and state_lists.catch_up():
             pass
         self.lists = state_lists
+        self.log_index = log_index
         metrics = Metrics(validator.name)
         self._processes = [SignatureCheckProcess() for _ in range(processes)]
         pool = ThreadPoolExecutor(processes or 1)

@@ -26,6 +26,7 @@ from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.statement import sign_statement
 from comity._nodes.validator.indexes.log_index import MAX_NAMES_SCANNED
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
+from tests.benchmarks import daily_costs
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
 from tests.contracts.escort.v5.border_support import CITES, WHEAT
@@ -124,6 +125,20 @@ def large_lot(border, part):
     yield "officer: the queue after that", border.request_ms("work", KZ)
 
 
+def many_headings(border, part):
+    """Yield the cost of an export whose imports have nearly all tariff headings between them."""
+    border.certificate(30)
+    ucr = border.wheat(30)
+    border.trip(ucr, "offered")
+    headings = [each for each in range(101, 101 + part(9_600)) if each // 100 != 77]
+    imports = []
+    for first in range(0, len(headings), 800):
+        goods = [{"hs": f"{each:04}00", "mass_g": 1} for each in headings[first : first + 800]]
+        payload = {"number": c.make_cn_number(900_000 + first), "figures": {"goods": goods}}
+        imports.append(("declaration.declare_import", CN, ucr, payload))
+    yield "`declaration`: imports with 9,500 headings", border.cost_ms(lambda: border.fill(imports))
+
+
 def similar_names(border, part):
     """Yield the cost of a search that finds nothing among names that all begin like its text."""
     steps = []
@@ -158,7 +173,7 @@ def small_contracts(border, part):
     yield "`weather`: an allowance", border.statement_ms("weather.declare", KZ, "SNOW-1", snow)
 
 
-CASES = {each.__name__: each for each in (groupage, large_lot, similar_names, small_contracts)}
+CASES = {each.__name__: each for each in (groupage, large_lot, many_headings, similar_names, small_contracts)}
 
 
 def on_new_border(measure, **required):
@@ -171,22 +186,42 @@ def costs_of(case, divisor):
     return on_new_border(lambda border: dict(case(border, lambda limit: max(1, limit // divisor))), phytosanitary="all")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=CASES, action="append", help="measure only this case")
-    arguments = parser.parse_args()
-    configure_logs("error")
+def write_statement_costs(names):
     ordinary = on_new_border(ordinary_ms)
     sys.stdout.write(f"An ordinary statement costs {ordinary:.1f} ms.\n\n")
     sys.stdout.write(
         "| | a tenth, ms | the limit, ms | ratio | ordinary statements |\n| --- | --- | --- | --- | --- |\n"
     )
-    for name in arguments.only or CASES:
+    for name in names:
         tenth = costs_of(CASES[name], 10)
         for title, full in costs_of(CASES[name], 1).items():
             cells = f"{tenth[title]:,.0f} | {full:,.0f} | {full / tenth[title]:.1f} | {full / ordinary:,.0f}"
             sys.stdout.write(f"| {title} | {cells} |\n")
             sys.stdout.flush()
+
+
+def write_daily_costs():
+    sys.stdout.write("\n| a day's budget, spent on | statements | written, MB | processor, s | rebuild, s |\n")
+    sys.stdout.write("| --- | --- | --- | --- | --- |\n")
+    for title in daily_costs.DAYS:
+        sys.stdout.write(f"{daily_costs.day_row(title)}\n")
+        sys.stdout.flush()
+
+
+def main():
+    everything = [*CASES, "days", "midnight"]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", choices=everything, action="append", help="measure only this case")
+    parser.add_argument("--certificates", type=int, default=8_400, help="how many expire at midnight")
+    arguments = parser.parse_args()
+    configure_logs("error")
+    chosen = arguments.only or everything
+    if names := [each for each in chosen if each in CASES]:
+        write_statement_costs(names)
+    if "days" in chosen:
+        write_daily_costs()
+    if "midnight" in chosen:
+        sys.stdout.write(f"\n{daily_costs.midnight_line(arguments.certificates)}\n")
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.execution.executor import (
     CATCHING_UP_BLOCKS,
+    MAX_AHEAD_MS,
     BlockProcessor,
     ExecutedBlock,
     ExecutionHalted,
@@ -109,8 +110,12 @@ class ApplyLoop:
         """Return whether to execute on the event loop, because handing small blocks to a thread costs more than they
         do.
 
-        Never while the disk is slow: the event loop has to send heartbeats.
+        Never while the disk is slow: the event loop has to send heartbeats. Nor if a deadline may fire, because even an
+        empty block can then take many seconds.
         """
+        due_ms = self._execution.next_due_ms
+        if due_ms is not None and due_ms <= self._clock.now_ms() + MAX_AHEAD_MS:
+            return False
         return (
             sum(len(payload) for _, payload in blocks) <= self._quick_max_bytes
             and self._recent_s < QUICK_S

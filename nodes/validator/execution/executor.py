@@ -6,7 +6,7 @@ Guarantees:
 - A block in which nothing was accepted and no deadline passed changes nothing.
 - Block time never decreases: a block with an earlier time is executed at the time of the last recorded block.
 - A statement that would write too much is rejected, and cannot stop a validator. So are the last statements of a block
-  whose writes would not fit into one batch.
+  that would change more than `MAX_CHANGES_BYTES`. Its deadlines always fire, however much they change.
 
 Runs in one thread at a time. A statement on which its contract raises an error is rejected and logged. After any other
 error, `execute` raises `ExecutionHalted` before anything from that block is written or signed.
@@ -54,7 +54,7 @@ CATCHING_UP_BLOCKS = 16
 SIGN_EVERY_HEIGHTS = 16
 # Blocks that change nothing are not worth a synced write each. Up to this many are executed again after a restart.
 ADVANCE_EVERY = 1024
-# Limit on one block's record changes: they must fit into one store batch with its entries and indexes.
+# A block accepts no statement beyond this size of changed records. Validators that differed in it would fork.
 MAX_CHANGES_BYTES = 128 * 1024 * 1024
 
 
@@ -91,6 +91,7 @@ class OldRepeat:
 
 
 Result = Accepted | Rejected | UnparsableStatement | OldRepeat
+BLOCK_FULL = Rejected(Outcome.STATE_LIMIT_REACHED, "its block would write too much at once: send it again")
 
 
 @dataclass(slots=True)
@@ -295,8 +296,11 @@ class BlockProcessor:
             self._log.error("release_needed", index=index, reason=str(error))
             raise ExecutionHalted(str(error)) from error
         except Exception as error:
-            self._log.error("halted", index=index, exc_info=True)
-            raise ExecutionHalted(f"block at {index} of the Raft log: {type(error).__name__}: {error}") from error
+            # A note names the record whose deadline has failed.
+            notes = getattr(error, "__notes__", [])
+            where = ", ".join([f"block at {index} of the Raft log", *notes])
+            self._log.error("halted", index=index, where=where, exc_info=True)
+            raise ExecutionHalted(f"{where}: {type(error).__name__}: {error}") from error
         self.applied = index
         return executed
 
@@ -330,12 +334,15 @@ class BlockProcessor:
             return self._finish(index, block, results, None, time_ms, None, started)
         height = draft.height
         self._metrics.late.inc(execution.late)
+        statement_results = result_writes(height, execution.results)
+        # Writing copies the changes several times, so free the decoded records first.
+        del execution
         sign = self._should_sign(height, time_ms, behind)
         intents: list[SigningIntent] = []
 
         def extra(checkpoint: Checkpoint) -> dict[bytes, bytes | None]:
             own = dict(self._indexes.additions(accepted, time_ms, changes, checkpoint.size))
-            own.update(result_writes(height, execution.results))
+            own.update(statement_results)
             # Called for every checkpoint, signed or not: see `nodes.validator.storage.signing_watermark`.
             if self._permits(checkpoint) and sign:
                 intents.append(self._cosigner.intend(checkpoint, self._clock.now_ms() // 1000))
@@ -386,7 +393,7 @@ class BlockProcessor:
     def _execute_what_fits(
         self, block: Block, time_ms: int
     ) -> tuple[BlockExecution, _BlockDraft, dict[str, bytes | None]]:
-        """Execute a block, halving the number of accepted statements until its writes fit into one batch."""
+        """Execute a block, halving the number of accepted statements until none is left or its changes fit."""
         max_accepted = len(block.statements)
         while True:
             execute_statements = partial(self._execute_statements, block, time_ms, max_accepted)
@@ -394,6 +401,8 @@ class BlockProcessor:
             if not max_accepted or sum(map(len, filter(None, changes.values()))) <= MAX_CHANGES_BYTES:
                 return execution, draft, changes
             max_accepted = len(draft.accepted) // 2
+            # Otherwise two attempts would be in memory at once.
+            del execution, changes
 
     def _execute_statements(
         self, block: Block, time_ms: int, max_accepted: int, execution: BlockExecution
@@ -423,7 +432,7 @@ class BlockProcessor:
         if cti in draft.used_ctis:
             return self._result_for_used_cti(statement.id)
         if len(draft.accepted) >= draft.max_accepted:
-            return Rejected(Outcome.STATE_LIMIT_REACHED, "its block would write too much at once: send it again")
+            return BLOCK_FULL
         outcome = execution.execute(statement, self._checks.check)
         if outcome is not Outcome.ACCEPTED:
             return Rejected(outcome, execution.detail)

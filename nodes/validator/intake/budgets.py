@@ -9,6 +9,13 @@ Each participant has a daily budget of accepted statements and bytes, whose size
 spent all at once. It refills evenly within a day, and is full after a restart. Beyond it, statements get 429 with
 `Retry-After`.
 
+A statement's bytes include a tenth of its search rows. For a participant that is neither customs nor a device, they
+also include a tenth of the record that it rewrites.
+
+An issuer's official documents that have yet to expire may together take 24 times `budget_bytes`, whatever its role.
+Beyond that, `document.issue` and `document.renew` are rejected as `state_limit_reached`. This sum survives a restart,
+but is too low while the lists are rebuilt.
+
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
 replayed statements. A validator counts the statements from all gateways, but limits only those from its own. So set
 equal budgets on both sides.
@@ -22,11 +29,20 @@ from dataclasses import dataclass
 import structlog
 
 from comity._contracts.kernel.machine import ESEAL, OFFICER, REGISTRAR, SYSTEM, TERMINAL, TRUCK
+from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import decode_participant, participant_key
+from comity._ledger.statement import Statement
 from comity._nodes.config import Tuning
+from comity._nodes.validator.execution.executor import Rejected
+from comity._nodes.validator.intake.statement_cost import search_bytes
 from comity._nodes.validator.machine.clock import Clock
 
 REFILL_MS = 86_400_000
+# What is derived from an ordinary statement takes ten times its size, and the budgets allow for that.
+_DERIVED_BYTES_PER_BYTE = 10
+# By default, a block in which all of one issuer's documents expire then fits into a validator's memory.
+_EXPIRING_BUDGETS = 24
+_SETS_EXPIRY = frozenset({"document.issue", "document.renew"})
 _ROLES_CACHED_MS = 60_000
 _LOG_INTERVAL_MS = 60_000
 _MIN_WAIT_MS = 1_000
@@ -41,6 +57,7 @@ class _BudgetAccount:
     at_ms: int
     statements_limit: int = 1
     bytes_limit: int = 1
+    pays_for_records: bool = False
     limits_expire_ms: int = -1
     statements: float = 0.0
     size_bytes: float = 0.0
@@ -50,15 +67,48 @@ class _BudgetAccount:
 
 
 class Budgets:
-    """Tracks the budgets of all participants. Use on the event loop. `get` reads the ledger's state."""
+    """Tracks the budgets of all participants. Use on the event loop.
 
-    def __init__(self, tuning: Tuning, clock: Clock, get: Callable[[str], bytes | None]) -> None:
+    `get` reads the ledger's state. `expiring_bytes` returns the size of an issuer's documents that have yet to expire.
+    """
+
+    def __init__(
+        self,
+        tuning: Tuning,
+        clock: Clock,
+        get: Callable[[str], bytes | None],
+        expiring_bytes: Callable[[str], int] = lambda _: 0,
+    ) -> None:
+        self._expiring_bytes = expiring_bytes
         self._tuning = tuning
         self._clock = clock
         self._get = get
         # Only enrolled participants get here, so the registry bounds this.
         self._accounts: dict[str, _BudgetAccount] = {}
         self._log = structlog.get_logger().bind(part="service")
+
+    def cost_bytes(self, statement: Statement, at_ms: int | None = None) -> int:
+        """Return how much of its signer's budget a statement takes. `at_ms` is the time of its block, if it has one."""
+        derived_bytes = search_bytes(statement)
+        account = self._account(statement.iss, self._clock.now_ms() if at_ms is None else at_ms)
+        if account.pays_for_records:
+            contract = statement.kind.partition(".")[0]
+            derived_bytes += len(self._get(f"{contract}/{statement.sub}") or b"")
+        return len(statement.raw) + derived_bytes // _DERIVED_BYTES_PER_BYTE
+
+    def expiry_rejection(self, statement: Statement) -> Rejected | None:
+        """Return the rejection of a document whose signer has too many in force.
+
+        A request to wait would hold up all that its sender has queued behind it, perhaps for months.
+        """
+        limit_bytes = _EXPIRING_BUDGETS * self._tuning.budget_bytes
+        if statement.kind not in _SETS_EXPIRY or self._expiring_bytes(statement.iss) < limit_bytes:
+            return None
+        return Rejected(
+            Outcome.STATE_LIMIT_REACHED,
+            f"the documents of {statement.iss} that have yet to expire have reached {limit_bytes} bytes: withdraw "
+            "those that are used up, or ask the authority for a larger budget",
+        )
 
     def charge(self, participant: str, size_bytes: int, at_ms: int) -> None:
         """Charge a statement that was accepted in a block of this time."""
@@ -90,8 +140,8 @@ class Budgets:
         """Return the reason of a refusal, for the participant."""
         statements, size_bytes = self._limits(participant)
         return (
-            f"{participant} has spent its budget of {statements} statements or {size_bytes} bytes a day: send it "
-            "again later, or ask the authority for a larger budget"
+            f"{participant} has spent its budget of {statements} statements or {size_bytes} bytes a day, search rows "
+            "included: send it again later, or ask the authority for a larger budget"
         )
 
     def reserve(self, participant: str, size_bytes: int) -> None:
@@ -112,6 +162,8 @@ class Budgets:
             account = self._accounts[participant] = _BudgetAccount(now_ms)
         if now_ms > account.limits_expire_ms:
             account.statements_limit, account.bytes_limit = self._limits(participant)
+            # A truck must not fall silent because others have made its record large.
+            account.pays_for_records = (_CUSTOMS | _DEVICES).isdisjoint(self._roles(participant))
             account.limits_expire_ms = now_ms + _ROLES_CACHED_MS
         if now_ms > account.at_ms:
             refilled = (now_ms - account.at_ms) / REFILL_MS
@@ -120,9 +172,13 @@ class Budgets:
             account.at_ms = now_ms
         return account
 
+    def _roles(self, participant: str) -> tuple[str, ...]:
+        record = self._get(participant_key(participant))
+        return () if record is None else decode_participant(record).roles
+
     def _limits(self, participant: str) -> tuple[int, int]:
-        record, tuning = self._get(participant_key(participant)), self._tuning
-        roles = () if record is None else decode_participant(record).roles
+        tuning = self._tuning
+        roles = self._roles(participant)
         if not _CUSTOMS.isdisjoint(roles):
             return tuning.customs_budget_statements, tuning.customs_budget_bytes
         if not _DEVICES.isdisjoint(roles):

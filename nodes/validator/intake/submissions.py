@@ -263,7 +263,7 @@ class SubmissionHandler:
             self._checks.forget([raw])
             replies.put(to_result(tag, limited))
             return
-        rejection = precheck_payload(self._chain, statement) if is_new else None
+        rejection = self._early_rejection(statement) if is_new else None
         if rejection is not None:
             self._checks.forget([raw])
             again = partial(self._order, tag, raw, statement, replies, _CONFIRMED_ATTEMPT, is_new=True)
@@ -273,19 +273,24 @@ class SubmissionHandler:
                 self._metrics.refused.labels(rejection.outcome.fact).inc()
                 replies.put(to_result(tag, rejection))
             return
+        cost_bytes = 0 if budgets is None else budgets.cost_bytes(statement)
 
         def answered(result: object) -> None:
             self._rejections.ended(issuer)
             if budgets is not None:
-                budgets.release(issuer, len(raw))
+                budgets.release(issuer, cost_bytes)
             replies.put(to_result(tag, result))
 
         self._rejections.begun(issuer)
         if budgets is not None:
-            budgets.reserve(issuer, len(raw))
+            budgets.reserve(issuer, cost_bytes)
         if self._traces is not None:
             self._traces.taken(raw)
         self._proposals.submit(raw, answered)
+
+    def _early_rejection(self, statement: Statement) -> Rejected | None:
+        over_limit = None if self._budgets is None else self._budgets.expiry_rejection(statement)
+        return over_limit or precheck_payload(self._chain, statement)
 
     def _refuse_unbound(self, tag: int, statement: Statement, replies: ReplyQueue, attempt: _Attempt) -> None:
         """Refuse it without counting it against its issuer: anybody may have replayed it."""

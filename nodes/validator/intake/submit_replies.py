@@ -7,11 +7,12 @@ import collections
 
 from comity._api.proto import validator_pb2
 from comity._ledger.errors import Malformed
-from comity._nodes.validator.execution.executor import Accepted, OldRepeat, Rejected, UnparsableStatement
+from comity._nodes.validator.execution.executor import BLOCK_FULL, Accepted, OldRepeat, Rejected, UnparsableStatement
 from comity._nodes.validator.intake.pending import TemporaryRefusal
 
 REPLY_MAX_RESULTS = 1024
 DETAIL_MAX_CHARS = 500
+_BLOCK_FULL_RETRY_MS = 1000
 REASON = validator_pb2.Refused.Reason
 
 
@@ -38,6 +39,9 @@ class ReplyQueue:
 
 def to_result(tag: int, result: object) -> validator_pb2.Result:
     """Convert a result from execution or from the queue into its protobuf message."""
+    if result is BLOCK_FULL:
+        # Nothing is wrong with the statement. After a rejection, a truck would drop it, and a lane call an officer.
+        result = TemporaryRefusal(True, BLOCK_FULL.detail or "", _BLOCK_FULL_RETRY_MS)
     if isinstance(result, Accepted):
         accepted = validator_pb2.Accepted(
             index=result.index, height=result.height, block_time_ms=result.block_time_ms, duplicate=result.duplicate

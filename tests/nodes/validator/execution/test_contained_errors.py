@@ -135,6 +135,18 @@ def test_an_error_in_a_governance_change_a_deadline_or_a_signature_check_halts(m
     assert_halts_unchanged(node, WORLD.enrol())
 
 
+def test_a_deadline_that_halts_names_its_record(monkeypatch):
+    def fail(*_):
+        raise PlantedError
+
+    node = WORLD.node()
+    monkeypatch.setattr(execute, "first_due_s", lambda *_: 1)
+    monkeypatch.setattr(execute, "take_due", lambda *_: ("trip/R-7",))
+    monkeypatch.setattr(BlockExecution, "_fire", fail)
+    with pytest.raises(ExecutionHalted, match="the deadline of trip/R-7: PlantedError"):
+        run(node, block())
+
+
 def test_an_error_that_does_not_recur_halts(monkeypatch):
     apply, errors = BlockExecution._apply, [PlantedError()]
 

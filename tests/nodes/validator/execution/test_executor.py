@@ -16,7 +16,7 @@ from comity._ledger.chain.store_keys import CTI
 from comity._ledger.errors import UnknownDurableState, WriteFailed
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import Statement
-from comity._ledger.store.interface import MAX_BATCH_BYTES, Batch, MemoryStore, StoreUnavailable
+from comity._ledger.store.interface import Batch, MemoryStore, StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.tlog.note import NoteSigner
 from comity._nodes.validator.execution import executor
@@ -29,7 +29,8 @@ from comity._nodes.validator.execution.executor import (
 )
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.indexes.dwell_index import INTERVAL
-from comity._nodes.validator.ordering.blocks import MAX_BLOCK_BYTES, encode_block
+from comity._nodes.validator.intake.submit_replies import REASON, to_result
+from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
 from tests.nodes.world import HandClock, World
 
@@ -295,8 +296,11 @@ def test_a_block_that_would_write_too_much_is_accepted_in_part(
     assert isinstance(again.results[0][1], Accepted)
 
 
-def test_a_block_within_its_limit_fits_a_batch_of_the_store() -> None:
-    assert executor.MAX_CHANGES_BYTES + 4 * MAX_BLOCK_BYTES < MAX_BATCH_BYTES
+def test_the_sender_of_a_statement_that_found_its_block_full_is_asked_to_repeat_it(monkeypatch):
+    monkeypatch.setattr(executor, "MAX_CHANGES_BYTES", 0)
+    (executed,) = run(WORLD.node(), block(WORLD.enrol()))
+    reply = to_result(0, executed.results[0][1])
+    assert reply.refused.reason == REASON.OVERLOADED
 
 
 def test_a_gap_in_the_raft_log_stops_the_validator() -> None:

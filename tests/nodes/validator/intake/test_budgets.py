@@ -2,6 +2,7 @@
 
 import time
 from dataclasses import replace
+from functools import partial
 
 import httpx
 import pytest
@@ -9,9 +10,13 @@ import pytest
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import sign_statement
 from comity._nodes.config import Tuning
+from comity._nodes.validator.indexes.expiring_documents import expiring_bytes
 from comity._nodes.validator.intake.budgets import REFILL_MS, Budgets
 from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from tests.contracts import corridor as c
+from tests.contracts.official_documents.support import PLANTS
+from tests.contracts.today import NEWEST_ESCORT
+from tests.figures.ledger_support import ChainedBorder
 from tests.nodes.network import Signer, gateway_of, make_network, wait_ready
 from tests.nodes.world import HandClock
 from tests.waiting import PATIENCE_S
@@ -108,3 +113,55 @@ async def test_a_network_answers_429_once_the_budget_is_spent_whatever_others_fo
             assert "\ncomity_budget_refusals_total 1.0\n" in metrics.text
     finally:
         processes.kill(*processes.running)
+
+
+def lodging_cost(limits, names):
+    goods = [{"hs": "100199", "description": name, "mass_g": 1000} for name in names]
+    payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(goods=goods)}
+    fields = {"kind": "declaration.lodge", "iss": DECLARANT, "sub": c.UCR, "iat_s": 1, "cti": bytes(16)}
+    return limits.cost_bytes(sign_statement(PrivateKey.generate(), **fields, payload=payload))
+
+
+def test_a_brokers_300_declarations_with_twenty_chinese_names_each_fit_ten_times():
+    limits, clock = budgets()
+    cost_bytes = lodging_cost(limits, [f"男式全棉针织长袖衬衫 {number}号" for number in range(20)])
+    assert send(limits, clock, DECLARANT, 3_000, cost_bytes) == 3_000
+
+
+def test_names_with_a_megabyte_of_search_rows_soon_spend_the_budget():
+    limits, clock = budgets()
+    cost_bytes = lodging_cost(limits, [f"{number}" + "\N{SQUARE CORPORATION}" * 60 for number in range(20)])
+    assert send(limits, clock, DECLARANT, 3_000, cost_bytes) < 250
+
+
+@pytest.mark.parametrize(("signer", "added_bytes"), [(DECLARANT, 10_000), (TRUCK, 0), (SYSTEM, 0)])
+def test_only_a_firm_pays_for_the_record_that_it_rewrites(signer, added_bytes):
+    state = c.Ledger.of_corridor().state.records | {f"escort/{c.MRN}": bytes(100_000)}
+    signed = statement(PrivateKey.generate(), signer, 1)
+    assert Budgets(Tuning(), HandClock(0), state.get).cost_bytes(signed) == len(signed.raw) + added_bytes
+
+
+def test_an_issuer_at_its_limit_can_do_all_but_let_more_documents_expire():
+    border = ChainedBorder(NEWEST_ESCORT, phytosanitary="all")
+    tuning = replace(Tuning(), budget_bytes=100)
+    limits = Budgets(tuning, HandClock(0), border.state.get, partial(expiring_bytes, border.store))
+
+    def is_rejected(**fields):
+        while border.lists.list_waiting():
+            pass
+        return limits.expiry_rejection(replace(border.last_statement, **{"iss": PLANTS} | fields)) is not None
+
+    first = border.certificate(30, "1")
+    border.certificate(30, "2")
+    assert not is_rejected(kind="document.issue")
+    border.certificate(30, "3")
+    assert is_rejected(kind="document.issue")
+    assert is_rejected(kind="document.renew")
+    assert not is_rejected(kind="document.withdraw")
+    assert not is_rejected(kind="escort.start")
+    assert not is_rejected(kind="document.issue", iss=SYSTEM)
+    border.must("document.withdraw", PLANTS, first, {"reason_code": "health"})
+    assert not is_rejected(kind="document.issue")
+    border.pass_time(400 * 86_400)
+    assert not is_rejected(kind="document.issue")
+    assert expiring_bytes(border.store, PLANTS) == 0

@@ -1,0 +1,40 @@
+"""A block is written whole, however much falls due in it."""
+
+import os
+import shutil
+from contextlib import closing
+
+import pytest
+
+from comity._contracts.catalogue import read_record
+from comity._ledger.chain.chain import Chain
+from comity._ledger.store import interface
+from comity._nodes.validator.execution import executor as execution
+from comity._nodes.validator.storage.checksummed_stores import ACKNOWLEDGED, open_checksummed
+from tests.benchmarks.daily_costs import LONG_GOODS, MeteredExecutor, certificate
+from tests.ledger.store.leveldb_support import newest_log
+
+
+@pytest.fixture(scope="module")
+def ledger(tmp_path_factory):
+    """A store whose log has only the block in which twenty certificates expired."""
+    folder = tmp_path_factory.mktemp("midnight")
+    with closing(MeteredExecutor(folder)) as executor, pytest.MonkeyPatch.context() as patch:
+        executor.accept([executor.sign(*certificate(each, goods=LONG_GOODS)) for each in range(20)])
+        executor.store.flush()
+        patch.setattr(execution, "MAX_CHANGES_BYTES", 100_000)
+        patch.setattr(interface, "MAX_BATCH_BYTES", 200_000)
+        executor.now_ms += 100 * 86_400_000
+        executor.accept([])
+    return folder / "ledger"
+
+
+@pytest.mark.parametrize(("written_percent", "state"), [(1, "valid"), (50, "valid"), (99, "valid"), (100, "expired")])
+def test_a_crash_leaves_all_deadlines_of_an_oversized_block_fired_or_none(ledger, tmp_path, written_percent, state):
+    crashed = shutil.copytree(ledger, tmp_path / "ledger", ignore=shutil.ignore_patterns(ACKNOWLEDGED))
+    log = newest_log(crashed)
+    os.truncate(log, log.stat().st_size * written_percent // 100)
+    with closing(open_checksummed(crashed)) as store:
+        records = Chain.open(store, thorough=True).state.items()
+        states = [read_record("document", raw)[1].state for key, raw in records if key.startswith("document/")]
+    assert states == [state] * 20
