@@ -23,7 +23,6 @@ from comity._api.documents.attachments.kinds import ENVELOPE, GOODS, references_
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.gateway.access.access import CACHE_TTL_S, AccessControl, Principal
 from comity._api.gateway.access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
-from comity._api.gateway.alarm_findings import AlarmFindings
 from comity._api.gateway.backup_times import export_backup_times
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.cache.proofs import ProofCache
@@ -43,15 +42,16 @@ from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.opening import SealedDataOpener
 from comity._api.gateway.files.service import AttachmentService
 from comity._api.gateway.files.store import AttachmentStore
-from comity._api.gateway.gate_alerts import GateAlerts
 from comity._api.gateway.health import GatewayHealth
-from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
-from comity._api.gateway.signed_holds import SignedHolds
 from comity._api.gateway.signer_monitor import SignerMonitor
+from comity._api.gateway.trucks.alarm_findings import AlarmFindings
+from comity._api.gateway.trucks.gate_alerts import GateAlerts
+from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.signed_holds import SignedHolds
 from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier

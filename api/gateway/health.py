@@ -12,10 +12,10 @@ from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
 from comity._api.gateway.files.signed_rows import HOLDS
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
-from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
 from comity._api.gateway.signer_monitor import SignerMonitor
+from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release

@@ -98,10 +98,11 @@ MODULES: Final[dict[str, str]] = {
     "api.gateway.access": "_api.gateway.access.access",
     "api.gateway.answers": "_api.gateway.upstream.submit_results",
     "api.gateway.asking": "_api.gateway.enrolments",
-    "api.gateway.attended": "_api.gateway.gate_alerts",
+    "api.gateway.attended": "_api.gateway.trucks.gate_alerts",
     "api.gateway.capacity": "_api.gateway.access.capacity",
     "api.gateway.connections": "_api.gateway.server.connections",
     "api.gateway.device": "_api.gateway.server.grpc_service",
+    "api.gateway.gate_alerts": "_api.gateway.trucks.gate_alerts",
     "api.gateway.examples": "_api.gateway.models.examples",
     "api.gateway.fast_path": "_api.gateway.server.fast_path",
     "api.gateway.feed": "_api.gateway.upstream.feed",
@@ -699,7 +700,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "DirectoryTaken": "DirectoryLocked",
         "Entry": "AttachmentInfo",
     },
-    "_api.gateway.gate_alerts": {
+    "_api.gateway.trucks.gate_alerts": {
         "Attended": "GateAlerts",
         "KEPT_S": "TTL_S",
         "MAX_LANES_OF_TERMINAL": "MAX_LANES_PER_TERMINAL",

@@ -13,11 +13,11 @@ from comity._api.bridge.lane.core import reports
 from comity._api.bridge.lane.shell import state_file
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unavailable, Unreachable
-from comity._api.gateway import truck_holds
-from comity._api.gateway.alarm_findings import RELEASING_KINDS
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.routes.records import alarm_holds
-from comity._api.gateway.truck_holds import TruckHolds
+from comity._api.gateway.trucks import truck_holds
+from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
+from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.lanes import alarm_hold_id
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site

@@ -11,9 +11,9 @@ from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unreachable
 from comity._api.gateway.files.notices import NoticeStore
-from comity._api.gateway.lane_board import LaneBoard
 from comity._api.gateway.models.lanes import LaneStatus
-from comity._api.gateway.signed_holds import SignedHolds
+from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.signed_holds import SignedHolds
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, PLATE, empty
 from tests.contracts.escort.v4.post_support import KZ

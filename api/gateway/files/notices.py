@@ -8,7 +8,7 @@ Guarantees: an accepted notice survives restarts until it expires or is removed.
 apply across all gateways that share the folder. Gateways of different authorities never see each other's notices, even
 if they share a folder by mistake.
 
-`api.gateway.enrolments`, `api.gateway.gate_alerts` and `api.gateway.lane_board` define the content of notices.
+`api.gateway.enrolments` and `api.gateway.trucks` define the content of notices.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
 _LONGEST_TTL_S = 3_600.0
-LASTING_KINDS = ("truck_hold", "lifted_hold")  # those of `api.gateway.truck_holds`, which outlive that time
+LASTING_KINDS = ("truck_hold", "lifted_hold")  # those of `api.gateway.trucks.truck_holds`, which outlive that time
 LIFTING_KEPT_S = 366 * 86_400.0
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.

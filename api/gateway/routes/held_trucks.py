@@ -10,9 +10,9 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
-from comity._api.gateway.hold_delivery import HoldOverview
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.truck_holds import TruckHold, holds_naming, identifiers_of
+from comity._api.gateway.trucks.hold_delivery import HoldOverview
+from comity._api.gateway.trucks.truck_holds import TruckHold, holds_naming, identifiers_of
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of

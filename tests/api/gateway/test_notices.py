@@ -14,8 +14,8 @@ from comity._api.gateway.config import AttachmentLimits, GatewayConfig
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.enrolments import EnrolmentQueue
 from comity._api.gateway.files.notices import SHARED, NoticeStore
-from comity._api.gateway.gate_alerts import GateAlerts
 from comity._api.gateway.server.http import create_app
+from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
 from comity._ledger.algorithms import ES256, PrivateKey

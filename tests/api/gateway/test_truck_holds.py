@@ -12,8 +12,8 @@ from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
-from comity._api.gateway.lane_board import LaneBoard
-from comity._api.gateway.truck_holds import TruckHolds
+from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem
@@ -198,7 +198,7 @@ def test_a_repeated_hold_is_stored_after_the_other_sides_resume_until_the_trip_e
     with mock.patch.object(post.gateway.lane_board.holds, "place"):  # as if another gateway had failed to store it
         post.submit(hold)
     post.submit(post.sign("resume", mrn, post.partner))
-    with mock.patch("comity._api.gateway.signed_holds.has_ended", return_value=has_ended):
+    with mock.patch("comity._api.gateway.trucks.signed_holds.has_ended", return_value=has_ended):
         post.submit(hold)
     assert post.is_held(mrn) != has_ended
 

@@ -11,7 +11,7 @@ from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.shell import status
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
-from comity._api.gateway.lane_board import LaneBoard
+from comity._api.gateway.trucks.lane_board import LaneBoard
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),

@@ -20,7 +20,7 @@ from comity._api.gateway.models.lanes import LaneClosure, OrderRequest, Reported
 from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.truck_holds import identifiers_of
+from comity._api.gateway.trucks.truck_holds import identifiers_of
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id
 from comity._api.protocol.problems import Problem

@@ -34,7 +34,7 @@ from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
-from comity._api.gateway.truck_holds import identifiers_of, names_of
+from comity._api.gateway.trucks.truck_holds import identifiers_of, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route

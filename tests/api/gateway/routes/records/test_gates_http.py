@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity._api.client.http import AsyncClient, TokenSigner
-from comity._api.gateway.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S, GateAlerts
+from comity._api.gateway.trucks.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S, GateAlerts
 from comity._api.protocol.problems import Problem
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
@@ -72,7 +72,7 @@ async def test_a_truck_may_report_a_device_but_not_a_vehicle_or_a_barrier(runnin
 
 
 def test_trucks_cannot_crowd_out_the_gates(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity._api.gateway.gate_alerts.MAX_LANES", 1)
+    monkeypatch.setattr("comity._api.gateway.trucks.gate_alerts.MAX_LANES", 1)
     alerts = GateAlerts()
     alerts.tell("kz/truck/t-001", "fleet", {"since_ms": 1}, is_truck=True)
     with pytest.raises(Problem):

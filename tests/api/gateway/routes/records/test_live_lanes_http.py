@@ -5,7 +5,7 @@ from hashlib import sha256
 import pytest
 
 from comity._api.gateway.files.notices import NoticeStore
-from comity._api.gateway.lane_board import LaneBoard
+from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.protocol.problems import Problem
 from tests.api.lane_status_support import JPEG, LANE_PHOTO, status_of
 from tests.api.people import MRNS

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from comity._api.gateway.files.notices import Notice
-from comity._api.gateway.truck_holds import TruckHold
+from comity._api.gateway.trucks.truck_holds import TruckHold
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import SILENT_AFTER_S, HoldDelivery
 

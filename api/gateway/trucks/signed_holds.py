@@ -7,12 +7,12 @@ import asyncio
 import structlog
 
 from comity._api.gateway.access.access import AccessControl
-from comity._api.gateway.alarm_findings import RELEASING_KINDS, AlarmFindings
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
-from comity._api.gateway.lane_board import LaneBoard
-from comity._api.gateway.truck_holds import holds_naming, names_of
+from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS, AlarmFindings
+from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.truck_holds import holds_naming, names_of
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
@@ -28,7 +28,7 @@ _RESUME = "escort.resume"
 _UNDO = "escort.undo"
 _NOT_STORED = "the ledger has the statement, but this gateway could not store its hold: send it again"
 
-log = structlog.get_logger("comity.api.gateway.signed_holds")
+log = structlog.get_logger("comity.api.gateway.trucks.signed_holds")
 
 
 class SignedHolds:

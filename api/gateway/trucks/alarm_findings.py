@@ -13,7 +13,7 @@ from comity._api.gateway.access.capacity import is_customs
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
-from comity._api.gateway.truck_holds import TruckHolds, identifiers_of
+from comity._api.gateway.trucks.truck_holds import TruckHolds, identifiers_of
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.lanes import is_alarm_finding
 from comity._contracts.escort.changeover import timeline_of

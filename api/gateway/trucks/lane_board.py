@@ -26,9 +26,9 @@ from hashlib import sha256
 from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
-from comity._api.gateway.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
-from comity._api.gateway.hold_delivery import HoldOverview, LaneHolds
-from comity._api.gateway.truck_holds import TruckHolds, holds_naming
+from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
+from comity._api.gateway.trucks.hold_delivery import HoldOverview, LaneHolds
+from comity._api.gateway.trucks.truck_holds import TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem
