@@ -12,10 +12,23 @@ from typing import Any
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.release_history import has_version
 
+# The promises of each group need all its versions. Any mixture executes safely, and can be completed later.
+ACTIVATED_TOGETHER = ({"declaration": 6, "escort": 10, "equipment": 3},)
+
 
 def versions_in(changes: Iterable[Mapping[str, Any]]) -> list[tuple[str, int]]:
     """Return the contract versions that a proposal's changes would activate."""
     return [(each["contract"]["name"], each["contract"]["to"]) for each in changes if "contract" in each]
+
+
+def missing_companions(proposed: Mapping[str, int], governance: Mapping[str, Any]) -> dict[str, int]:
+    """Return the versions that a proposal must activate too. A contract that the network lacks needs none."""
+    after = {each["name"]: each["version"] for each in governance["contracts"]} | dict(proposed)
+    missing = {}
+    for group in ACTIVATED_TOGETHER:
+        if any(proposed.get(name, 0) >= version for name, version in group.items()):
+            missing |= {name: version for name, version in group.items() if 0 < after.get(name, 0) < version}
+    return missing
 
 
 def announced_releases(status: Mapping[str, Any]) -> dict[str, str]:

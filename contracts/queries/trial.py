@@ -15,6 +15,7 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.containment import ContainedError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
+from comity._contracts.queries.signing_warnings import signing_warnings
 from comity._contracts.queries.work import LISTINGS, Work, work_of
 from comity._contracts.registry.record import load_participant
 from comity._ledger.statement import Statement
@@ -39,6 +40,7 @@ class Prediction:
     agreed: Any = None
     observed: tuple[Any, Any] | None = None
     failure: ContainedError | None = None
+    warnings: tuple[str, ...] = ()
 
 
 class _WatchedWorkingSet(RevertibleWorkingSet):
@@ -74,8 +76,9 @@ class _Trial(BlockExecution):
         name = kind_parts(statement.kind)[0]
         record = self._subject_of(statement)
         work = work_of(name, record, self._working) if name in LISTINGS else None
+        warnings = tuple(dict.fromkeys(signing_warnings(self._working, statement, before, record)))
         agreed = self._countersign(statement, record) if is_last else None
-        return Prediction(outcome, None, consulted, record, work, before, agreed)
+        return Prediction(outcome, None, consulted, record, work, before, agreed, warnings=warnings)
 
     def _refuse_or_execute(self, statement: Statement) -> Outcome:
         """Execute a statement, unless a validator would refuse it at intake."""

@@ -97,6 +97,16 @@ def awaited_rulings(record: View) -> Iterator[str]:
             yield f"neither ruling is in effect, because they differ in: {differing}"
 
 
+def retraction_lines(record: View) -> Iterator[str]:
+    """Say which notes are retracted, and which signatures wait, with the statements that the next command needs."""
+    for note in record.get("notes", ()):
+        if note.get("retracted"):
+            yield f"note {note['statement']} is retracted"
+        elif note["kind"] == "retraction" and note["pending"]:
+            yield f"{note['by']} has signed; a second officer adds: retract-note --retracts {note['settles']}"
+            yield f"or declines: note --kind remark --settles {note['statement']}"
+
+
 def _masses(masses_g: Mapping[str, int]) -> str:
     return ", ".join(f"{kilograms(mass_g)} {place.replace('_', ' ')}" for place, mass_g in masses_g.items())
 
@@ -250,6 +260,7 @@ def fact_lines(described: View) -> Iterator[str]:
     facts += (
         [(name, text) for name, text in _FACTS[contract](described["record"]) if text] if contract in _FACTS else []
     )
+    facts += [("retraction", line) for line in retraction_lines(described["record"])]
     whereabouts = described.get("whereabouts", {})
     if whereabouts.get("masses_g"):
         facts.append(("goods now", _masses(whereabouts["masses_g"])))

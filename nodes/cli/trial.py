@@ -48,6 +48,7 @@ def _lines(subject: str, result: View) -> Iterator[str]:
         yield from fact_lines(after)
     else:
         yield f"{subject}: the ledger would accept this"
+    yield from (f"warning: {each}" for each in result.get("warnings", ()))
     if agreed := result.get("once_agreed"):
         yield f"once the other side signs the same, it would be {agreed['state']}"
         yield from fact_lines({"contract": result["after"]["contract"], "record": agreed})

@@ -84,6 +84,19 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `equipment` 3: nobody attests or adopts a tare on the word of a withdrawn signer.
 """
 
+_ESCORT_CASES = """
+These cases are easy to record wrongly. [The border rules](border-rules.md) have the others.
+
+| what happened | what to send |
+| --- | --- |
+| The goods are released, and the truck drives on loaded. | `release_loaded`, in the place of `unload` |
+| A broken seal or a shortage is found after the movement has closed, such as after `forward`. | `note` with the \
+result `findings`. A `read` is recorded, but opens no finding and changes no verdict. |
+| An alarm is real but harmless. | `answer` with the verdict `misread` and the cause, from two officers. After \
+`confirmed`, the crossing is not in order. |
+| A note with `findings` has gone to the wrong truck. | `retract_note`, from two officers of the side that wrote it |
+"""
+
 _OUTCOMES_INTRODUCTION = """# Outcomes
 
 The result that a contract gives a statement, and what to do about it. The numbers never change. `make generate` writes
@@ -393,6 +406,8 @@ def contract_text(contract: Contract) -> str:
         "[Contracts](contracts.md) explains these tables, and lists the roles and parameters. `make generate` writes\n"
         "this page; do not edit it by hand.\n"
     )
+    if contract.name == "escort":
+        introduction += _ESCORT_CASES
     parts = (introduction, *_contract(contract), "## Payloads", "", *_payloads([contract]))
     return "\n".join(parts).rstrip() + "\n"
 

@@ -62,6 +62,7 @@ from comity._api.client.sender.runtime import Runtime
 from comity._api.client.sender.sender import PATIENCE_S, is_signed_by
 from comity._api.client.sender.verdicts import is_from_gateway
 from comity._api.client.typed_identifiers import canonical_filters, has_short_posts
+from comity._contracts.escort.closed_readings import closed_reading_warning
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.verifier_types import Verification
 from comity._contracts.queries.endings import parse_ending_id
@@ -268,6 +269,9 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         statement = self._sign(kind, subject, payload, idempotency_key)
         export_before = self._export_if_reachable(statement.sub, deadline_s) if kind == ASSIGN_IMPORT else None
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
+        phase = None if result.record is None else result.record.json.get("phase")
+        if warning := closed_reading_warning(kind, statement.payload, phase):
+            warn(f"{statement.sub}: {warning}")
         means_latest = payload is not None and payload.get(LATEST)
         if kind == ASSIGN_IMPORT and result.record is not None and not means_latest:
             warn_if_import_is_ambiguous(statement, result.record.json)

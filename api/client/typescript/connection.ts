@@ -38,6 +38,7 @@ import {
 import { type Assignment, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
+import { warnIfMovementIsClosed } from "./readings.js";
 import type * as records from "./records.js";
 import { FollowedTrust } from "./trust.js";
 
@@ -285,6 +286,11 @@ export class Connection {
     const earlier = [...this.open.values()].find((each) => each.isRepeatable && each.call === call);
     if (earlier) earlier.isRepeatable = false; // an equal call beside this one is a second event
     const statement = earlier?.statement ?? (await this.identity.sign(kind, subject, payload));
+    if (kind === "escort.read") {
+      const result = await this.send<T>(statement, { signal, photo });
+      if (result.record) warnIfMovementIsClosed(payload, result.record as unknown as records.Movement);
+      return result;
+    }
     if (kind !== "declaration.assign_import") return this.send<T>(statement, { signal, photo });
     const before = await this.exportIfReachable(subject, options);
     const result = await this.send<T>(statement, { signal });

@@ -38,3 +38,16 @@ export function reasonText(text) {
   const { translated, remark } = readReason(text);
   return translated && remark ? pair(translated, remark) : translated || remark;
 }
+
+/**
+ * Translate a task's reason or a trial's warning, clause by clause. Return "" unless every clause is known.
+ * @param {string} text
+ */
+export function warningText(text) {
+  const sentences = text.split("; ").map(ledgerText);
+  return sentences.every(Boolean) ? sentences.join(" ") : "";
+}
+
+/** @param {{ tasks: { reason?: string }[] }} item */
+export const taskWarnings = ({ tasks }) =>
+  [...new Set(tasks.map(({ reason }) => warningText(reason ?? "")))].filter(Boolean);

@@ -17,6 +17,7 @@ import { withHex } from "../core/bytes.js";
 import { GatewayError, get, health } from "../core/gateway.js";
 import { html } from "../core/html.js";
 import { pair, t } from "../core/i18n.js";
+import { warningText } from "../core/reasons.js";
 import { actionName, errorText, fieldName, outcomeText } from "../core/terms.js";
 import { useLayoutEffect, useRef, useState } from "../vendor/hooks.js";
 import { Notice } from "./basics.js";
@@ -25,7 +26,7 @@ import { stateName, toneOf } from "./status.js";
 /**
  * @import { Statement } from "../core/outbox.js"
  *
- * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean }} TrialResult
+ * @typedef {{ result: string, statements?: Statement[], outcome?: string, detail?: string | null, after?: any, before?: any, once_agreed?: any, assumes_free?: boolean, warnings?: string[], stopped?: any[], more_trucks?: boolean, verdicts?: any[], more_verdicts?: boolean }} TrialResult
  * @typedef {{ results?: TrialResult[], isPending: boolean, maySign: boolean, hasChanged?: boolean }} Trial
  * @typedef {{ title?: string, lines: (string | false)[], isTrouble?: boolean }} Outlook
  */
@@ -83,18 +84,37 @@ async function fetchResults(statements) {
 }
 
 /**
+ * Say whether a statement retracts a note, or is only the first signature.
+ * @param {{ notes?: any[] } | null} before
+ * @param {{ notes?: any[] }} after
+ */
+function retractionText(before, after) {
+  const earlier = new Set(before?.notes?.map(({ statement }) => statement));
+  const signature = after.notes?.find(({ kind, statement }) => kind === "retraction" && !earlier.has(statement));
+  if (!signature) return "";
+  return signature.pending
+    ? t("ledger.a_retraction_awaits_a_second_officer")
+    : pair(t("field.retracts"), t("timeline.retracted"));
+}
+
+/**
  * What accepted statements lead to, in words.
  * @param {TrialResult} result
  */
 function outlookOf(result) {
-  const { after, assumes_free } = result;
+  const { after, before, assumes_free, warnings = [] } = result;
   if (!after) return { tone: "success", title: t("trial.accepted"), lines: [] };
   const { state } = after.summary;
   const { title, lines = [], isTrouble } = outlooks.get(after.contract)?.(after, result) ?? {};
   return {
-    tone: isTrouble || toneOf(state) === "danger" ? "warning" : "info",
+    tone: isTrouble || warnings.length > 0 || toneOf(state) === "danger" ? "warning" : "info",
     title: title ?? t("trial.state", { state: stateName(after.contract, state) }),
-    lines: [assumes_free && t("trial.assumes_free"), ...lines].filter(Boolean),
+    lines: [
+      assumes_free && t("trial.assumes_free"),
+      ...warnings.map((each) => warningText(each) || each),
+      retractionText(before, after.record),
+      ...lines,
+    ].filter(Boolean),
   };
 }
 

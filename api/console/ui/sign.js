@@ -88,7 +88,8 @@ export function Review({
   children,
 }) {
   const trial = useTrial(statements);
-  const { lacking, isSafe } = useActivation(statements);
+  const { lacking, companions, isSafe } = useActivation(statements);
+  const isWithheld = lacking.length > 0 || companions.length > 0;
   const { run, busy, error } = useAction(async () => {
     const checks = await Promise.all([mayProceed?.() ?? true, trial.stillHolds(), isSafe()]);
     if (checks.every(Boolean)) await onSign();
@@ -102,10 +103,11 @@ export function Review({
       <p class="muted">${t("review.signer", { name: signer })}</p>
       <div class="review-foot">
         ${lacking.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.too_early", { versions: lacking.join(", ") })} <code>comity upgrade plan</code><//>`}
-        ${statements.length > 0 && !lacking.length && html`<${Prediction} statements=${statements} trial=${trial} />`}
+        ${companions.length > 0 && html`<${Notice} tone="danger" role="alert">${t("review.companions", { versions: companions.join(", ") })}<//>`}
+        ${statements.length > 0 && !isWithheld && html`<${Prediction} statements=${statements} trial=${trial} />`}
         <${ErrorNotice} error=${error} />
         <div class="actions">
-          ${trial.maySign && !lacking.length && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
+          ${trial.maySign && !isWithheld && html`<${SignButton} onSign=${run} busy=${busy} danger=${danger} doubtful=${isRejected(trial)}>${t("sign.button", { do: action })}<//>`}
           <${Button} variant=${isRejected(trial) ? "primary" : undefined} data-back onClick=${onBack}>${back}<//>
         </div>
       </div>

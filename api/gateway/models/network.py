@@ -386,6 +386,9 @@ class GovernanceDocument(Model):
     supported_versions: dict[str, int] = Field(
         default={}, description="By contract, the highest version that the validators which finality needs all have."
     )
+    activated_together: list[dict[str, int]] = Field(
+        default=[], description="Groups of contract versions that belong in one proposal."
+    )
 
 
 class ChangeReply(Model):

@@ -1,4 +1,4 @@
-"""Withholds a registrar's signature from a contract version that would stop the border."""
+"""Withholds a registrar's signature from a contract version that would stop the border, or that needs others."""
 
 from __future__ import annotations
 
@@ -21,8 +21,13 @@ without_release_option = click.option(
 
 
 def refuse_early_activation(client: Client, changes: list[dict[str, Any]], *, is_overridden: bool) -> None:
-    """Exit if finality would stop. Warn of single validators that would halt."""
-    from comity._api.protocol.activation import activation_obstacles, announced_releases, versions_in
+    """Exit if finality would stop, or a version lacks its companions. Warn of single validators that would halt."""
+    from comity._api.protocol.activation import (
+        activation_obstacles,
+        announced_releases,
+        missing_companions,
+        versions_in,
+    )
     from comity._contracts.release_history import has_version
 
     if not (versions := versions_in(changes)):
@@ -33,6 +38,12 @@ def refuse_early_activation(client: Client, changes: list[dict[str, Any]], *, is
         stop(
             f"nothing was sent, because this would stop the border: {'; '.join(obstacles)}. comity upgrade plan has "
             "the next step. To sign anyway, add --without-release",
+            EXIT_FAILED,
+        )
+    if missing := missing_companions(dict(versions), client.governance()):
+        options = " ".join(f"--contract {name}={version}" for name, version in missing.items())
+        stop(
+            f"nothing was sent: these versions are activated together, so the proposal also needs {options}",
             EXIT_FAILED,
         )
     for name, release in announced_releases(status).items():

@@ -12,6 +12,7 @@ import click
 from comity._api.client.planning import new_mrn, open_trip_warning
 from comity._api.messages import Message
 from comity._contracts.catalogue import CONTRACTS, newest_versions
+from comity._contracts.escort.closed_readings import closed_reading_warning
 from comity._contracts.escort.timeline import FINDING_KINDS
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.machine import Contract
@@ -23,7 +24,7 @@ from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.next_commands import GROUPS, verbs
 from comity._nodes.cli.offline import canonical_identifier
 from comity._nodes.cli.questions.records import statement_at
-from comity._nodes.cli.record_text import awaited_rulings, fact_lines, money_text
+from comity._nodes.cli.record_text import awaited_rulings, fact_lines, money_text, retraction_lines
 from comity._nodes.cli.sending import send_one
 from comity._nodes.cli.session import Session, with_decision
 from comity._nodes.cli.statements import defaults
@@ -136,9 +137,13 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
             click.echo(f"{name}: name it if you try again, so that nothing is planned twice", err=True)
         raise
     record = _record_after(session, contract, subject)
+    if warning := closed_reading_warning(kind, payload, record.get("phase")):
+        click.echo(f"warning: {warning}: `comity movement note --kind inspection --result findings`", err=True)
     state = _state_of(contract, record)
     result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
     details = [*_open_findings(record), *(f"  {each}" for each in awaited_rulings(record))]
+    if kind.endswith(".retract_note"):
+        details += (f"  {each}" for each in retraction_lines(record))
     if record and contract in ("registry", "equipment", "weather"):
         details += fact_lines({"contract": contract, "record": record})
     session.show(result, [f"{subject}: {state or 'recorded'} (entry {receipt.index})", *details])

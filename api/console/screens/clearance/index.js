@@ -26,6 +26,7 @@ import { Coverage, preloadCoverage } from "../certificates/coverage.js";
 import { NextLeg, PreviousLeg } from "../journeys/index.js";
 import { capitalised, stoppedTrucks } from "../movement/describe.js";
 import { loadSteps } from "../records/decision.js";
+import { NOTE_FORMS } from "../records/notes.js";
 import { Comparison, declarantOf, inOrder, nextText, Reason } from "../records/parts.js";
 import { actionsOf, eventOf, preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
@@ -251,7 +252,7 @@ profiles.set("declaration", {
       loadSteps(possible.flatMap(({ followed_by = [] }) => followed_by)),
     ]),
   offers,
-  forms: FORMS,
+  forms: { ...NOTE_FORMS, ...FORMS },
   shortForms: SHORT_FORMS,
   elsewhere: { lodge: "lodge", request_amendment: "amend", correct: "correct", attach: "attach" },
 });

@@ -27,6 +27,7 @@ import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from
 import { TruckImports } from "../clearance/trucks.js";
 import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
+import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
 import { RecordPage } from "../records/record.js";
@@ -324,7 +325,17 @@ profiles.set("escort", {
       "take_back",
       "consent",
     ],
-    "purpose.correct": ["answer", "amend", "reroute", "rule", "resolve", "resolve_overdue", "undo", "retract_note", "free_documents"],
+    "purpose.correct": [
+      "answer",
+      "amend",
+      "reroute",
+      "rule",
+      "resolve",
+      "resolve_overdue",
+      "undo",
+      "retract_note",
+      "free_documents",
+    ],
     "purpose.end": [
       "refuse_handover",
       "send_back",
@@ -351,7 +362,7 @@ profiles.set("escort", {
       preloadCoverage("movements", record.mrn),
       preloadMap([corridorOf(record)]),
     ]),
-  forms: FORMS,
+  forms: { ...NOTE_FORMS, ...FORMS },
   shortForms: SHORT_FORMS,
   elsewhere: { plan: "plan" },
 });

@@ -26,6 +26,7 @@ import { t } from "../../core/i18n.js";
 import { useObservable } from "../../core/observable.js";
 import { usePost, withPost } from "../../core/post.js";
 import { sound } from "../../core/preferences.js";
+import { taskWarnings } from "../../core/reasons.js";
 import { href, route } from "../../core/router.js";
 import { plainSubject } from "../../core/signing.js";
 import { authorityName } from "../../core/terms.js";
@@ -126,7 +127,9 @@ function Items({ items, counts, contract }) {
   const { rows, isGone, handlers } = useStillRows([...(whole ?? []), ...watched], ({ key }) => key);
   const isCut = !whole && total > rows.length && rows.length > 0;
   const headline = (item) =>
-    [item.set_aside_in && t("set_aside.record"), profileOf(item.contract).headline?.(item)].filter(Boolean).join(" ");
+    [item.set_aside_in && t("set_aside.record"), ...taskWarnings(item), profileOf(item.contract).headline?.(item)]
+      .filter(Boolean)
+      .join(" ");
   const columns = [
     {
       title: t("review.subject"),

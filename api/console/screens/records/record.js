@@ -4,6 +4,7 @@ import { useData } from "../../core/data.js";
 import { age } from "../../core/format.js";
 import { get, health } from "../../core/gateway.js";
 import { pair, t, word } from "../../core/i18n.js";
+import { taskWarnings } from "../../core/reasons.js";
 import { href, navigate } from "../../core/router.js";
 import { actionName, errorText } from "../../core/terms.js";
 import {
@@ -104,6 +105,7 @@ function NextStep({ view, caller }) {
       <div class="stack">
         ${instructions.map((text) => html`<p class="headline" role="status" data-instruction>${text}</p>`)}
         ${headline && html`<p class="headline">${headline}</p>`}
+        ${taskWarnings(view).map((text) => html`<${Notice} tone="warning">${text}<//>`)}
         ${Advice && html`<${Advice} view=${view} />`}
         ${isSigned && html`<div><${Badge} tone="info">${t("queue.signed")}<//></div>`}
         ${buttons.length > 0 && html`<div class="decisions">${buttons.map(link)}</div>`}

@@ -25,7 +25,7 @@ from comity._api.gateway.routes.common import (
     problems,
 )
 from comity._api.gateway.routes.network.status import network_status
-from comity._api.protocol.activation import supported_versions
+from comity._api.protocol.activation import ACTIVATED_TOGETHER, supported_versions
 from comity._api.protocol.problems import Problem
 from comity._contracts.corridors.in_force import corridor_view, pilot_corridor
 from comity._contracts.governance.authority_keys import AuthorityKeys, read_authority_keys
@@ -167,6 +167,7 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
         "further_cosigners": governed_settings.extra_cosigners_view(records),
         "missing": [str(each) for each in upcoming_unsupported_versions({**records, **proposals})],
         "supported_versions": supported_versions(network_status(gateway)),
+        "activated_together": list(ACTIVATED_TOGETHER),
     }
     return json_response(document, 200, NO_STORE)
 

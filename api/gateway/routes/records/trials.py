@@ -102,6 +102,10 @@ class TrialResult(Model):
     once_agreed: dict[str, Any] | None = Field(
         None, description="If the last statement is a proposal: the record's view once the other side signs the same."
     )
+    warnings: list[str] = Field(
+        default_factory=list,
+        description="For customs: what to know before signing, such as that an earlier signer is revoked.",
+    )
     stopped: list[StoppedTruck] = Field(
         default_factory=list, description="For customs, if the last statement is about a declaration."
     )
@@ -256,6 +260,7 @@ def _result(caller: Principal, statement: Statement, prediction: Prediction) -> 
     trucks_before, trucks_after = prediction.observed or ([], [])
     return {
         "result": "accepted",
+        "warnings": list(prediction.warnings) if caller.sees_all else [],
         "stopped": newly_stopped(trucks_before, trucks_after),
         "more_trucks": len(trucks_after) > TRUCKS_COMPARED,
         "after": _list_row((_key_of(statement), *read(prediction.record)), prediction.work, caller),

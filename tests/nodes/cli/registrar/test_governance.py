@@ -130,7 +130,10 @@ class Shown:
         return {"record": {"keys": [{"kid": key.kid.hex(), "cose_key": key.cose_key.hex()}]}}
 
     def governance(self) -> dict[str, Any]:
-        return {"missing": [f"contract escort version 9 is proposed ({PROPOSAL}): this program does not have it"]}
+        return {
+            "contracts": [],
+            "missing": [f"contract escort version 9 is proposed ({PROPOSAL}): this program does not have it"],
+        }
 
     def status(self) -> dict[str, Any]:
         return {"genesis_sha256": "ab" * 32}

@@ -1,0 +1,60 @@
+// The forms that add a note to a movement or a declaration, and that retract one. Nobody has to type a note's hash.
+
+import { dateTime } from "../../core/format.js";
+import { pair, t, word } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
+import { reasonText } from "../../core/reasons.js";
+import { html, Notice, RadioField, SelectField } from "../../ui/index.js";
+
+const ownNotes = ({ record, caller }) => record.notes.filter(({ authority }) => authority === caller.authority);
+const adverseNotes = (context) =>
+  ownNotes(context).filter(({ result, retracted }) => result === "findings" && !retracted);
+
+function noteText({ kind, note, by, recorded_ms }) {
+  const [title, words] =
+    kind === "retraction" ? [t("note.retraction.decline"), reasonText(note)] : [word("timeline.note", kind), note];
+  return [title, words, participantName(by), dateTime(recorded_ms)].filter(Boolean).join(" · ");
+}
+
+/** For the review: the note that a field of the form names. */
+function spelled(name, { form, record }) {
+  const note = record.notes.find(({ statement }) => statement === form.get(name));
+  return note ? { [name]: noteText(note) } : {};
+}
+
+function MistakenNote(context) {
+  const signatures = (statement) =>
+    context.record.notes
+      .filter(({ kind, pending, settles }) => kind === "retraction" && pending && settles === statement)
+      .map(({ by, note }) => `${pair(t("event.escort.retract_note"), participantName(by))} · ${reasonText(note)}`);
+  const options = adverseNotes(context).map((note) => ({
+    value: note.statement,
+    label: noteText(note),
+    hint: signatures(note.statement).join("; "),
+  }));
+  return html`<${RadioField} form=${context.form} name="retracts" label=${t("field.retracts")} options=${options} />`;
+}
+
+function SettledNote(context) {
+  const options = ownNotes(context)
+    .filter(({ pending }) => pending)
+    .map((note) => ({ value: note.statement, label: noteText(note) }));
+  return (
+    options.length > 0 &&
+    html`<${SelectField} optional form=${context.form} name="settles" label=${t("field.settles")} options=${options} />`
+  );
+}
+
+/** @type {Record<string, import("./profiles.js").FormDesign>} */
+export const NOTE_FORMS = {
+  note: {
+    fields: { kind: {}, result: {}, pending: {}, settles: SettledNote, sha256: {}, note: {} },
+    review: (_, context) => spelled("settles", context),
+  },
+  retract_note: {
+    intro: () => html`<${Notice} tone="neutral">${t("note.retraction.about")}<//>`,
+    initial: (context) => (adverseNotes(context).length === 1 ? { retracts: adverseNotes(context)[0].statement } : {}),
+    fields: { retracts: MistakenNote, reason: {} },
+    review: (_, context) => spelled("retracts", context),
+  },
+};
