@@ -11,6 +11,7 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_far_beyond
 from comity._contracts.declaration.import_coverage import imported_items, releases_of, stated_mass_g
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.kernel.notes import RETRACTED
 
 CONFLICT_TASK = "amend_import or note"
 CHAPTER_DIGITS = 2
@@ -58,6 +59,6 @@ def _is_confirmed(record: Declaration, conflict: ImportConflict) -> bool:
     amendments = {declared.figures_statement for declared in conflict.imports}
     later_notes = takewhile(lambda note: note.statement not in amendments, reversed(record.notes))
     remarks = (note for note in later_notes if note.authority == record.partner and note.kind == "remark")
-    texts = (note.text for note in remarks if note.recorded_ms >= last_step_ms)
+    texts = (note.text for note in remarks if note.recorded_ms >= last_step_ms and note.status != RETRACTED)
     quoted = re.compile("|".join(f"(?<![0-9]){re.escape(each.number)}(?![0-9])" for each in conflict.imports))
     return any(map(quoted.search, texts))

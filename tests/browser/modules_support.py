@@ -16,9 +16,9 @@ from tests.waiting import PATIENCE_S
 HERE = Path(__file__).parent
 
 
-def run(node: str, cases: tuple[Case, ...], folder: Path) -> list[dict[str, Any]]:
+def run(node: str, cases: tuple[Case, ...], folder: Path, runner: Path = HERE / "run.mjs") -> list[dict[str, Any]]:
     (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
-    command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
+    command = [node, "--no-warnings", str(runner), str(folder / "cases.json")]
     done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert done.returncode == 0, done.stderr
     reports: list[dict[str, Any]] = json.loads(done.stdout)

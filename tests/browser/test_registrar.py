@@ -227,7 +227,11 @@ def test_a_version_that_the_validators_lack_cannot_be_approved(corridor, compute
     expect(page.locator(".review")).to_contain_text(f"too few nodes have trip {version + 1}")
     expect(page.locator("[data-sign]")).to_have_count(0)
     upgraded = {"supported_versions": {"trip": version + 1}}
+    upgraded["activated_together"] = [{"trip": version + 1, "weather": 99}]
     page.route("**/v1/governance", lambda route: route.fulfill(json=route.fetch().json() | upgraded))
+    expect(page.locator(".review")).to_contain_text("the proposal also needs weather 99")
+    expect(page.locator("[data-sign]")).to_have_count(0)
+    del upgraded["activated_together"]
     expect(page.locator("[data-sign]")).to_have_count(1)
     page.unroute_all(behavior="ignoreErrors")
     page.click("[data-back]")

@@ -27,10 +27,10 @@ async def _serve(link, method, *arguments):
 
 
 @contextmanager
-def released_reader(program):
+def released_reader(program, script=READER):
     """Yield a function that calls a function of the reader. `link` is its lane's gateway."""
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen([sys.executable, str(READER)], **sources_in(program), **pipes) as process:
+    with subprocess.Popen([sys.executable, str(script)], **sources_in(program), **pipes) as process:
 
         def send(message):
             pickle.dump(message, process.stdin)

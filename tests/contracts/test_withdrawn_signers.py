@@ -1,13 +1,16 @@
 """Every rule of `escort` and `equipment` that needs two signers, against all that can befall the first."""
 
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
 import pytest
 
+from comity._api.messages import catalogue
 from comity._contracts.catalogue import read_record
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.withdrawn_signers import Withdrawal
 from tests.contracts import corridor as c
@@ -240,6 +243,26 @@ def test_before_activation_the_queue_only_warns(post, rule):
     assert reason in [task.reason for task in tasks_of(post, pair)]
     post.do(*pair.second)
     assert pair.is_complete()
+
+
+@pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS])
+def test_before_activation_the_review_warns(post, rule):
+    pair = rule(post.under("escort", 9).under("equipment", 2))
+
+    def warnings():
+        statement = c.fake_statement(*pair.second, post.now_ms // 1000, None)
+        return predict(post.state, post.now_ms, post.height, [statement])[0].warnings
+
+    assert warnings() == ()
+    withdrawal = befall(post, "revoked")
+    assert warnings() == (withdrawal.explain(is_enforced=False),)
+
+
+@pytest.mark.parametrize("is_enforced", [False, True])
+@pytest.mark.parametrize("withdrawal", Withdrawal)
+def test_the_console_can_translate_each_explanation(withdrawal, is_enforced):
+    for clause in withdrawal.explain(is_enforced=is_enforced).split("; "):
+        assert "ledger." + re.sub(r"\W+", "_", clause) in catalogue("console")
 
 
 @pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS])

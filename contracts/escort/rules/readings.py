@@ -52,6 +52,7 @@ from comity._contracts.escort.rules.findings import (
 )
 from comity._contracts.escort.rules.identity import compare_identity, record_poor_reading
 from comity._contracts.escort.rules.invariants import excesses
+from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.mass import fix_the_estimate, take_amount
 from comity._contracts.escort.rules.quantities import (
     agrees,
@@ -192,6 +193,8 @@ def _compare_after_discharge(draft: MovementDraft) -> None:
     payload = draft.payload
     if draft.passage.get("step") != WEIGH_OUT or "mass_g" not in payload or "tare_g" not in payload:
         return
+    if any(step.what == StepKind.RELEASED_LOADED and not step.void for step in draft.timeline.steps):
+        return  # it rightly leaves the yard with its goods
     has_left = any(each.step == WEIGH_OUT for each in draft.additions.clearances)
     if has_left or draft.happened_ms - draft.record.since_ms > _WEIGH_OUT_WITHIN_MS:
         return

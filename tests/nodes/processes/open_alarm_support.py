@@ -13,6 +13,12 @@ from tests.contracts.escort.v4.post_support import GATE, KZ
 MISREAD_PLATE = "KZ/060WWW02"
 
 
+def lanes_of(program):
+    """Return a context in which new lanes run the sources in `program`."""
+    start = ["env", "-C", str(program), f"PYTHONPATH={program}", sys.executable, "-m", "comity.nodes.cli"]
+    return mock.patch.object(devices, "comity_command", lambda *words: [*start, *words])
+
+
 class AlarmLane:
     def __init__(self, network, url, keys, folder):
         self._cast = Participants(SimpleNamespace(network=network, url=lambda _: url), keys, folder)
@@ -30,20 +36,7 @@ class AlarmLane:
     @asynccontextmanager
     async def alarming_under(self, program):
         """Run the lane with the sources in `program`, and have its portal misread a truck with a source."""
-
-        def command(*words):
-            return [
-                "env",
-                "-C",
-                str(program),
-                f"PYTHONPATH={program}",
-                sys.executable,
-                "-m",
-                "comity.nodes.cli",
-                *words,
-            ]
-
-        with mock.patch.object(devices, "comity_command", command):
+        with lanes_of(program):
             async with self._running("before") as lane:
                 await lane.raise_alarm(MISREAD_PLATE)
                 (self._alarm,) = await eventually("an open alarm", self._open_alarms)

@@ -18,6 +18,7 @@ from comity._contracts.release_history import PAST_RELEASES, current_release, ha
 from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.commands import run_command
 from tests.nodes.network import sources_in
+from tests.nodes.processes.earlier_clients_support import earlier_clients
 from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
 from tests.nodes.processes.open_alarm_support import AlarmLane
 from tests.nodes.releases_support import network_made_by, sources
@@ -157,8 +158,11 @@ async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp
     await asyncio.to_thread(border.goes_on, STEPS_PER_PASS)
     lot = await asyncio.to_thread(ship_half, border.network, border.urls[KZ])
     lane = AlarmLane(border.network, border.urls[KZ], lot.post.keys, tmp_path)
-    async with lane.alarming_under(border.earlier):
-        await asyncio.to_thread(follow_both_plans, border)
+    async with earlier_clients(border.earlier, border.network, border.urls[CN], lot.post, tmp_path) as clients:
+        await asyncio.to_thread(clients.begin_trip)
+        async with lane.alarming_under(border.earlier):
+            await asyncio.to_thread(follow_both_plans, border)
+        await clients.finish_trip()
     await asyncio.to_thread(ship_the_rest, lot)
     source = await asyncio.to_thread(lot.post.further_trip)
     assert (await lane.upgrade_and_close(source))["hold"]["alarm"]

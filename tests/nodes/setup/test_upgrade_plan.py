@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from comity._api.protocol.activation import activation_obstacles
+from comity._api.protocol.activation import activation_obstacles, missing_companions
 from comity._contracts.catalogue import CONTRACTS, default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, first_release, release_number
 from comity._nodes.setup.upgrade_plan import LISTS_VERSION, UpgradePlan
@@ -131,3 +131,19 @@ def test_the_plan_says_what_evidence_would_reveal_until_it_is_on(reported):
     plan = UpgradePlan(status_of({}) | reported, {"members": []}, {"contracts": []}, [])
     is_explained = any("other carriers' trips" in note and "should agree first" in note for note in plan.notes)
     assert is_explained != reported.get("certificate_evidence", False)
+
+
+@pytest.mark.parametrize(
+    ("in_force", "proposed", "missing"),
+    [
+        ((5, 9, 2), {"declaration": 6, "escort": 10, "equipment": 3}, {}),
+        ((5, 9, 2), {"declaration": 6, "equipment": 3}, {"escort": 10}),
+        ((5, 9, 0), {"declaration": 6, "escort": 10}, {}),
+        ((6, 9, 3), {"escort": 10}, {}),
+        ((4, 8, 2), {"escort": 9}, {}),
+    ],
+)
+def test_versions_that_belong_together_need_one_proposal(in_force, proposed, missing):
+    versions = zip(("declaration", "escort", "equipment"), in_force, strict=True)
+    governance = {"contracts": [{"name": name, "version": version} for name, version in versions]}
+    assert missing_companions(proposed, governance) == missing

@@ -17,6 +17,7 @@ from tests.api.documents.certificates.form_support import NamedPost, named_cross
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE
+from tests.contracts.notes_support import NotedTruck
 
 
 def bare(text):
@@ -94,3 +95,22 @@ def test_a_later_format_is_not_verified_unless_its_known_part_fails(tmp_path, mo
     result = run_command("crossing", "pdf", "a.crossing", "--policy", "policy", "--out", "a.pdf")
     assert (result.exit_code, "Not verified" in result.output) == (status, status == 3)
     assert not (tmp_path / "a.pdf").exists()
+
+
+@pytest.mark.parametrize("contract", ["escort", "declaration"])
+def test_a_retraction_is_mentioned_and_the_annex_has_the_note_and_both_signatures(contract):
+    post = NamedPost()
+    first, *others = pages(post.certificate(NotedTruck(post, contract).retract().mrn))
+    annex = "".join(others)
+    assert bare("two officers have retracted a mistaken note") in first
+    assert "weevils" in annex
+    assert annex.count(bare("Retraction of a note signed")) == 2
+
+
+def test_goods_that_were_released_on_the_truck_are_not_called_unloaded():
+    post = NamedPost()
+    mrn = post.trip(post.declare(), "handed_over")
+    post.do("release_loaded", CN, mrn, post.weighed(mrn, 45))
+    printed = pages(post.certificate(mrn))
+    assert bare("Released on the truck") in printed[0]
+    assert "unload" not in "".join(printed).lower()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, WHY, Post
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, WHY, Post, T
 from tests.contracts.escort.v8.customs_support import in_order
 from tests.contracts.today import NEWEST_ESCORT
 
@@ -58,3 +58,13 @@ def test_it_can_be_undone_or_overruled(post):
     release(post, mrn)
     post.rule(mrn, "handed_over")
     assert "released_loaded" not in post.story(mrn)
+
+
+def test_the_yards_exit_scale_does_not_take_the_load_for_a_shortage(post):
+    mrn = post.trip(post.declare(), "arrived")
+    release(post, mrn)
+    reading = {"vehicle": post.movement(mrn).vehicle, "mass_g": 45 * T, "tare_g": 45 * T}
+    post.do("read", FAR, mrn, reading | {"passage": {"step": "weigh_out", "ticket": 1}})
+    assert post.open(mrn) == []
+    assert in_order(post, mrn) == "yes"
+    assert [each["step"] for each in post.view(mrn)["clearances"]] == ["weigh_out"]

@@ -38,7 +38,9 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
 )
 from tests.contracts.escort.v8.customs_support import dismissed_shortage, lane, second_answers
+from tests.contracts.notes_support import NotedTruck
 from tests.contracts.timelines_support import ChainedPost
+from tests.contracts.today import NEWEST_ESCORT
 from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
 
@@ -285,3 +287,16 @@ def test_unread_equipment_appointments_attestations_and_second_answers_are_liste
     assert listed["appointments"][-2:] == [("appointed", f"{KZ}-2"), ("appointed", post.far_yard)]
     assert listed["attestations"] == [("equipment.attest", PLATE), ("equipment.attest", TRAILER)]
     assert f"so the tare is not attested ({TRAILER})" in audit_again(tmp_path).stdout
+
+
+@pytest.mark.parametrize("contract", ["escort", "declaration"])
+def test_a_retraction_is_listed_once_with_both_officers(tmp_path, contract):
+    post = ChainedPost(NEWEST_ESCORT)
+    truck = NotedTruck(post, contract).retract()
+    assert reported(audit(post, tmp_path, "--json"))["withdrawals"] == [
+        (last_entry(post), "note_retracted", truck.subject)
+    ]
+    text = " ".join(audit_again(tmp_path).stdout.split())
+    assert "note with findings retracted" in text
+    assert f"signed by {KZ}, {KZ}-2" in text
+    assert "another truck's sample" in text

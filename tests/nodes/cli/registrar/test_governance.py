@@ -394,3 +394,16 @@ def test_an_approved_change_of_keys_says_that_it_waits_for_blocks(kind) -> None:
     record = {"id": "kz/1", "title": "stolen", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
     line = _summary_line(record | {"changes": [{kind: {}}]})
     assert ("the ledger accepts the old key" in line) == (kind != "parameter")
+
+
+def test_a_version_is_not_approved_without_those_that_are_activated_with_it(
+    signer: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    changes = [{"contract": {"name": "escort", "from": 9, "to": 10, "release": "0.12.0"}}]
+    shown = Shown(proposing(changes), changes)
+    in_force = [{"name": "declaration", "version": 5}, {"name": "equipment", "version": 2}]
+    monkeypatch.setattr(shown, "governance", lambda: {"contracts": in_force, "missing": []})
+    show(monkeypatch, shown)
+    result = run("approve", PROPOSAL, *signer, "--without-release")
+    assert result.exit_code == EXIT_FAILED
+    assert "also needs --contract declaration=6 --contract equipment=3" in result.output
