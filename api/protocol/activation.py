@@ -24,7 +24,7 @@ def versions_in(changes: Iterable[Mapping[str, Any]]) -> list[tuple[str, int]]:
 def missing_companions(proposed: Mapping[str, int], governance: Mapping[str, Any]) -> dict[str, int]:
     """Return the versions that a proposal must activate too. A contract that the network lacks needs none."""
     after = {each["name"]: each["version"] for each in governance["contracts"]} | dict(proposed)
-    missing = {}
+    missing: dict[str, int] = {}
     for group in ACTIVATED_TOGETHER:
         if any(proposed.get(name, 0) >= version for name, version in group.items()):
             missing |= {name: version for name, version in group.items() if 0 < after.get(name, 0) < version}
