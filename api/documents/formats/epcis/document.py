@@ -254,7 +254,8 @@ class _EventBuilder:
         if name == "incident":
             consequence = INCIDENTS[payload["code"]].consequence if payload["code"] in INCIDENTS else ""
             if consequence == ABORTED:
-                return "destroying", "destroyed"
+                # The event lists the truck and its containers, which `destroying` would end too.
+                return "holding", "non_conformant"
             if consequence == SAME:
                 return "sensor_reporting", "in_transit"
         return row.step, row.disposition

@@ -51,7 +51,7 @@ ROWS: dict[str, EventMapping] = {
         "the seals, in one event for each container or load compartment",
     ),
     "start": EventMapping(OBJECT, OBSERVE, "departing", "in_transit"),
-    "refuse_start": EventMapping(TRANSACTION, DELETE, "void_shipping", "available", NOWHERE, "the plan is cancelled"),
+    "refuse_start": EventMapping(TRANSACTION, DELETE, "other", "available", NOWHERE, "the plan is cancelled"),
     "position": EventMapping(
         OBJECT, OBSERVE, "transporting", "in_transit", FIX, "speed; for a batch, its hash and times"
     ),
@@ -59,7 +59,7 @@ ROWS: dict[str, EventMapping] = {
         OBJECT, OBSERVE, "arriving", "in_transit", EXIT, "one from the truck, one from the gate"
     ),
     "offer": EventMapping(
-        OBJECT, OBSERVE, "consigning", "in_transit", EXIT, "mass and seals as the departure side read them"
+        OBJECT, OBSERVE, "inspecting", "in_transit", EXIT, "mass and seals as the departure side read them"
     ),
     "accept": EventMapping(
         OBJECT, OBSERVE, "accepting", "in_transit", ENTRY, "possession passes; mass and seals as read"
@@ -83,7 +83,7 @@ ROWS: dict[str, EventMapping] = {
         "holding",
         "in_progress",
         FIX,
-        "sensor_reporting if the movement continues, destroyed if the goods are lost",
+        "sensor_reporting if the movement continues, non_conformant if the goods are lost",
     ),
     "resume": EventMapping(
         OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "and the seals and containers that changed"

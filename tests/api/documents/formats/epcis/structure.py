@@ -14,13 +14,13 @@ OFFSET = {"type": "string", "pattern": r"^[+-](0\d|1[0-4]):[0-5]\d$"}
 TEXT = {"type": "string", "minLength": 1}
 # Of the Core Business Vocabulary 2.0: the words that a movement needs.
 STEPS = [
-    "consigning", "arriving", "departing",
-    "destroying", "holding", "inspecting", "installing", "loading", "other", "removing",
+    "arriving", "departing",
+    "holding", "inspecting", "installing", "loading", "other", "removing",
     "shipping", "staging_outbound", "transporting", "unloading", "void_shipping", "accepting", "receiving", "killing",
     "storing", "sensor_reporting",
 ]  # fmt: skip
 DISPOSITIONS = [
-    "available", "conformant", "container_closed", "container_open", "damaged", "destroyed", "disputed", "expired",
+    "available", "conformant", "container_closed", "container_open", "damaged", "disputed", "expired",
     "in_progress", "in_transit", "inactive", "mismatch_quantity", "needs_replacement", "non_conformant", "reserved",
     "returned", "stolen", "unavailable", "unknown", "active", "completeness_inferred", "completeness_verified",
 ]  # fmt: skip

@@ -58,7 +58,7 @@ def test_a_planned_movement_is_exported_from_plan_to_unloading() -> None:
         ("escort.position", "ObjectEvent", "OBSERVE", "transporting in_transit"),
         ("escort.reach_border", "ObjectEvent", "OBSERVE", "arriving in_transit"),
         ("escort.reach_border", "ObjectEvent", "OBSERVE", "arriving in_transit"),
-        ("escort.offer", "ObjectEvent", "OBSERVE", "consigning in_transit"),
+        ("escort.offer", "ObjectEvent", "OBSERVE", "inspecting in_transit"),
         ("escort.accept", "ObjectEvent", "OBSERVE", "accepting in_transit"),
         ("escort.position", "ObjectEvent", "OBSERVE", "transporting in_transit"),
         ("escort.arrive", "ObjectEvent", "OBSERVE", "arriving in_progress"),
@@ -327,3 +327,12 @@ def test_documents_are_valid_by_the_schema_of_gs1(name: str) -> None:
     )
     document = json.loads(movement_document(c.MRN, tales.history(TALES[name], c.MRN)))
     assert [error.message for error in validator.iter_errors(document)] == []
+
+
+def test_lost_goods_do_not_end_their_truck():
+    assert told("lost")[-1] == ("escort.incident", "ObjectEvent", "OBSERVE", "holding non_conformant")
+
+
+def test_a_cancelled_plan_voids_no_departure():
+    cancellations = {event[3] for name in TALES for event in told(name) if event[0] == "escort.refuse_start"}
+    assert cancellations == {"other available"}
