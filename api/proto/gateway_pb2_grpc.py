@@ -61,6 +61,7 @@ class GatewayServicer:
 
     def Submit(self, request_iterator, context):
         """Statements in, receipts out as they come; match by id. A statement may be answered twice: committed, then final.
+        It ends with OK only if none is left to answer. After any other status, send the unanswered ones again.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -2,7 +2,8 @@
 
 Guarantees: every statement on a submit stream gets a response, identified by id and sent in batches. A statement
 reported as committed is reported again when it is final. A stream is not read while it has too many statements that are
-unanswered or not final, or too many unread responses. HTTP/2 flow control then slows the sender.
+unanswered or not final, or too many unread responses. HTTP/2 flow control then slows the sender. A submit stream
+ends with OK only after all its responses, and a stream of events never does.
 
 Submitting needs no token, because a statement is signed. Status and events need one, as over HTTP.
 """
@@ -161,7 +162,7 @@ class SubmitSession:
         self._outbox.append(status)
         self._wake.set()
 
-    def _has_pending(self) -> bool:
+    def has_pending(self) -> bool:
         return self._unanswered > 0 or bool(self._finals)
 
     async def replies(self) -> AsyncIterator[wire.SubmitReply]:
@@ -172,7 +173,7 @@ class SubmitSession:
                 statuses = [outbox.popleft() for _ in range(min(len(outbox), REPLY_MAX_STATUSES))]
                 yield wire.SubmitReply(statuses=statuses)
             self._measure_room()
-            if self._input_ended and not self._has_pending():
+            if self._input_ended and not self.has_pending():
                 return
             try:
                 async with asyncio.timeout(HALF_CLOSED_TIMEOUT_S if self._input_ended else None):
@@ -196,6 +197,10 @@ class DeviceService(service.GatewayServicer):
             try:
                 async for request in request_iterator:
                     await session.take(request)
+            except Exception as error:
+                log.warning("submit_stream_unreadable", error=type(error).__name__)
+                context.set_code(grpc.StatusCode.INTERNAL)
+                context.set_details("a message could not be read: send again every statement that has no response")
             finally:
                 session.end_input()
 
@@ -205,6 +210,9 @@ class DeviceService(service.GatewayServicer):
                 async for reply in session.replies():
                     if not await _try_write(context, reply):
                         return
+                if session.has_pending():
+                    context.set_code(grpc.StatusCode.UNAVAILABLE)
+                    context.set_details("some statements are not final yet: send them again to learn their result")
             finally:
                 session.close()
                 reader.cancel()
@@ -254,6 +262,8 @@ class DeviceService(service.GatewayServicer):
                     )
                     if not await _try_write(context, message):
                         return
+            context.set_code(grpc.StatusCode.UNAVAILABLE)
+            context.set_details("the gateway is stopping: resume after the last index that you have received")
         except Problem as problem:
             await _abort(context, problem)
 

@@ -189,6 +189,11 @@ class Context:
     async def write(self, message: Any) -> None:
         self.written.append(message)
 
+    def set_code(self, code):
+        """A stream of events never ends with OK, so its last status says nothing about access."""
+
+    set_details = set_code
+
     async def abort(self, code: grpc.StatusCode, details: str = "", trailing: Any = ()) -> None:
         raise CallAborted(code)
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import grpc
 import pytest
+from grpc_reflection.v1alpha import reflection_pb2, reflection_pb2_grpc
 
 from comity._api.client.grpc import DeviceClient
 from comity._api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
@@ -96,6 +97,16 @@ async def test_batches_events_and_devices_come_through(running: Running, nginx: 
         async for event in auditor.events(first=receipt.index):
             assert event.statement.id == statement.id
             break
+
+
+async def test_reflection_comes_through(nginx):
+    serve, ca = nginx
+    address = serve(documented())
+    await until_there(address)
+    request = reflection_pb2.ServerReflectionRequest(list_services="")
+    async with grpc.aio.secure_channel(address, grpc.ssl_channel_credentials(ca)) as channel:
+        answer = await reflection_pb2_grpc.ServerReflectionStub(channel).ServerReflectionInfo(iter([request])).read()
+    assert "comity.gateway.v1.Gateway" in [each.name for each in answer.list_services_response.service]
 
 
 async def test_with_nginx_defaults_the_client_reports_which_server_refused(

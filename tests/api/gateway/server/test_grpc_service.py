@@ -65,6 +65,36 @@ async def test_one_that_waits_for_final_is_answered_once(running: Running) -> No
     assert sorted(status.index for status in statuses) == [1, 3, 5, 7, 9]
 
 
+async def test_a_stream_fails_after_a_message_that_cannot_be_decoded(running):
+    before, after = (wire.SubmitRequest(statements=[signed_statement().raw], wait=wire.WAIT_FINAL) for _ in range(2))
+    async with grpc.aio.insecure_channel(running.grpc_target) as channel:
+        submit = channel.stream_stream("/comity.gateway.v1.Gateway/Submit")
+        call = submit(iter([before.SerializeToString(), b"\xff\xff\xff", after.SerializeToString()]))
+        (status,) = wire.SubmitReply.FromString(await call.read()).statuses
+        assert status.id == leaf_hash(before.statements[0])
+        assert await call.code() == grpc.StatusCode.INTERNAL
+
+
+async def test_a_stream_fails_if_it_stops_waiting_for_a_statement_to_become_final(running, monkeypatch):
+    monkeypatch.setattr("comity._api.gateway.server.grpc_service.HALF_CLOSED_TIMEOUT_S", 0)
+    running.ledger.finalise_at_once = False
+    request = wire.SubmitRequest(statements=[signed_statement().raw], wait=wire.WAIT_FINAL)
+    async with grpc.aio.insecure_channel(running.grpc_target) as channel:
+        call = service.GatewayStub(channel).Submit(iter([request]))
+        assert await call.code() == grpc.StatusCode.UNAVAILABLE
+        assert "not final yet" in await call.details()
+
+
+async def test_a_stream_of_events_fails_when_the_gateway_stops(running, device):
+    async with grpc.aio.insecure_channel(running.grpc_target) as channel:
+        stub = service.GatewayStub(channel)
+        metadata = await device._metadata(stub)
+        running.gateway.stopping.set()
+        call = stub.Events(wire.EventsRequest(), metadata=metadata)
+        assert await call.code() == grpc.StatusCode.UNAVAILABLE
+        assert "resume after the last index" in await call.details()
+
+
 async def test_thousands_are_answered_once_each_in_batches(running: Running, device: DeviceClient) -> None:
     raws = [signed_statement().raw for _ in range(2000)]
     submissions = [await device.submit(raw) for raw in raws]
