@@ -19,6 +19,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import zip_longest
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
@@ -89,10 +90,14 @@ class TripEnded(Exception):
 
 
 def _trucks_in_turn(scenario: Scenario) -> list[Truck]:
-    """Return the trucks that the traffic may use. The sides alternate, so that trucks travel in both directions."""
+    """Return the trucks that the traffic may use.
+
+    The sides alternate, so that trucks travel in both directions. A side with several leaves its last to visitors.
+    """
     trucks = list(scenario.trucks.values())
     sides = [[each for each in trucks if each.id.startswith(prefix)] for prefix in ("kz/", "cn/")]
-    return [each for pair in zip(*sides, strict=False) for each in pair] or trucks
+    pairs = zip_longest(*(side[:-1] or side for side in sides))
+    return [each for pair in pairs for each in pair if each is not None] if all(sides) else trucks
 
 
 def spare_trucks(scenario: Scenario) -> list[Truck]:

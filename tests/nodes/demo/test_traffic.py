@@ -14,7 +14,7 @@ from comity._nodes.demo import traffic as module
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.clerks import is_left_to_routine
-from comity._nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip
+from comity._nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip, spare_trucks
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
@@ -76,6 +76,14 @@ async def test_trucks_set_out_for_the_carrier_that_visits_and_each_is_in_one_pla
     assert {trip.carrier for trip in new if trip.home.name == KZ} == {"kz/carrier/visitor-1"}
     assert "kz/carrier/visitor-1" not in {trip.carrier for trip in new if trip.home.name == CN}
     assert len({trip.truck.id for trip in traffic.out}) == len(traffic.out)
+
+
+async def test_each_side_leaves_a_truck_to_visitors():
+    traffic = _Told()
+    await traffic.drive()
+    spare = [each.id for each in spare_trucks(traffic.scenario)]
+    assert spare == ["kz/truck/t-006", "cn/truck/t-104"]
+    assert {trip.truck.id for trip in traffic.out}.isdisjoint(spare)
 
 
 async def test_a_movement_planned_by_a_visitor_does_not_prevent_a_restart() -> None:
