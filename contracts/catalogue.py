@@ -50,7 +50,8 @@ def _declaration_6() -> Contract:
     from comity._contracts.escort.rules import queries as movements
 
     base = declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow_and_carry)
-    return with_retraction(declaration_6(declaration_5(base, movements.carries_declaration)))
+    version_5 = declaration_5(base, movements.carries_declaration)
+    return with_retraction(declaration_6(version_5, movements.is_with_destination))
 
 
 # Where each version is defined, as `module:name` below `comity._contracts`.

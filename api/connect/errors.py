@@ -1,6 +1,6 @@
 """What can go wrong with one message. Any other exception concerns a whole part of the connector, which backs off.
 
-A reason may quote the message, and so its sealed fields. It is kept only beside the message, and is never logged.
+A reason must not quote a sealed field (`api.connect.redaction`). It is kept beside the message, and is never logged.
 """
 
 from __future__ import annotations
@@ -113,11 +113,11 @@ def for_one_message(name: str) -> Iterator[None]:
         raise NotYetError(f"the gateway's answer does not verify: {error}") from error
     except Exception as error:
         _log.error("cannot handle %s: %s", name, origin_of(error))
-        raise BadMessageError(f"the connector failed on it: {type(error).__name__}: {error}") from error
+        raise BadMessageError(f"the connector failed on it: {origin_of(error)}") from error
 
 
 def origin_of(error: BaseException) -> str:
-    """Return the type and the stack of an unexpected error for the log, without its text, which may quote anything."""
+    """Return the type and the stack of an unexpected error, without its text, which may quote anything."""
     frames = reversed(traceback.extract_tb(error.__traceback__))
     return f"{type(error).__name__} at " + ", from ".join(f"{each.filename}:{each.lineno}" for each in frames)
 

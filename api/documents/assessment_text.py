@@ -143,7 +143,8 @@ def import_line(imported: ImportStatus | None, language: str = "en") -> str:
         return translate(language, "answer.import", status=translate(language, "answer.import.not_shown"))
     status = _import_status(imported, language)
     if imported.is_refused:
-        status = translate(language, "answer.import.refused", status=status)
+        key = "answer.import.disposal" if imported.is_for_disposal else "answer.import.refused"
+        status = translate(language, key, status=status)
     for difference in imported.differences:
         status = translate(language, f"answer.import.differs.{difference}", status=status)
     return translate(language, "answer.import.lot" if imported.is_lot else "answer.import", status=status)
@@ -152,6 +153,8 @@ def import_line(imported: ImportStatus | None, language: str = "en") -> str:
 def _import_status(imported: ImportStatus, language: str) -> str:
     if imported.state == "cancelled" and imported.is_lot:  # the other trucks' imports may not be recorded yet
         return translate(language, "answer.import.none_released")
+    if imported.state != "released" and imported.is_for_disposal:
+        return translate(language, "answer.import.not_released")
     if imported.state != "released":
         return translate(language, f"answer.import.{imported.state}")
     if not imported.released_g:

@@ -74,15 +74,17 @@ export function whereabouts(masses_g, language) {
 export function importLine(imported, language) {
   if (!imported) return say(language, "answer.import", { status: say(language, "answer.import.not_shown") });
   let status = importStatusText(imported, language);
-  if (imported.is_refused) status = say(language, "answer.import.refused", { status });
+  const refusal = imported.is_for_disposal ? "answer.import.disposal" : "answer.import.refused";
+  if (imported.is_refused) status = say(language, refusal, { status });
   for (const difference of imported.differences)
     status = say(language, `answer.import.differs.${difference}`, { status });
   return say(language, imported.is_lot ? "answer.import.lot" : "answer.import", { status });
 }
 
-function importStatusText({ state, is_lot, released_g, has_every_mass, exported_g }, language) {
+function importStatusText({ state, is_lot, is_for_disposal, released_g, has_every_mass, exported_g }, language) {
   // The other trucks' imports may not be recorded yet.
   if (state === "cancelled" && is_lot) return say(language, "answer.import.none_released");
+  if (state !== "released" && is_for_disposal) return say(language, "answer.import.not_released");
   if (state !== "released") return say(language, `answer.import.${state}`);
   if (!released_g) return say(language, "answer.import.no_mass");
   let released = mass(released_g, language);

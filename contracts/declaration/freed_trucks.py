@@ -1,45 +1,19 @@
-"""Finds the trucks whose refusal an `assign_import` would end. `api/client/typescript/imports.ts` does the same."""
+"""Predicts whose refusal an `assign_import` ends, by the contract's own rule. Clients ask a gateway's trial instead."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
-from comity._contracts.declaration.additions import CANCELLED
-
-_View = Mapping[str, Any]
-
-
-def assigned_import(export: _View, payload: _View) -> _View | None:
-    """Return the import in an export's view that the contract would give this assignment to."""
-    candidates = [each for each in _all_imports(export) if each["number"] == payload["number"]]
-    if "cancellation" in payload or not payload["movements"]:
-        candidates = [each for each in candidates if each["state"] == CANCELLED]
-    if "cancellation" in payload:
-        candidates = [each for each in candidates if each["since"]["statement"] == payload["cancellation"].hex()]
-    return candidates[-1] if candidates else None
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.v5.imports import assigned_import
+from comity._contracts.declaration.v6.refusals import freed_trucks
 
 
-def freed_trucks(export: _View, payload: _View) -> list[str]:
+def freed_by_assignment(record: Declaration, payload: Mapping[Any, Any]) -> list[str]:
     """Return the MRNs that a refusal names now, and that none would name after this assignment."""
-    target = assigned_import(export, payload)
-    if target is None or target["state"] != CANCELLED:
-        return []
-    other_refusals = (each for each in _all_imports(export) if each["state"] == CANCELLED and each is not target)
-    still_refused = {mrn for each in other_refusals for mrn in each.get("movements", ())}
-    return sorted(set(target.get("movements", ())) - still_refused - set(payload["movements"]))
-
-
-def freeing_warning(export: _View, payload: _View) -> str | None:
-    """Return what to tell a program whose assignment ends refusals."""
-    freed = freed_trucks(export, payload)
-    if not freed:
-        return None
-    return (
-        f"this list for {payload['number']} ends the refusal of {', '.join(freed)}, because it replaces the earlier "
-        "list: include every truck whose goods stay refused"
-    )
-
-
-def _all_imports(export: _View) -> list[_View]:
-    return [*export.get("earlier_imports", ()), *export.get("imports", ())]
+    target = assigned_import(record, payload)
+    movements = tuple(payload["movements"])
+    imports = tuple(replace(each, movements=movements) if each is target else each for each in record.all_imports)
+    return freed_trucks(record, record.with_additions(imports=imports))

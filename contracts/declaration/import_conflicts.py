@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_far_beyond
-from comity._contracts.declaration.import_coverage import imported_items, releases_of, stated_mass_g
+from comity._contracts.declaration.import_coverage import imported_items, released_once_g, releases_of, stated_mass_g
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.notes import RETRACTED
 
@@ -42,7 +42,8 @@ def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
             yield ImportConflict("mass", (declared,), mass_g)
     releases = releases_of(record)
     # An import that is too heavy by itself concerns only its own trucks, so the total leaves it out.
-    released_g = sum(each for each in map(stated_mass_g, releases) if not is_far_beyond(each, content.gross_mass_g))
+    plausible = [each for each in releases if not is_far_beyond(stated_mass_g(each), content.gross_mass_g)]
+    released_g = released_once_g(record, plausible)
     if is_far_beyond(released_g, content.gross_mass_g):
         yield ImportConflict("total", tuple(releases), released_g)
 

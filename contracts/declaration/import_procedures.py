@@ -2,28 +2,30 @@
 
 ### The procedure of an import
 
-An import declaration may ask for something other than a release. The contracts have no field for that, and
-`release_import` records customs' approval of any procedure. So the first item of an import's figures says what is
-approved, by four letters in its `extension`. National codes in that field have digits.
+An import declaration may ask for something other than a release. `declare_import` states that in `procedure`, beside
+its figures, and `release_import` records customs' approval of any procedure.
 
-| `extension` | the view's `procedure` | the goods | counts as a release | counts in statistics |
+| `procedure` | the goods | counts as a release | counts in statistics | mark |
 | --- | --- | --- | --- | --- |
-| any other | absent | are released | yes | yes |
-| `WHSE` | `storage` | enter a customs warehouse or a free zone | no | unless more has left one |
-| `XWHS` | `from_storage` | are released from one | yes | if more has left than entered |
-| `BWHS` | `back_to_storage` | enter one after a release | no | no, and nor does what leaves it |
-| `RFSL` | `refusal` | are destroyed, abandoned, or sent back to the exporter's country | no | no |
-| `LRFS` | `late_refusal` | end so after an earlier release | no | no |
-| `OTHR` | `other` | change their procedure in another way, or go to a third country | no | no |
-| `UNKN` | `unknown` | have a procedure that Comity does not know | no | no |
+| `release` | are released | yes | yes | none |
+| `storage` | enter a customs warehouse or a free zone | no | unless more has left one | `WHSE` |
+| `from_storage` | are released from one | yes | if more has left than entered | `XWHS` |
+| `back_to_storage` | enter one after a release | no | no, and nor does what leaves it | `BWHS` |
+| `refusal` | are destroyed, abandoned, or sent back to the exporter's country | no | no | `RFSL` |
+| `late_refusal` | end so after an earlier release | no | no | `LRFS` |
+| `other` | change their procedure in another way, or go to a third country | no | no | `OTHR` |
+| `unknown` | have a procedure that the sender cannot classify | no | no | `UNKN` |
 
-The row for `BWHS` holds only if a release or a `WHSE` is recorded too. Otherwise every `XWHS` counts, so record the
-first entry into the warehouse.
+The row for `back_to_storage` holds only if a `release` or a `storage` is recorded too. Otherwise every `from_storage`
+counts, so record the first entry into the warehouse.
 
-`comity inbound` and the connector [read it from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
-A program that signs its own figures must set it, and must keep it in each `amend_import`. A cancellation
-erases the figures. So when it cancels an approved refusal, it must add `"receipt": {"code": "return"}`, or an earlier
-release makes that cancellation look like the correction of a typing error.
+The record stores the mark in place of the first item's `extension`, and a mark that is sent there counts too.
+**An import without a procedure or a mark is a release.** It ends no refusal, and after one
+[the queue asks](#the-trucks-of-an-import) whether the goods stay refused. `comity inbound` and the connector
+[read the procedure from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
+
+Each `amend_import` must state the procedure again, unless it is a release. It can correct the figures of an approved
+refusal, but not its procedure.
 """
 
 from __future__ import annotations

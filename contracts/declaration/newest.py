@@ -16,6 +16,7 @@ from comity._contracts.declaration.v3.payloads import (
     MAX_NATIONAL_FIELDS,
     MAX_QUANTITIES,
 )
+from comity._contracts.declaration.v6.sealed_groups import SEALED_GROUPS
 
 IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
 
@@ -30,6 +31,7 @@ __all__ = [
     "MAX_DOCUMENTS",
     "MAX_NATIONAL_FIELDS",
     "MAX_QUANTITIES",
+    "SEALED_GROUPS",
     "Fault",
     "consistency_fault",
     "figures_fault",

@@ -19,6 +19,8 @@ needs a private field, and hidden fields cannot change a result.
 
 ## Which fields are sealed
 
+The ledger seals nothing: whatever your own program sends openly is public for ever. Comity's programs seal these:
+
 - By default: `consignor`, `consignee`, `parties`, `vehicles`, `value`, `valuation` and `national_fields`.
 - On request, with `comity envelope seal --hide`: `description`, `specification`, and documents that are not
   certificates of an agency.

@@ -45,11 +45,28 @@ def three_trucks(post):
     yield lot.trucks[0], "yes", f"{OF_LOT} released, at least 30,000 kg of 90,000 kg net."
 
 
+def warehouse(post):
+    lot = Lot(1, post=post)
+    for serial, mark in enumerate(("WHSE", "XWHS", "BWHS", "XWHS")):
+        lot.declare(serial, "release", tonnes=30, mark=mark)
+    yield lot.trucks[0], "yes", "Import: released, 30,000 kg of 30,000 kg net."
+
+
+def destruction(post):
+    line = "Import: not released; goods of this truck are to be destroyed, abandoned or sent back."
+    lot = Lot(1, post=post)
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    yield lot.trucks[0], "no", line
+    lot.assign(1, 0)
+    lot.do("cancel", 1, receipt={"code": "return"})
+    yield lot.trucks[0], "no", line
+
+
 def plain(text):
     return " ".join(text.split())
 
 
-@pytest.mark.parametrize("story", [one_truck, three_trucks])
+@pytest.mark.parametrize("story", [one_truck, three_trucks, warehouse, destruction])
 def test_every_reader_gets_the_same_line_even_on_a_crowded_page(story, node, tmp_path, monkeypatch):
     monkeypatch.setattr(first_page, "_LIMITS", first_page._LIMITS[-1:])
     post = NamedPost()

@@ -139,12 +139,18 @@ def test_the_queue_asks_whose_goods_were_destroyed(computers, corridor):
     expect(page.locator("#imports")).to_contain_text("Destruction, abandonment or return")
     expect(page.locator("#imports")).not_to_contain_text("Released")
 
-    # New figures keep the procedure.
+    # New figures keep the procedure and the sealed values.
     page.click("#imports [data-action='declaration.amend_import']")
-    page.click("[data-add='figures.goods']")
-    page.fill("[name='figures.goods.0.hs']", lot.record()["content"]["goods"][0]["hs"])
+    before = lot.record()["imports"][0]["figures"]
+    expect(page.locator("[name='figures.goods.0.hs']")).to_have_value(before["goods"][0]["hs"])
     page.fill("[name='figures.goods.0.mass_g']", "3000")
-    lot.sign(page, ["not_yet", "not_yet"])
+    page.click("[data-review]")
+    expect(page.locator("#decision .change-before")).to_contain_text(f"{before['goods'][0]['mass_g'] // 1000:,}")
+    expect(page.locator("#decision .change-after")).to_contain_text("3,000")
+    expect(page.locator("#decision")).not_to_contain_text("RFSL")
+    page.screenshot(path="/tmp/w/decl_review.png", full_page=True)
+    confirm(page)
+    assert lot.record()["imports"][0]["figures"] == before | {"goods": [before["goods"][0] | {"mass_g": 3_000_000}]}
 
     go(page, address("decide", "declaration"))
     page.locator("#work tr", has_text=lot.ucr).locator("[data-action='declaration.cancel_import']").click()

@@ -267,7 +267,8 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         elif payload and has_short_posts(kind, payload):
             payload = self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
         statement = self._sign(kind, subject, payload, idempotency_key)
-        export_before = self._export_if_reachable(statement.sub, deadline_s) if kind == ASSIGN_IMPORT else None
+        may_free_unawares = kind == ASSIGN_IMPORT and "frees" not in statement.payload
+        freed = self._freed_trucks(statement, deadline_s) if may_free_unawares else []
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         phase = None if result.record is None else result.record.json.get("phase")
         if warning := closed_reading_warning(kind, statement.payload, phase):
@@ -275,17 +276,19 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         means_latest = payload is not None and payload.get(LATEST)
         if kind == ASSIGN_IMPORT and result.record is not None and not means_latest:
             warn_if_import_is_ambiguous(statement, result.record.json)
-        if kind == ASSIGN_IMPORT:
-            warn_if_trucks_are_freed(statement, export_before)
+        warn_if_trucks_are_freed(statement, freed)
         return result
 
-    def _export_if_reachable(self, ucr: str, deadline_s: float) -> Any:
-        """Return a declaration's view, or None. It only serves a warning, so it gets half of the time."""
+    def _freed_trucks(self, statement: Statement, deadline_s: float) -> list[str] | None:
+        """Ask the gateway whose refusal an assignment would end. It only serves a warning, so it gets half the time."""
+        halfway_s = deadline_s - self._delivery.settings.timeout_s / 2
         try:
-            halfway_s = deadline_s - self._delivery.settings.timeout_s / 2
-            return self._with_client(lambda client: client.declaration(ucr)["record"], halfway_s)
+            trial: dict[str, Any] = self._with_client(
+                lambda client: client._trial(statement.kind, statement.sub, statement.payload), halfway_s
+            )
         except ClientError:
             return None
+        return [] if trial.get("outcome") == "nothing_changes" else trial.get("freed_trucks")
 
     def _statement(self, kind: str, arguments: Payload) -> Result[records.Movement]:
         """Do what the inherited `plan` describes."""

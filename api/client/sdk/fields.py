@@ -7,10 +7,10 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from numbers import Real
-from typing import Any, cast
+from typing import Any
 
 from comity._api.client.usage_warnings import warn as warn
-from comity._contracts.declaration.freed_trucks import freeing_warning
+from comity._api.protocol.freed_trucks import freeing_warning
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
@@ -60,12 +60,12 @@ def warn_if_import_is_ambiguous(statement: Statement, export: Mapping[str, Any])
         )
 
 
-def warn_if_trucks_are_freed(statement: Statement, export_before: Mapping[str, Any] | None) -> None:
+def warn_if_trucks_are_freed(statement: Statement, freed: list[str] | None) -> None:
     """Warn of a recorded `assign_import` that has ended refusals, or that could not be checked for it."""
-    if export_before is None:
-        warn(f"{statement.sub}: the export could not be read before this list was sent, so check whom it has freed")
-    elif warning := freeing_warning(export_before, cast(Mapping[str, Any], statement.payload)):
-        warn(f"{statement.sub}: {warning}")
+    if freed is None:
+        warn(f"{statement.sub}: the gateway did not say which refusals this list ends, so check whom it has freed")
+    elif freed:
+        warn(f"{statement.sub}: {freeing_warning(str(statement.payload['number']), freed)}")
 
 
 def missing_fields(schema: Schema | None, given: object, prefix: str = "") -> Iterator[str]:

@@ -35,7 +35,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { type Assignment, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
+import { type Assignment, trialBody, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
 import { warnIfMovementIsClosed } from "./readings.js";
@@ -292,22 +292,21 @@ export class Connection {
       return result;
     }
     if (kind !== "declaration.assign_import") return this.send<T>(statement, { signal, photo });
-    const before = await this.exportIfReachable(subject, options);
+    const freed = "frees" in payload ? [] : await this.freedTrucks(trialBody(kind, subject, payload), options);
     const result = await this.send<T>(statement, { signal });
     const assignment = { ...given, ...payload } as Assignment;
     if (result.record) warnIfImportIsAmbiguous(assignment, result.record as unknown as records.Declaration);
-    warnIfTrucksAreFreed(subject, assignment, before);
+    warnIfTrucksAreFreed(subject, assignment, freed);
     return result;
   }
 
-  /** The view only serves a warning, so a failure must not keep the statement from being sent. */
-  private async exportIfReachable(ucr: string, options: Abortable): Promise<records.Declaration | undefined> {
-    const path = `v1/records/declaration/${encodeURIComponent(ucr)}`;
-    const answer = this.call(options).json<{ record: records.Declaration }>(path);
-    return answer.then(
-      ({ record }) => record,
-      () => undefined,
-    );
+  /** The trial only serves a warning, so a failure must not keep the statement from being sent. */
+  private async freedTrucks(body: Uint8Array, options: Abortable): Promise<string[] | undefined> {
+    type Answer = { results: [{ outcome?: string; freed_trucks?: string[] }] };
+    return this.call(options)
+      .json<Answer>("v1/trials", { method: "POST", type: "application/json", body })
+      .then(({ results: [trial] }) => (trial.outcome === "nothing_changes" ? [] : trial.freed_trucks))
+      .catch(() => undefined);
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */

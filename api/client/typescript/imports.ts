@@ -18,29 +18,25 @@ export function warnIfImportIsAmbiguous(assignment: Assignment, record: Declarat
   console.warn(`comity: ${record.ucr}: ${number} fits ${fitting.length} imports, and ${outcome}: ${advice}`);
 }
 
-/** Return the trucks that a refusal names, and that none would name after this assignment. */
-function freedTrucks({ number, movements, cancellation }: Assignment, record: Declaration): string[] {
-  const imports = [...(record.earlier_imports ?? []), ...record.imports];
-  const needsCancelled = Boolean(cancellation) || movements.length === 0;
-  const target = imports
-    .filter((each) => each.number === number && (!needsCancelled || each.state === "cancelled"))
-    .filter((each) => !cancellation || each.since.statement === hex(cancellation))
-    .at(-1);
-  if (target?.state !== "cancelled") return [];
-  const otherRefusals = imports.filter((each) => each.state === "cancelled" && each !== target);
-  const stillRefused = new Set([...movements, ...otherRefusals.flatMap((each) => each.movements ?? [])]);
-  return (target.movements ?? []).filter((mrn) => !stillRefused.has(mrn));
-}
-
 /** Warn of a recorded assignment that has ended refusals, or that could not be checked for it. */
-export function warnIfTrucksAreFreed(ucr: string, assignment: Assignment, before: Declaration | undefined): void {
-  if (!before) {
-    console.warn(`comity: ${ucr}: the export could not be read before this list was sent, so check whom it has freed`);
+export function warnIfTrucksAreFreed(ucr: string, assignment: Assignment, freed: string[] | undefined): void {
+  if (!freed) {
+    console.warn(`comity: ${ucr}: the gateway did not say which refusals this list ends, so check whom it has freed`);
     return;
   }
-  const freed = freedTrucks(assignment, before);
   if (!freed.length) return;
   const outcome = `this list for ${assignment.number} ends the refusal of ${freed.join(", ")}`;
   const advice = "include every truck whose goods stay refused";
   console.warn(`comity: ${ucr}: ${outcome}, because it replaces the earlier list: ${advice}`);
+}
+
+/** The body of a request that tries one statement without recording it. */
+export function trialBody(kind: string, subject: string, payload: object): Uint8Array {
+  const fields = Object.entries(payload).map(([name, value]) => [
+    name,
+    value instanceof Uint8Array ? { hex: hex(value) } : value,
+  ]);
+  return new TextEncoder().encode(
+    JSON.stringify({ statements: [{ kind, subject, payload: Object.fromEntries(fields) }] }),
+  );
 }

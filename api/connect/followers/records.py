@@ -62,6 +62,12 @@ class Records:
         """Return the declaration that has this number of a country, by default our own, or nothing."""
         return str(self._row(number_key(country or self.me.country, number)) or "") if number else ""
 
+    def ucrs_of(self, number: str) -> list[str]:
+        """Return the declarations that have this number of our own country. Only an import's can be shared."""
+        key = number_key(self.me.country, number)
+        raw = self._store.get(key)
+        return [] if raw is None else list(map(str, row_of(key, raw)))
+
     def contract_version(self, name: str) -> int | None:
         version = self._row(contract_key(name))
         return None if version is None else int(version)

@@ -17,6 +17,7 @@ from comity._api.connect.errors import BadMessageError, NotTakenError, NotYetErr
 from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.inputs.documents import open_event, read_documents
 from comity._api.connect.inputs.identity import Identifier
+from comity._api.connect.inputs.imports import RELEASE_IMPORT, report_skipped_release
 from comity._api.connect.inputs.inbox import DEAD, DONE, Inbox, InboxMessage
 from comity._api.connect.inputs.planning import Plan, Planner
 from comity._api.connect.inputs.retry_order import RetryOrder
@@ -79,6 +80,7 @@ class Judge:
         signed = self.signer.sign(intent, self.records.cti(intent))
         outcome, detail = self.records.try_out(signed.statement, time.time_ns() // 1_000_000)
         if outcome is Outcome.NOTHING_CHANGES:
+            _report_outdated_release(intent, detail)
             return None
         if outcome is not Outcome.ACCEPTED:
             raise self.rejection(intent, outcome, detail)
@@ -223,6 +225,7 @@ class Decider:
             if isinstance(result, Receipt) or outcome in _ON_THE_LOG:
                 self._in_flight[each.intent.key] = each.intent, time.monotonic() + _RESEND_S
             elif outcome is Outcome.NOTHING_CHANGES:
+                _report_outdated_release(each.intent, result.detail)
                 self._finish(each.message, Plan(subject=each.intent.subject))
             elif outcome is not None:
                 rejection = self._judge.rejection(each.intent, outcome, result.detail)
@@ -242,6 +245,11 @@ class Decider:
         name = f"{message.digest.hex()[:8]}-{plain_file_name(message.name)[-120:]}"
         self._dead_letters.put(message.input, name, self._inbox.body(message), f"{waited}{error}")
         self._inbox.settle(message, DEAD)
+
+
+def _report_outdated_release(intent: Intent, detail: str) -> None:
+    if intent.kind == RELEASE_IMPORT:
+        report_skipped_release(intent.subject, intent.payload["number"], detail or "it would change nothing")
 
 
 def _log_warnings(message: InboxMessage, subject: str, warnings: Collection[str]) -> None:

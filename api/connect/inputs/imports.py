@@ -24,13 +24,19 @@ from comity._api.documents.inbound.inputs import DeclarationFile, Group
 from comity._api.documents.inbound.procedure import (
     AMEND_ADVICE,
     REUSE_ADVICE,
+    SHARED_ADVICE,
     Result,
+    Step,
     cancellation_payload,
     is_direct_return,
     plan,
     plan_approved_refusal,
+    plan_event,
     plan_returned_truck,
 )
+from comity._api.documents.inbound.stated_fields import payload_for_version
+from comity._contracts.catalogue import kind_parts
+from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.export_trucks import listed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
 from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
@@ -41,7 +47,15 @@ from comity._contracts.escort.views import movement_view
 
 _View = Mapping[str, Any]
 
+RELEASE_IMPORT = "declaration.release_import"
+REFUSED_NUMBER = f"it is cancelled as a refusal; {REUSE_ADVICE}"
+
 _log = logging.getLogger("comity.api.connect._inputs.imports")
+
+
+def report_skipped_release(ucr: str, number: object, reason: str) -> None:
+    """It is no dead letter, because national systems send late receipts, and report a return as released too."""
+    _log.warning("%s: the release of the import %s is not recorded: %s", ucr, number, reason)
 
 
 class ImportPlanner:
@@ -54,12 +68,51 @@ class ImportPlanner:
     def intents(
         self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
     ) -> Iterator[Intent]:
+        others = self.other_exports(linked.ucr, group.number)
+        if group.declaration is not None and (record := self._records.get(declaration_key(linked.ucr))):
+            self._check_citation(group.declaration, group.number, record)
+            if others and not group.is_return:
+                raise BadMessageError(f"the import {group.number} covers several exports: {SHARED_ADVICE}")
+        for export in (*others, linked):
+            yield from self._intents_for_export(source, export, group, identity, amend=amend)
+
+    def other_exports(self, ucr: str, number: str) -> list[DeclarationLink]:
+        """Return the exports that share an import with this one.
+
+        Decide on them first: a cancellation takes this export off the number, and they could then not be found.
+        """
+        holders = self._records.ucrs_of(number)
+        others = [each for each in holders if each != ucr] if ucr in holders else []
+        return [DeclarationLink(each, number) for each in others if self._is_in_force(each, number)]
+
+    def _is_in_force(self, ucr: str, number: str) -> bool:
+        recorded = self._recorded_import(ucr, number)
+        return recorded is not None and recorded["state"] != CANCELLED
+
+    def is_redundant(self, intent: Intent) -> bool:
+        """Return whether an import has this decision already, or a later receipt."""
+        recorded = self._recorded_import(intent.subject, str(intent.payload.get("number")))
+        if recorded is None or self._records.is_signed(intent):
+            return False
+        receipt = intent.payload.get("receipt")
+        time_ms = receipt.get("time_ms") if isinstance(receipt, dict) else None
+        if isinstance(time_ms, int) and time_ms < ((recorded["receipt"] or {}).get("time_ms") or 0):
+            if intent.kind == RELEASE_IMPORT:
+                report_skipped_release(intent.subject, recorded["number"], "a later receipt is recorded")
+            return True
+        return plan_event(kind_parts(intent.kind)[1], intent.payload, recorded)[0].result is Result.ALREADY_RECORDED
+
+    def _intent(self, identity: Identity, ucr: str, label: str, step: Step) -> Intent:
+        payload = payload_for_version(step, self._records.contract_version("declaration"))
+        return identity.intent(f"declaration.{step.event}", ucr, label, payload)
+
+    def _intents_for_export(
+        self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
+    ) -> Iterator[Intent]:
         key = declaration_key(linked.ucr)
         record: Declaration | None = self._records.get(key)
         if record is None:
             raise NotYetError(f"the ledger has no record {key}", key)
-        if group.declaration is not None:
-            self._check_citation(group.declaration, group.number, record)
         recorded = self._recorded_import(linked.ucr, group.number)
         steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
         if group.is_return:
@@ -69,7 +122,7 @@ class ImportPlanner:
         for step in steps:
             if step.result is Result.TO_RECORD:
                 label = "figures" if "figures" in step.payload else step.event
-                intent = identity.intent(f"declaration.{step.event}", linked.ucr, label, step.payload)
+                intent = self._intent(identity, linked.ucr, label, step)
                 yield with_subject(self._records, self._links, intent, linked)
             elif step.result is Result.WAITING:
                 raise NotYetError("the import declaration is cleared before its release has arrived", key)
@@ -78,7 +131,14 @@ class ImportPlanner:
                 raise BadMessageError(step.detail.replace(AMEND_ADVICE, advice))
             elif step.result is Result.SUPERSEDED and group.declaration and step.file == group.declaration.name:
                 self._report_unrecorded(group.declaration, linked.ucr, group.number)
+            elif step.result is not Result.ALREADY_RECORDED and self._has_new_release(linked.ucr, group, identity):
+                reason = REFUSED_NUMBER if step.result is Result.NO_DECISION else step.detail
+                report_skipped_release(linked.ucr, group.number, reason)
         yield from self.refusal_intents(source, linked.ucr, group.number, identity)
+
+    def _has_new_release(self, ucr: str, group: Group, identity: Identity) -> bool:
+        is_release = any(each.receipt.action.startswith("release") for each in group.receipts)
+        return is_release and not self._records.is_signed(identity.intent(RELEASE_IMPORT, ucr, "release_import"))
 
     def _report_unrecorded(self, file: DeclarationFile, ucr: str, number: str) -> None:
         """A file for a cancelled import may be a late copy, or the first news that its number is used again."""
@@ -94,9 +154,7 @@ class ImportPlanner:
     def refusal_intents(self, source: Input, ucr: str, number: str, identity: Identity) -> Iterator[Intent]:
         """Yield what follows the approved refusal of a whole load, if this input may sign it."""
         steps = plan_approved_refusal(self._recorded_import(ucr, number))
-        intents = [
-            identity.intent(f"declaration.{step.event}", ucr, f"refusal {step.event}", step.payload) for step in steps
-        ]
+        intents = [self._intent(identity, ucr, f"refusal {step.event}", step) for step in steps]
         if self._can_assign() and all(intent.kind in source.kinds for intent in intents):
             yield from intents
 

@@ -11,6 +11,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import Any
 
 from comity._api.connect.config import CodeStep, Input
@@ -21,7 +22,7 @@ from comity._api.connect.inputs.decision_subjects import makes_version, with_sub
 from comity._api.connect.inputs.documents import Decision, Document, Export
 from comity._api.connect.inputs.exports import ExportPlanner, UnchangedFile
 from comity._api.connect.inputs.identity import Identity
-from comity._api.connect.inputs.imports import ImportPlanner
+from comity._api.connect.inputs.imports import REFUSED_NUMBER, RELEASE_IMPORT, ImportPlanner, report_skipped_release
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity._api.documents.inbound.procedure import AFTER_APPROVAL, undecided
@@ -35,6 +36,8 @@ from comity._contracts.payloads import SCHEMAS
 
 _CANCEL_IMPORT = "declaration.cancel_import"
 _AFTER_APPROVAL = tuple(f"declaration.{event}" for event in AFTER_APPROVAL)
+_IMPORT_DECISIONS = ("declaration.control_import", *_AFTER_APPROVAL, _CANCEL_IMPORT)
+_ABOUT_ONE_EXPORT = ("declaration.amend_import", "declaration.assign_import")
 _STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
 _VERSION = next(each for each in SCHEMAS["declaration.release"].fields if each.name == "version")
 
@@ -144,7 +147,31 @@ class Planner:
             if not cancels and not (approves and self._imports.is_return(former_ucr, given.number)):
                 former_ucr = ""
             linked = self._declaration_of(source, [decision.reference] if decision.reference else [], given, former_ucr)
-        return self._steps(source, steps, linked, values, identity)
+        if decision.subject:
+            return self._steps(source, steps, linked, values, identity)
+        return self._steps_for_each_export(source, steps, linked, values, identity)
+
+    def _steps_for_each_export(
+        self,
+        source: Input,
+        steps: Sequence[CodeStep],
+        linked: DeclarationLink,
+        values: Mapping[str, Any],
+        identity: Identity,
+    ) -> Iterator[Intent]:
+        """Apply the decisions on an import to every export that it covers."""
+        others = self._imports.other_exports(linked.ucr, linked.number)
+        if others and any(step.kind in _ABOUT_ONE_EXPORT for step in steps):
+            raise BadMessageError(f"the import {linked.number} covers several exports: name one as the subject")
+        decisions = [step for step in steps if step.kind in _IMPORT_DECISIONS]
+        without_version = {name: value for name, value in values.items() if name != "version"}
+        of_others = (
+            each for other in others for each in self._steps(source, decisions, other, without_version, identity)
+        )
+        for intent in chain(of_others, self._steps(source, steps, linked, values, identity)):
+            # A statement that changes nothing would end the message before it has reached every export.
+            if not (others and intent.kind in _IMPORT_DECISIONS and self._imports.is_redundant(intent)):
+                yield intent
 
     def _steps(
         self,
@@ -170,6 +197,8 @@ class Planner:
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
                 if step.kind in _AFTER_APPROVAL and self._imports.is_return(linked.ucr, unbound.payload.get("number")):
+                    if step.kind == RELEASE_IMPORT:
+                        report_skipped_release(linked.ucr, unbound.payload["number"], REFUSED_NUMBER)
                     continue
                 if step.kind == _CANCEL_IMPORT:
                     unbound = self._imports.marked_cancellation(unbound)
@@ -195,7 +224,7 @@ class Planner:
             return
         number = str(_canonical(parse_declaration_number, text))
         holder = self._records.ucr_of(number)
-        if holder not in ("", intent.subject):
+        if holder and intent.subject not in self._records.ucrs_of(number):
             raise BadMessageError(f"it is about {intent.subject}, but its number is that of {holder}")
         if holder or record is None or record.home != self._records.authority or record.number in ("", None, number):
             return
@@ -221,7 +250,7 @@ class Planner:
         linked = self._declaration_of(source, receipt.references, given, self._imports.former_export(group))
         if receipt.decides:
             yield from self._imports.intents(source, linked, group, identity, amend=False)
-        yield from self._steps(
+        yield from self._steps_for_each_export(
             source, steps or (), linked, {"number": linked.number} if linked.number else {}, identity
         )
 

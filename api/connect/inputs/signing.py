@@ -15,7 +15,8 @@ from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.formats.lodging import Lodgement, Upload, seal_prepared
 from comity._api.documents.formats.preparing import WCO, Draft, Source, prepare
 from comity._api.documents.inbound.figures import has_values, seal_figures
-from comity._contracts.declaration.freed_trucks import freeing_warning
+from comity._api.protocol.freed_trucks import freeing_warning
+from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.schema import PayloadError
@@ -70,8 +71,8 @@ class Signer:
 
     def _freeing_warnings(self, intent: Intent) -> tuple[str, ...]:
         record = self._records.get(intent.key) if intent.kind == "declaration.assign_import" else None
-        warning = None if record is None else freeing_warning(declaration_view(record), intent.payload)
-        return () if warning is None else (warning,)
+        freed = [] if record is None or "frees" in intent.payload else freed_by_assignment(record, intent.payload)
+        return (freeing_warning(intent.payload["number"], freed),) if freed else ()
 
     def _sealed_content(self, intent: Intent) -> tuple[Lodgement, tuple[str, ...]]:
         source, original = Source(), None

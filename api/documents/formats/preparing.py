@@ -31,16 +31,17 @@ An amendment or a correction seals the default fields, and every kind of field t
 amendment seals. If that includes a description or a specification of the goods, it seals everything that can be sealed,
 because one may repeat another. A reference to a document that is already readable stays so, unless it changes.
 
-Earlier versions do not count. So if you have sealed only references, and one version has none, seal them again yourself
-when they return. A certificate is never sealed, so where references are sealed, only the declarant can add or change
-one. An officer's correction that does so is rejected with `sealed_field_opened`.
+Only the ledger remembers earlier versions. So if you have sealed only references, and one version has none, seal them
+yourself when they return, or they are rejected with `sealed_field_opened`. A certificate is never sealed, so where
+references are sealed, only the declarant can add or change one.
 
 If the present version cannot be read, as when you sign without a gateway, the new one seals everything that can be
 sealed. So does any content that is read from WCO XML. If a declaration seals a description, a specification or a
 reference to a document, so does its copy in the console, and an import that cites its certificate.
 
 You choose for yourself with `comity import --open`, `leave_open` or `comity envelope seal --hide`. A handle's methods
-and `comity sign` sign their content as given, and so does a connector if that content is already sealed.
+and `comity sign` sign their content as given, and so does a connector if that content is already sealed. To publish
+what was sealed, an amendment also needs `reveals`, which `comity import --open` adds if it can reach a gateway.
 """
 
 from __future__ import annotations

@@ -76,7 +76,9 @@ def cited_export(
 ) -> str:
     """Return the UCR of the cited export, given its view by number and its trucks' by UCR. Raise CitationError."""
     if len(citation.numbers) > 1:
-        raise CitationError(f"it cites several exports ({', '.join(citation.numbers):.200}), and an import has one")
+        raise CitationError(
+            f"it cites several exports ({', '.join(citation.numbers):.200}), and does not say which items are whose"
+        )
     (number,) = citation.numbers
     if not citation.equipment:
         raise CitationError(f"it cites the export {number}, but has no plate or container to confirm that number")

@@ -68,7 +68,7 @@ def figures_of(declaration: model.Declaration) -> Figures:
 def _fits_statement(figures: Figures) -> bool:
     marked = with_procedure(figures, UNKNOWN)  # its procedure is added later, and needs room
     concealed, _ = conceal(marked, default_sealed_fields(marked), secrets.token_bytes)
-    payload = {"number": _LONGEST_REFERENCE, "figures": {**concealed, ENVELOPE: bytes(32)}}
+    payload = {"number": _LONGEST_REFERENCE, "figures": {**concealed, ENVELOPE: bytes(32)}, "shared": True}
     try:
         validate_size("declaration.declare_import", _LONGEST_REFERENCE, payload)
     except PayloadError:

@@ -98,7 +98,7 @@ _ORDINAL = integer(1, MAX_LISTED_ITEMS)
 _ATTACHMENTS = Field(
     "attachments", list_of(sha256(), 1, MAX_ATTACHMENTS, unique=True), meaning="the hashes of sealed files"
 )
-_SEALED = "sealed by default"
+_SEALED = "public for ever unless replaced by a commitment"
 
 
 def _optional(name: str, kind: Type, meaning: str = "") -> Field:

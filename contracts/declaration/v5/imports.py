@@ -34,10 +34,10 @@ that trip to the cancellation's list.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import wraps
-from typing import cast
+from typing import Any, cast
 
 from comity._contracts.declaration.additions import (
     CANCELLED,
@@ -75,10 +75,8 @@ ASSIGN_IMPORT = Schema(
 )
 
 
-def _target(ctx: Context) -> ImportDeclaration | None:
+def assigned_import(record: Declaration, payload: Mapping[str, Any]) -> ImportDeclaration | None:
     """Return the import that an assignment is about."""
-    record: Declaration = ctx.record
-    payload = ctx.payload
     candidates = [each for each in record.all_imports if each.number == payload["number"]]
     if "cancellation" in payload or not payload["movements"]:
         candidates = [each for each in candidates if each.state == CANCELLED]
@@ -88,7 +86,7 @@ def _target(ctx: Context) -> ImportDeclaration | None:
 
 
 def _after_assignment(ctx: Context) -> tuple[ImportDeclaration, ...]:
-    target = cast(ImportDeclaration, _target(ctx))
+    target = cast(ImportDeclaration, assigned_import(ctx.record, ctx.payload))
     assigned = replace(target, movements=tuple(sorted(ctx.payload["movements"])))
     imports = tuple(assigned if each is target else each for each in ctx.record.all_imports)
     if target.state != CANCELLED:
@@ -144,7 +142,7 @@ def _fit(imports_after: Callable[[Context], Sequence[ImportDeclaration]]) -> Gua
 @refuses(Outcome.IMPORT_TRANSITION_NOT_ALLOWED, Outcome.NOTHING_CHANGES)
 def assignment_is_possible(ctx: Context) -> Outcome | None:
     """The list is new. If it is empty, or `cancellation` is given, the import declaration is a cancelled one."""
-    target = _target(ctx)
+    target = assigned_import(ctx.record, ctx.payload)
     if target is not None:
         return Outcome.NOTHING_CHANGES if _after_assignment(ctx) == ctx.record.all_imports else None
     if "cancellation" in ctx.payload:

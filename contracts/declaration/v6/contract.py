@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from functools import wraps
+from functools import partial, wraps
 
 from comity._contracts.declaration.mistyped_masses import masses_are_possible
 from comity._contracts.declaration.numbers import number_can_be_given, wrong_number_belongs_to_declaration
@@ -46,7 +46,6 @@ _FOLLOW_UPS: dict[str, tuple[FollowUp, ...]] = {
     "control_result": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
     "correct": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
     "amend_import": (notes.note_amended_figures, notes.drop_harmless_note),
-    "cancel_import": (refusals.record_refusal,),
     "note": (notes.drop_harmless_note,),
 }
 
@@ -59,7 +58,7 @@ def _followed_by(effect: Effect, follow_up: FollowUp) -> Effect:
     return followed
 
 
-def _upgraded(event: str, row: Transition) -> Transition:
+def _upgraded(event: str, row: Transition, has_crossed: refusals.HasCrossed) -> Transition:
     guards = tuple(_REPLACED_GUARDS.get((event, each), each) for each in row.guards)
     effect = row.effect
     if event in ("declare_import", "amend_import"):
@@ -67,14 +66,18 @@ def _upgraded(event: str, row: Transition) -> Transition:
         effect = procedures.with_marked_figures(effect)
     if event in ("declare_import", "cancel_import", "recognise", "correct_number"):
         effect = shared_numbers.keeping_other_exports(effect)
+    if event == "cancel_import":
+        effect = _followed_by(effect, partial(refusals.record_refusal, has_crossed))
     for follow_up in _FOLLOW_UPS.get(event, ()):
         effect = _followed_by(effect, follow_up)
     return replace(row, guards=(*guards, *_ADDED_GUARDS.get(event, ())), effect=effect)
 
 
-def declaration_6(version_5: Contract) -> Contract:
+def declaration_6(version_5: Contract, has_crossed: refusals.HasCrossed) -> Contract:
     machines = []
     for machine in version_5.machines:
-        rows = {(state, event): _upgraded(event, row) for (state, event), row in machine.transitions.items()}
+        rows = {
+            (state, event): _upgraded(event, row, has_crossed) for (state, event), row in machine.transitions.items()
+        }
         machines.append(replace(machine, transitions=rows))
     return replace(version_5, version=6, machines=tuple(machines), schemas=extended_schemas(version_5.schemas))

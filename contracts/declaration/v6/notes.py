@@ -1,4 +1,11 @@
-"""Keeps harmless notes from filling a record, and notes the amendment of figures that a remark may have confirmed."""
+"""Keeps harmless notes from filling a record, and notes the amendment of figures that a remark may have confirmed.
+
+## Many notes
+
+A declaration keeps 63 notes. A further one replaces the oldest harmless note of the side that has more of those.
+Pending notes, notes with findings and their retractions are not harmless. If no note is, the list fills up, and the
+export's trucks cannot be shown to be in order. The log keeps every note.
+"""
 
 from __future__ import annotations
 

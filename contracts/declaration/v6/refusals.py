@@ -1,7 +1,24 @@
-"""A cancellation says whether it refuses the goods, and a system ends a refusal only by naming the truck."""
+"""A cancellation says whether it refuses the goods, and a system ends a refusal only by naming the truck.
+
+### Refusing goods
+
+| `refused` in `cancel_import` | the trucks that stay refused |
+| --- | --- |
+| true, or absent with the reason code `health` or `goods_differ` | those assigned, or the only one if it has crossed |
+| false | none, even if some were assigned |
+| absent otherwise | those assigned |
+
+If that leaves the trucks open, [the queue may ask](docs/reference/border-rules.md#imports). Unless `refused` is false,
+the cancellation of an approved refusal is stored with the receipt code `return`, and so is a refusal before the first
+truck has crossed. No release makes such a cancellation count as a typing error.
+
+A system's `assign_import` must name in `frees` each truck whose refusal it ends, so that an outdated list cannot undo
+an officer's decision. `POST /v1/trials` tells an officer's program which trucks a list would free.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from comity._contracts.declaration import procedure_marks as marks
@@ -13,17 +30,21 @@ from comity._contracts.declaration.v5 import imports as v5
 from comity._contracts.kernel.machine import SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 
+# Whether the importing side has custody of the movement with an MRN.
+HasCrossed = Callable[[Context, str], bool]
+
 REFUSING_REASON_CODES = ("health", "goods_differ")
 
 
-def record_refusal(ctx: Context, after: Declaration) -> Declaration:
+def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) -> Declaration:
     """Add to a cancelled import what the statement says about its goods."""
     before = v3._current(ctx)
     is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
     movements = before.movements
     if ctx.payload.get("refused") is False:
         movements = ()
-    elif is_refused and not movements and (mrn := only_truck(after)):
+    elif is_refused and not movements and (mrn := only_truck(after)) and has_crossed(ctx, mrn):
+        # Before the crossing, the goods might turn back and come on another truck, which the list would spare.
         movements = (mrn,)
     # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
     loses_its_mark = marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ()

@@ -57,7 +57,7 @@ def _is_by_declarant(ctx: Context) -> bool:
 
 def _protected_kinds(ctx: Context) -> set[str]:
     """Return the kinds of field that have been sealed, and that the statement is not entitled to reveal."""
-    kinds = set(ctx.working.row(_sealed_key(ctx.record.ucr)) or ())
+    kinds = set(map(str, ctx.working.row(_sealed_key(ctx.record.ucr)) or ()))
     kinds.update(*map(sealed_field_kinds, _contents(ctx.record)))
     revealed = ctx.payload.get("reveals", ()) if _is_by_declarant(ctx) else ()
     return kinds.difference(*(SEALED_GROUPS[group] for group in revealed))
@@ -121,7 +121,7 @@ def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
 def remember_sealed_kinds(ctx: Context, after: Declaration) -> Declaration:
     """Store what new content drops, and what only an amendment seals, so that a later version cannot publish it."""
     in_contents = [sealed_field_kinds(each) for each in _contents(after)]
-    kinds = sorted(_protected_kinds(ctx).union(*in_contents) - set.intersection(*in_contents))
+    kinds = sorted(_protected_kinds(ctx).union(*in_contents) - in_contents[0].intersection(*in_contents))
     if "content" in ctx.payload and kinds != list(ctx.working.row(_sealed_key(after.ucr)) or ()):
         ctx.working.put(_sealed_key(after.ucr), tuple(kinds) or None)
     return after

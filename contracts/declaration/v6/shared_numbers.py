@@ -1,4 +1,11 @@
-"""Lets one import declaration cover several exports. The index of numbers then lists them all, oldest first."""
+"""Lets one import declaration cover several exports. The index of numbers then lists them all, oldest first.
+
+### One import for several exports
+
+Send `declare_import` for each of up to 20 exports, with the same `number`, `shared` true, and only that export's
+figures. Each export then has its own import, so send every later decision for each too. An export's own number is
+never shared. Recognise the exports without a number, or after their imports are declared.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +23,7 @@ MAX_EXPORTS_PER_IMPORT = 20
 
 
 def _holders(ctx: Context, number: str) -> tuple[str, ...]:
-    return tuple(ctx.working.row(number_key(ctx.issuer.country, number)) or ())
+    return tuple(map(str, ctx.working.row(number_key(ctx.issuer.country, number)) or ()))
 
 
 def _sharing_refusal(ctx: Context, *, is_of_import: bool) -> Outcome | None:

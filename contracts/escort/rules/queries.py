@@ -140,6 +140,12 @@ def carries_declaration(ctx: Context, mrn: str) -> bool:
     return record is not None and record.state != REFUSED and ctx.record.ucr in record.came_with()
 
 
+def is_with_destination(ctx: Context, mrn: str) -> bool:
+    """Return whether the destination side has custody of a movement."""
+    record = load_movement(ctx.working, mrn)
+    return record is not None and record.custody.authority == record.plan.destination
+
+
 def can_follow(ctx: Context, declaration: Declaration, content: Content) -> bool:
     """Return whether a new content needs the same documents, or all movements can be matched with it."""
     old, goods = declaration.content, _goods(declaration, content)

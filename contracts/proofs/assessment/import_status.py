@@ -13,13 +13,15 @@ from comity._contracts.proofs.assessment.result import ImportStatus
 def import_status(record: Declaration, mrn: str) -> ImportStatus:
     releases = coverage.releases_of(record)
     exported_g = coverage.exported_masses_g(record)
+    refusals = [each for each in record.all_imports if _refuses(record, each, mrn)]
     return ImportStatus(
         state=_furthest_state(record),
-        released_g=sum(map(coverage.stated_mass_g, releases)),
+        released_g=coverage.released_once_g(record, releases),
         has_every_mass=all(map(_states_every_mass, releases)),
         exported_g=None if exported_g is None else exported_g.total(),
         is_lot=is_lot(record),
-        is_refused=any(_refuses(record, each, mrn) for each in record.all_imports),
+        is_refused=bool(refusals),
+        is_for_disposal=any(each.state != CANCELLED or coverage.is_return(each) for each in refusals),
         differences=tuple(sorted({remark.value for remark in of_figures(record, mrn)})),
     )
 

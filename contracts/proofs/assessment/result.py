@@ -39,12 +39,13 @@ class ImportStatus:
 
     Attributes:
         state: The furthest that any import declaration has come: `none`, `cancelled`, `declared` or `released`.
-        released_g: The net mass that the released ones state.
+        released_g: The net mass that the released ones state. Goods that went back into a warehouse count once.
         has_every_mass: Whether they state it for all their goods. Otherwise more has been released.
         exported_g: The export's net mass, or None unless all its goods have one.
         is_lot: Whether the export has more goods than this truck's. The state and the masses are those of them all.
         is_refused: Whether a cancelled import names this truck, or an approved procedure refuses its whole load.
         differences: How the figures of this truck's imports contradict the export: in `goods`, in `mass`, or both.
+        is_for_disposal: Whether this truck's refused goods are to be destroyed, abandoned or sent back.
     """
 
     state: str
@@ -54,6 +55,7 @@ class ImportStatus:
     is_lot: bool
     is_refused: bool
     differences: tuple[str, ...] = ()
+    is_for_disposal: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,6 +13,7 @@ from comity._api.client.lodged import Network as Network
 from comity._api.client.lodged import find_lodged, network_of, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
+from comity._api.protocol.payload_fields import fields_of, version_in_force
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import connect, open_client
@@ -65,6 +66,11 @@ class Gateway:
             if corrected_version is None:
                 return amendment, record
             return as_correction(amendment, record, corrected_version), record
+
+    def takes_field(self, kind: str, name: str) -> bool:
+        """Return whether the version of `declaration` in force has this field."""
+        with self._client() as client:
+            return name in fields_of(kind, version_in_force(client.governance(), "declaration"))
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
         """Send each statement after its files, and note the result in its report. Return whether any got no answer."""

@@ -36,6 +36,7 @@ from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, un
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import message_json
 from comity._contracts.declaration.commitments import MAX_OPENINGS_BYTES
+from comity._contracts.declaration.newest import SEALED_GROUPS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity._contracts.queries.fingerprints import fingerprint
 from comity._ledger.errors import LedgerError
@@ -202,6 +203,12 @@ def fit_new_version(job: ImportJob, gateway: Gateway | None, corrected_version: 
     """Fit an amendment to its declaration. With `corrected_version`, make it an officer's correction."""
     if job.result is not None and job.result.kind == AMEND and gateway is not None:
         job.result, job.present = gateway.new_version(job.result, corrected_version)
+
+
+def reveal_sealed_groups(job: ImportJob, gateway: Gateway) -> None:
+    """Make an amendment state what --open asks for: the contract rejects one that publishes sealed fields silently."""
+    if job.result is not None and job.result.kind == AMEND and gateway.takes_field(AMEND, "reveals"):
+        job.result = replace(job.result, payload={**job.result.payload, "reveals": list(SEALED_GROUPS)})
 
 
 def consignment_folder(job: ImportJob, out: Path) -> Path:

@@ -500,6 +500,8 @@ def _sign(
     for job in ready:
         if not import_run.skip_if_lodged(job, earlier, reachable, options.ucr_secret):
             import_run.fit_new_version(job, reachable, arguments.corrected_version)
+            if signing.leave_open and reachable is not None:
+                import_run.reveal_sealed_groups(job, reachable)
             import_run.sign(job, signing, options, (*job.goods, *arguments.cites))
         elif signing.attachments:
             job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")

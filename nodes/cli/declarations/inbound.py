@@ -46,12 +46,26 @@ _version_option = click.option(
 def _signing_options(command: _F) -> _F:
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print the results as JSON."),
-        click.option("--ucr", help="The export declaration. Needed only until the ledger knows the import's number."),
+        click.option(
+            "--ucr", help="The export declaration. Needed for a new number, or to decide on one export of several."
+        ),
         _signing_as("signer"),
         gateway_option(),
     ):
         command = option(command)
     return command
+
+
+def _item_numbers(text: str) -> set[int]:
+    """Parse a list such as `1-3,7`."""
+    numbers: set[int] = set()
+    for part in text.split(","):
+        bounds = re.fullmatch("([1-9][0-9]{0,3})(?:-([1-9][0-9]{0,3}))?", part.strip())
+        span = range(int(bounds[1]), int(bounds[2] or bounds[1]) + 1) if bounds else ()
+        if not span:
+            raise click.UsageError(f"--items: expected item numbers such as 1-3,7, got {text!r:.60}")
+        numbers.update(span)
+    return numbers
 
 
 def _finish(recorder: Recorder, as_json: bool) -> None:
@@ -74,6 +88,7 @@ def _finish(recorder: Recorder, as_json: bool) -> None:
     type=click.Path(path_type=Path, dir_okay=False),
     help="Policy or trust file, to verify the keys that values are sealed to. Needed for a declaration with values.",
 )
+@click.option("--items", metavar="LIST", help="If the import covers several exports: the items of --ucr, as in 1-3,7.")
 @click.option("--without-values", is_flag=True, help="Record codes and quantities only.")
 @click.option("--amend", is_flag=True, help="Replace the figures that the ledger already has under this number.")
 @_version_option
@@ -88,6 +103,7 @@ def record(
     as_json: bool,
     number: str | None,
     policy_path: Path | None,
+    items: str | None,
     without_values: bool,
     amend: bool,
     export_version: int | None,
@@ -109,7 +125,10 @@ def record(
     """
     ucr = typed_ucr(ucr)
     number = typed_number(number) if number else ""
-    groups = read_groups(files, code_tables(tables_path), number, without_values=without_values)
+    if items is not None and not ucr:
+        raise click.UsageError("--items needs --ucr, the export that these items belong to")
+    chosen = set() if items is None else _item_numbers(items)
+    groups = read_groups(files, code_tables(tables_path), number, without_values=without_values, items=chosen)
     numbers = [group.number for group in groups if group.decides]
     if ucr and len(numbers) > 1:
         stop(f"--ucr: expected the files of one import declaration, got {', '.join(numbers[:5])}", EXIT_USAGE)
@@ -120,9 +139,11 @@ def record(
     policy = None if policy_path is None else read_policy(policy_path)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
+        if chosen:
+            recorder.require_stating_version("--items")
         try:
             for group in groups:
-                recorder.record_files(group, ucr, amend=amend, version=export_version)
+                recorder.record_files(group, ucr, amend=amend, version=export_version, is_shared=bool(chosen))
             recorder.collect_questions()
         finally:
             _finish(recorder, as_json)
@@ -142,11 +163,13 @@ def _by_hand(
     frees: bool | None = None,
 ) -> None:
     payload = {"number": typed_number(number)} | {
-        name: value for name, value in fields.items() if value not in (None, False, "")
+        name: value for name, value in fields.items() if value not in (None, "")
     }
     ucr = typed_ucr(ucr)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
+        if "shared" in payload or "refused" in payload:
+            recorder.require_stating_version("--shared" if "shared" in payload else "--refused or --not-refused")
         recorder.record_event(event, payload, ucr, is_latest=is_latest, frees=frees)
         recorder.collect_questions()
     _finish(recorder, as_json)
@@ -155,12 +178,13 @@ def _by_hand(
 
 @inbound.command()
 @click.argument("number")
+@click.option("--shared", is_flag=True, help="The import also covers other exports, which may have its number.")
 @_version_option
 @_signing_options
 @dry_run_option
-def declare(export_version: int | None, **arguments: Any) -> None:
+def declare(shared: bool, export_version: int | None, **arguments: Any) -> None:
     """Record the NUMBER of an import declaration without its file. Needs --ucr."""
-    _by_hand("declare_import", {"version": export_version}, **arguments)
+    _by_hand("declare_import", {"version": export_version, "shared": shared or None}, **arguments)
 
 
 @inbound.command()
@@ -183,7 +207,7 @@ def release(guarantee: bool, **arguments: Any) -> None:
 
     If its file has another procedure, such as a warehouse or a destruction, this records customs' approval of that.
     """
-    _by_hand("release_import", {"guarantee": guarantee}, **arguments)
+    _by_hand("release_import", {"guarantee": guarantee or None}, **arguments)
 
 
 @inbound.command()
@@ -198,11 +222,14 @@ def clear(**arguments: Any) -> None:
 @inbound.command()
 @click.argument("number")
 @click.option("--reason", required=True, help="Why. It is never erased: do not name a person.")
+@click.option(
+    "--refused/--not-refused", default=None, help="Whether the goods are refused. Otherwise you may be asked."
+)
 @_signing_options
 @dry_run_option
-def cancel(reason: str, **arguments: Any) -> None:
+def cancel(reason: str, refused: bool | None, **arguments: Any) -> None:
     """Cancel the import declaration NUMBER: withdrawn, refused, or recorded by mistake."""
-    _by_hand("cancel_import", {"reason": reason}, **arguments)
+    _by_hand("cancel_import", {"reason": reason, "refused": refused}, **arguments)
 
 
 @inbound.command()
@@ -226,7 +253,8 @@ def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arg
     stay refused. This replaces any earlier list. `comity find UCR` lists the export's trucks. It needs `declaration` 5.
 
     If a cancellation's new list leaves a refused truck out, you are asked whether to free it. --keep-refused adds to
-    the list instead, and --none --free frees all. Without a terminal, the truck is freed, and a warning names it.
+    the list instead, and --none --free frees all. Without a terminal, a warning names the truck. An officer's list then
+    frees it, and a system's is rejected.
 
     A release does not end a refusal. If you name a refused truck on an import that is not cancelled, you are asked
     whether that import has all the refused goods. --free says yes, and takes the truck off each cancellation.

@@ -17,6 +17,16 @@ def all_imports(export: _View) -> list[_View]:
     return [*export.get("earlier_imports", ()), *export.get("imports", ())]
 
 
+def assigned_import(export: _View, payload: _View) -> _View | None:
+    """Return the import in an export's view that the contract would give this assignment to."""
+    candidates = [each for each in all_imports(export) if each["number"] == payload["number"]]
+    if "cancellation" in payload or not payload["movements"]:
+        candidates = [each for each in candidates if each["state"] == CANCELLED]
+    if "cancellation" in payload:
+        candidates = [each for each in candidates if each["since"]["statement"] == payload["cancellation"].hex()]
+    return candidates[-1] if candidates else None
+
+
 def _refusals(export: _View) -> list[_View]:
     return [each for each in all_imports(export) if each["state"] == CANCELLED and each.get("movements")]
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +34,7 @@ from comity._api.documents.inbound.inputs import (
     read_input,
 )
 from comity._api.documents.inbound.procedure import (
+    SHARED_ADVICE,
     Result,
     Step,
     plan,
@@ -41,9 +43,10 @@ from comity._api.documents.inbound.procedure import (
     plan_returned_truck,
     undecided,
 )
+from comity._api.documents.inbound.stated_fields import FIRST_STATING_VERSION, payload_for_version
 from comity._api.documents.inbound.versions import named_versions
+from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.freed_trucks import assigned_import, freed_trucks
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
 from comity._contracts.declaration.procedure_marks import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
@@ -57,6 +60,7 @@ from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.declarations.inbound_questions import (
     all_imports,
     answer_steps,
+    assigned_import,
     conflict_questions,
     freeing_question,
     open_questions,
@@ -102,7 +106,9 @@ def _expanded(paths: Iterable[Path]) -> Iterator[Path]:
             yield path
 
 
-def read_groups(paths: Iterable[Path], tables: CodeTables, number: str, *, without_values: bool) -> list[Group]:
+def read_groups(
+    paths: Iterable[Path], tables: CodeTables, number: str, *, without_values: bool, items: Collection[int] = ()
+) -> list[Group]:
     """Read and group all files. Ends the command, before anything is signed, if one of them cannot be used."""
     files = list(_expanded(paths))
     if len(files) > _MAX_FILES:
@@ -112,7 +118,9 @@ def read_groups(paths: Iterable[Path], tables: CodeTables, number: str, *, witho
     inputs: list[DeclarationFile | ReceiptFile] = []
     for path in files:
         try:
-            inputs += read_input(InputFile(read_small_file(path, MAX_FILE_BYTES), str(path)), ReadOptions(tables))
+            inputs += read_input(
+                InputFile(read_small_file(path, MAX_FILE_BYTES), str(path)), ReadOptions(tables), items
+            )
         except FormatError as error:
             stop(f"{path}: {error}", EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_USAGE)
     if without_values:
@@ -139,6 +147,11 @@ def _has_terminal() -> bool:
 
 def _import_of(export: _View, number: str) -> _View | None:
     return next((each for each in export.get("imports", ()) if each["number"] == number), None)
+
+
+def _has_in_force(export: _View, number: str) -> bool:
+    recorded = _import_of(export, number)
+    return recorded is not None and recorded["state"] != CANCELLED
 
 
 def _require_one_import(export: _View, payload: _View) -> None:
@@ -186,17 +199,20 @@ class Recorder:
         self._quiet = quiet
         self._envelope_keys: dict[str, bytes] = {}
 
-    def record_files(self, group: Group, ucr: str, *, amend: bool, version: int | None = None) -> None:
+    def record_files(
+        self, group: Group, ucr: str, *, amend: bool, version: int | None = None, is_shared: bool = False
+    ) -> None:
         """Record what the files about one import declaration call for. `ucr` may be empty.
 
         `version` is that of the export. Without it, it is the latest whose draft the files refer to, if any.
+        With `is_shared`, the declaration has only this export's items of an import that covers others too.
         """
         if not group.decides:
             self._run(plan(group, None), group.number, None)
             return
         named = group.declaration.ucr if group.declaration else ""
         try:
-            if ucr and named and ucr != named:
+            if ucr and named and ucr != named and not is_shared:
                 raise _UnknownExportError(f"the declaration names the UCR {named}, but --ucr is {ucr}")
             export = self._export(group.number, ucr or named, group.declaration.citation if group.declaration else None)
             if group.declaration is not None:
@@ -209,6 +225,17 @@ class Recorder:
                 steps.append(Step(group.declaration.name, Result.UNKNOWN_DECLARATION, str(error)))
             self._run(steps, group.number, None)
             return
+        others = [] if is_shared else self._other_exports(group.number, export)
+        if others and group.declaration is not None and not group.is_return:
+            detail = f"the import covers several exports: {SHARED_ADVICE}"
+            self._run([Step(group.declaration.name, Result.CONFLICT, detail)], group.number, export)
+            group = replace(group, declaration=None)
+        for each in [export] if ucr else [*others, export]:
+            self._record_on_export(group, each, amend=amend, version=version, is_shared=is_shared)
+
+    def _record_on_export(
+        self, group: Group, export: _View, *, amend: bool, version: int | None, is_shared: bool
+    ) -> None:
         version = version or max(named_versions(group, export["ucr"], export["version"]), default=None)
         exporting_country = next(iter(export["numbers"]))
         planned = plan(
@@ -224,6 +251,10 @@ class Recorder:
             else step
             for step in planned
         ]
+        if is_shared:
+            steps = [
+                replace(each, stated={"shared": True}) if each.event == "declare_import" else each for each in steps
+            ]
         self._run(steps, group.number, export)
         if group.is_return and self._can_assign():
             recorded = _import_of(self._view(export["ucr"]), group.number)
@@ -246,6 +277,8 @@ class Recorder:
         except _UnknownExportError as error:
             self._run([Step("", Result.UNKNOWN_DECLARATION, str(error))], number, None)
             return
+        for other in [] if ucr else self._other_exports(number, export):
+            self.record_event(event, payload, other["ucr"])
         if event == "assign_import" and not is_latest and "cancellation" not in payload:
             _require_one_import(export, payload)
         latest = _import_of(export, number)
@@ -258,8 +291,8 @@ class Recorder:
         # It would read as if it freed the trucks that it names, but a cancellation's list refuses them.
         if frees and not is_in_force and payload["movements"]:
             stop(f"--free needs an import in force, which {number} is not: to end a refusal, give --none", EXIT_USAGE)
-        if event == "assign_import" and not is_in_force:
-            steps = plan_event(event, self._confirmed_list(export, payload, frees), latest)
+        if target is not None:
+            steps = [self._confirmed_list(export["ucr"], target, steps[0], frees)]
         refused = refused_among(export, payload.get("movements", ())) if is_in_force else []
         if refused:
             steps += self._settle_refusals(export, number, refused, frees)
@@ -272,20 +305,26 @@ class Recorder:
         if steps and self._can_assign():
             self._run(steps, number, export)
 
-    def _confirmed_list(self, export: _View, payload: _View, frees: bool | None) -> _View:
-        """Name the trucks that a cancellation's new list would free, and keep them on it if the user says so."""
-        freed = freed_trucks(export, payload)
+    def _confirmed_list(self, ucr: str, target: _View, step: Step, frees: bool | None) -> Step:
+        """Name the trucks that a refusal's new list would free, and keep them on it if the user says so."""
+        movements = step.payload["movements"]
+        dropped = [mrn for mrn in target.get("movements", ()) if mrn not in movements]
+        if not dropped or (target["state"] != CANCELLED and "procedure" not in target):
+            return step
+        freeing = replace(step, stated={"frees": dropped})
+        trial = self._client._trial("declaration.assign_import", ucr, payload_for_version(freeing, self._version))
+        freed = trial.get("freed_trucks", dropped)  # a gateway of an earlier release does not say
         if not freed:
-            return payload
+            return step
         trucks = ", ".join(freed)
         if frees is None and not self._quiet and _has_terminal():
             frees = click.confirm(f"This list ends the refusal of {trucks}. Free them?", default=None, err=True)
         elif frees is None:
             self._warn(f"once recorded, this list ends the refusal of {trucks}: --keep-refused keeps them on it")
         if frees is False:
-            earlier = (assigned_import(export, payload) or {})["movements"]
-            return {**payload, "movements": sorted({*earlier, *payload["movements"]})}
-        return payload
+            return plan_event(step.event, {**step.payload, "movements": sorted((*dropped, *movements))}, target)[0]
+        # A script's list may be out of date, so only an answer or --none makes the freeing express.
+        return freeing if frees or not movements else step
 
     def _settle_refusals(self, export: _View, number: str, refused: Sequence[str], frees: bool | None) -> list[Step]:
         """Ask whether an import has these trucks' refused goods. Once it names them, the queue may no longer ask."""
@@ -309,9 +348,27 @@ class Recorder:
         if questions and self._can_assign():
             self.questions += questions
 
+    @cached_property
+    def _version(self) -> int:
+        return version_in_force(self._client.governance(), "declaration")
+
     def _can_assign(self) -> bool:
-        versions: dict[str, int] = {each["name"]: each["version"] for each in self._client.governance()["contracts"]}
-        return versions["declaration"] >= FIRST_ASSIGNING_VERSION
+        return self._version >= FIRST_ASSIGNING_VERSION
+
+    def require_stating_version(self, option: str) -> None:
+        """End the command if the contract in force has no field for this option."""
+        if self._version < FIRST_STATING_VERSION:
+            stop(f"{option} needs `declaration` {FIRST_STATING_VERSION}, but {self._version} is active", EXIT_USAGE)
+
+    def _other_exports(self, number: str, export: _View) -> list[_View]:
+        """Return the exports that share an import in force with this one."""
+        if self._version < FIRST_STATING_VERSION or not _has_in_force(export, number):
+            return []
+        return [
+            each
+            for each in self._exports_naming(number)
+            if each["ucr"] != export["ucr"] and _has_in_force(each, number)
+        ]
 
     def _view(self, ucr: str) -> _View:
         view: _View = self._client.declaration(ucr)["record"]
@@ -393,7 +450,7 @@ class Recorder:
             self._report(step, step.payload.get("number", number), export and export["ucr"], statement)
 
     def _submit(self, step: Step, export: _View) -> tuple[Step, str | None]:
-        payload: dict[str | int, Any] = dict(step.payload.items())
+        payload: dict[str | int, Any] = dict(payload_for_version(step, self._version).items())
         if "figures" in payload and has_values(payload["figures"]):
             payload["figures"], envelope = seal_figures(export["ucr"], payload["figures"], self._keys_for(export))
             self._client.put_attachment(ENVELOPE.media_type, envelope.encode())

@@ -5,8 +5,8 @@ Every proposed statement stays in the Raft logs of both authorities for days, ev
 the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
 What the contracts reject in the current state is refused only if the payload itself is invalid or reveals a hidden
-field. So is a mistyped mass, which they would accept. Any other statement is proposed, because a pending statement may
-change its result.
+field. So is a mistyped mass, which earlier versions accept. Any other statement is proposed, because a pending
+statement may change its result.
 
 The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
 so a validator that is behind must not refuse a statement permanently because of it.

@@ -254,6 +254,7 @@ async def test_a_decision_on_an_import_predicts_the_certificates_of_its_own_truc
         (results,) = await tried(post, tmp_path / expected, CN, steps)
         predicted = [(each["mrn"], each["verdict"]["in_order"]) for each in results[-1]["verdicts"]]
         assert (predicted, results[-1]["more_verdicts"]) == ([(oldest, expected), (newest, "yes")], True)
+        assert results[-1]["freed_trucks"] == ([oldest] if steps is lifting else [])
         for kind, subject, payload in steps:
             post.do(kind, CN, subject, payload)
         async with reader_of(post, tmp_path) as reader:

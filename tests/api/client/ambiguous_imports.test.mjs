@@ -12,19 +12,23 @@ officer.send = async (statement) => ({ statement, record });
 for (const [given, isWarned] of calls)
   test(JSON.stringify(given), async ({ mock }) => {
     const warn = mock.method(console, "warn", () => {});
-    mock.method(officer, "exportIfReachable", async () => record);
+    mock.method(officer, "freedTrucks", async () => []);
     const { statement } = await officer.declaration(record.ucr).assignImport(given);
     assert.equal(warn.mock.callCount(), Number(isWarned));
     assert.ok(!Buffer.from(statement.raw).includes("latest"));
   });
 
-const [refusals, freeingCalls] = freeing;
-for (const [given, freed] of freeingCalls)
-  test(`frees ${JSON.stringify(given.movements)} of ${given.number}`, async ({ mock }) => {
+for (const [given, trial, expected] of freeing)
+  test(JSON.stringify([given, trial]), async ({ mock }) => {
     const warn = mock.method(console, "warn", () => {});
-    mock.method(officer, "call", () => ({ json: async () => ({ record: refusals }) }));
-    mock.method(officer, "send", async (statement) => ({ statement }));
-    await officer.declaration(refusals.ucr).assignImport(given);
-    const named = warn.mock.calls.map((call) => /refusal of (.*), because/.exec(call.arguments[0])[1]);
-    assert.deepEqual(named, freed);
+    const json = mock.fn(async () => ({ results: [trial] }));
+    mock.method(officer, "call", () => ({ json }));
+    const assignment = { number: record.imports[0].number, movements: [], cancellation: new Uint8Array(32) };
+    await officer.declaration(record.ucr).assignImport({ ...assignment, ...given });
+    assert.equal(warn.mock.callCount(), expected.length);
+    for (const part of expected) {
+      assert.ok(warn.mock.calls[0].arguments[0].includes(part));
+      const { statements } = JSON.parse(Buffer.from(json.mock.calls[0].arguments[1].body));
+      assert.deepEqual(statements[0].payload, { ...assignment, cancellation: { hex: "00".repeat(32) } });
+    }
   });

@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import shutil
 import warnings
 from pathlib import Path
@@ -39,37 +38,30 @@ def export():
     return lot.view()
 
 
-@pytest.fixture(scope="module")
-def freeing():
-    """An export whose first truck is refused twice and whose second once, and calls with the trucks that they free."""
-    lot = Lot(3)
-    for serial, trucks in ((1, (0, 1)), (2, (0,))):
-        lot.declare(serial, "cancel")
-        lot.assign(serial, *trucks)
-    _, second, third = lot.trucks
-    return lot.view(), [
-        ({"number": number(1), "movements": [third]}, [second]),
-        ({"number": number(1), "movements": [], "cancellation": lot.cancellations()[0]}, [second]),
-        ({"number": number(1), "movements": lot.trucks}, []),
-        ({"number": number(2), "movements": []}, []),
-    ]
+# Further arguments of a call, the result of the gateway's trial, and a part of each warning.
+FREEING = [
+    ({}, {"freed_trucks": [c.MRN]}, [f"ends the refusal of {c.MRN}"]),
+    ({}, {"freed_trucks": []}, []),
+    ({}, {"result": "accepted"}, ["check whom it has freed"]),
+    ({"frees": [c.MRN]}, {"freed_trucks": [c.MRN]}, []),
+]
 
 
-def test_python_names_the_trucks_that_a_list_frees(freeing):
-    export, calls = freeing
+@pytest.mark.parametrize(("arguments", "trial", "expected"), FREEING)
+def test_python_names_the_trucks_that_a_list_frees(arguments, trial, expected):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._with_client = lambda work, _: work(SimpleNamespace(declaration=lambda _: {"record": export}))
+        officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial))
         officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=None)
-        for arguments, freed in calls:
-            with warnings.catch_warnings(record=True, action="always") as caught:
-                officer.declaration(export["ucr"]).assign_import(**arguments)
-            assert [re.search("refusal of (.*), because", str(each.message))[1] for each in caught] == freed
+        with warnings.catch_warnings(record=True, action="always") as caught:
+            officer.declaration(c.UCR).assign_import(number=number(1), movements=[], **arguments)
+    for warning, part in zip(caught, expected, strict=True):
+        assert part in str(warning.message)
 
 
 @pytest.mark.parametrize(("arguments", "is_warned"), CALLS)
 def test_python_warns(export, arguments, is_warned):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._export_if_reachable = lambda *_: export
+        officer._freed_trucks = lambda *_: []
         officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=Declaration(export))
         with warnings.catch_warnings(record=True, action="always") as caught:
             result = officer.declaration(export["ucr"]).assign_import(**arguments)
@@ -77,10 +69,10 @@ def test_python_warns(export, arguments, is_warned):
     assert result.statement.payload == {name: value for name, value in arguments.items() if name != "latest"}
 
 
-def test_typescript_warns(export, freeing, tmp_path):
+def test_typescript_warns(export, tmp_path):
     installed_typescript.project(tmp_path, tools=False)
     run_command("keys", "new", tmp_path / "key")
     options = {"participant": CN, "key": (tmp_path / "key").read_text(), "trust": Periods().trust_file().decode()}
-    given = json.dumps({"options": options, "record": export, "calls": CALLS, "freeing": freeing}, default=list)
+    given = json.dumps({"options": options, "record": export, "calls": CALLS, "freeing": FREEING}, default=list)
     shutil.copy(Path(__file__).with_name("ambiguous_imports.test.mjs"), tmp_path)
     installed_typescript.run(tmp_path, "node", "ambiguous_imports.test.mjs", env=os.environ | {"GIVEN": given})

@@ -7,6 +7,13 @@ from pathlib import Path
 from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed, play_without_activation
 
 
+def play_foreign_programs(seed):
+    # The other variants also run on earlier releases, which lack what this one imports.
+    from tests.contracts.lots import foreign_year
+
+    return foreign_year.play_foreign_programs(seed)
+
+
 def main():
     parser = argparse.ArgumentParser(prog="python -m tests.contracts.lots", description=__doc__)
     parser.add_argument("--seeds", type=int, default=2_000)
@@ -16,6 +23,7 @@ def main():
         ("--without-activation", play_without_activation, "stay under the contracts of 0.8.0"),
         ("--one-export", play_one_export, "play only one export's trucks and imports"),
         ("--careless-buyers", play_careless_buyers, "reclassify, mistype, store and destroy the imported goods"),
+        ("--foreign-programs", play_foreign_programs, "sign with programs that know only the published schemas"),
     ):
         variant.add_argument(flag, dest="play", action="store_const", const=play, default=play_seed, help=meaning)
     parser.add_argument("--json", type=Path, help="write the seeds that break each promise here, and exit with 0")

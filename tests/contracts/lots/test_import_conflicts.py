@@ -8,6 +8,7 @@ from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotDueError
 from comity._api.connect.routine.decision import RoutineJudge
 from tests.contracts.escort.v4.post_support import CN, KZ, MACHINES, grams
+from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.lot_support import Lot, number
 
 TASK = "amend_import or note"
@@ -88,3 +89,17 @@ def test_an_excess_in_total_is_attributed_to_the_released_imports_only():
     lot.declare(3, tonnes=10)
     lot.post.do("declaration.note", CN, lot.ucr, {"kind": "remark", "note": f"{number(3)} is right."})
     assert TASK in lot.partners_tasks()
+
+
+def test_amending_confirmed_figures_raises_the_task_again():
+    lot = Lot(1, post=Border(10))
+    confirmation = {"kind": "remark", "note": f"{number(1)} is right"}
+    lot.declare(1, tonnes=30, hs="100390")
+    lot.declare(2)
+    lot.post.do("declaration.note", CN, lot.ucr, confirmation)
+    lot.do("amend", 2, figures={"goods": [{"hs": "990000"}]})
+    assert lot.partners_tasks() == []
+    lot.do("amend", 1, figures={"goods": [{"hs": "240220"}]})
+    assert lot.partners_tasks() == ["amend_import or note"]
+    lot.post.do("declaration.note", CN, lot.ucr, confirmation)
+    assert lot.partners_tasks() == []

@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._contracts.declaration.freed_trucks import freed_trucks
+from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.import_procedures import import_state_text
 from comity._contracts.proofs.assessment.import_status import import_status
 from comity._contracts.queries.figures.trade import trade_share
@@ -106,6 +106,15 @@ def test_a_list_frees_exactly_the_trucks_that_it_is_said_to():
         lot.declare(serial, "cancel")
         lot.assign(serial, *trucks)
     payload = {"number": number(1), "movements": [lot.trucks[2]]}
-    assert freed_trucks(lot.view(), payload) == [lot.trucks[0]]
+    assert freed_by_assignment(lot.post.declaration(lot.ucr), payload) == [lot.trucks[0]]
     lot.assign(1, 2)
     assert lot.verdicts() == ["yes", "no", "no"]
+
+
+@pytest.mark.parametrize("marks", [("WHSE", "XWHS", "BWHS", "XWHS"), (None, "BWHS", "XWHS"), ("BWHS", "XWHS")], ids=str)
+def test_a_certificate_counts_goods_that_went_back_into_a_warehouse_as_the_statistics_do(marks):
+    lot = Lot(1)
+    for serial, mark in enumerate(marks):
+        lot.declare(serial, "release", tonnes=30, mark=mark)
+    assert status(lot).released_g == imported_g(lot) == grams(30)
+    assert lot.partners_tasks() == []

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed
+from tests.contracts.lots.foreign_year import play_foreign_programs
 from tests.releases import RELEASES, Checkout
 
 
@@ -70,4 +71,24 @@ def test_the_model_finds_the_faults_of_release_0_8_0(tmp_path):
         "another truck's news stops a routine start",
         "no without a fault of its own (document)",
         "a false account",
+    }
+
+
+def test_a_few_years_of_foreign_programs_hold():
+    assert_true(range(3), play_foreign_programs)
+
+
+def test_many_years_of_foreign_programs_hold():
+    assert_true(range(500), play_foreign_programs)
+
+
+def test_foreign_programs_break_the_promises_under_declaration_5():
+    assert {promise for seed in range(8) for promise in play_foreign_programs(seed, version=5)} >= {
+        "yes with refused goods",
+        "yes with destroyed goods",
+        "a tonne does not count once",
+        "not_shown without a refusal",
+        "sealed prices published by customs",
+        "sealed parties published by customs",
+        "sealed prices published by the declarant",
     }

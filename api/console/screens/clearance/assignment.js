@@ -23,6 +23,7 @@ import {
   isCancelled,
   naming,
   refusalsOf,
+  withFreedTrucks,
   withNote,
 } from "./import-steps.js";
 import { truckLabel, useTrucks } from "./trucks.js";
@@ -116,13 +117,14 @@ export const ASSIGNMENT = {
   initial: ({ record, part }) =>
     valuesFor(part ? importByKey(record, part) : (askedImports(record)[0] ?? onlyOne(allImports(record)))),
   fields: { number: AskedImport, movements: Question, note: {} },
-  omit: ["cancellation"],
+  omit: ["cancellation", "frees"],
   statements: ({ note }, context) => {
     const { form, record } = context;
     const declared = chosenImport(context);
-    if (isInDoubt(declared)) return withNote(answerToDoubt(context, declared), note);
+    if (isInDoubt(declared)) return withNote(withFreedTrucks(answerToDoubt(context, declared), context), note);
     const freed = answered(form, refusedAmongChosen(context), "freed");
-    return withNote([...naming(declared, chosenTrucks(form)), ...freeing(record, freed)], note);
+    const steps = [...naming(declared, chosenTrucks(form)), ...freeing(record, freed)];
+    return withNote(withFreedTrucks(steps, context), note);
   },
   review: inOfficersWords,
 };

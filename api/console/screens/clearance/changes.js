@@ -46,7 +46,7 @@ function withFilesOnce(content) {
   return { ...content, attachments: attachments?.length ? attachments : undefined };
 }
 
-function ChangesTable({ before, after }) {
+export function ChangesTable({ before, after }) {
   const side = (name) => ({
     title: t(`amendment.${name}`),
     cell: (change) =>

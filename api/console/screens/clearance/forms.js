@@ -13,7 +13,7 @@ import { ASSIGNMENT } from "./assignment.js";
 import { loadChanges } from "./changes.js";
 import { importOption, NationalNumber, onlyOne } from "./import-fields.js";
 import { importsFor } from "./import-steps.js";
-import { keepingProcedure } from "./procedure.js";
+import { FIGURES_FORM } from "./procedure.js";
 import { CANCELLATION } from "./refusal.js";
 
 const BASIS_KEY = "legal-basis";
@@ -78,9 +78,9 @@ function aboutImport(event, fields = {}) {
 }
 
 const notice =
-  (key, tone = "info") =>
+  (key) =>
   ({ record }) =>
-    html`<${Notice} tone=${tone}>${t(key, { version: record.version })}<//>`;
+    html`<${Notice} tone="info">${t(key, { version: record.version })}<//>`;
 
 /** A corrected content is entered in the goods editor, which signs the result with it. */
 function CorrectedContent({ form, record }) {
@@ -125,12 +125,8 @@ export const FORMS = {
   },
   correct_number: { fields: { wrong: { pattern: ASCII_IDENTIFIER }, number: NationalNumber } },
   request_invalidation: { omit: ["declarant"] },
-  declare_import: { fields: { number: NationalNumber, note: {} }, omit: ["receipt"] },
-  amend_import: {
-    ...aboutImport("amend_import"),
-    intro: notice("imports.amend.about", "warning"),
-    statements: keepingProcedure,
-  },
+  declare_import: { fields: { number: NationalNumber, shared: {}, note: {} }, omit: ["receipt"] },
+  amend_import: FIGURES_FORM,
   control_import: aboutImport("control_import", { control: {}, note: {} }),
   release_import: aboutImport("release_import", { guarantee: {}, note: {} }),
   clear_import: aboutImport("clear_import", { note: {} }),

@@ -10,8 +10,8 @@ import { ASCII_IDENTIFIER } from "../../core/parse.js";
 import { CheckboxesField, ErrorNotice, html, SelectField, stateName, TextField } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { matches } from "../fleet/trips.js";
-import { freedBy, importByKey, importKey, importsOfTruck } from "./import-steps.js";
-import { isOnlyApproved, TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
+import { importByKey, importKey, importsOfTruck } from "./import-steps.js";
+import { isForDisposal, isOnlyApproved, TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
 
 export const IMPORT = "#import";
 export const TRUCKS = "#trucks";
@@ -37,6 +37,7 @@ export function NationalNumber({ form, schema, isNeeded = false }) {
 
 export function importName(declared) {
   const { state, procedure } = declared;
+  if (isForDisposal(declared)) return t("imports.procedure.refusal");
   const status = isOnlyApproved(declared) ? t("imports.procedure.approved") : stateName("import", state);
   return procedure ? `${status} · ${t(`imports.procedure.${procedure.kind}`)}` : status;
 }
@@ -115,10 +116,9 @@ export const inOfficersWords = (_payload, { record }) => ({
     const labels = (mrns) => mrns.map((mrn) => truckLabel(record.ucr, mrn)).join("; ");
     if (!cancellation) return movements.length ? labels(movements) : t("assignment.none");
     // Lifting one truck's refusal signs the list of the others, which must not be taken for those that are freed.
-    const list = movements.length ? t("refusal.stay_refused", { trucks: labels(movements) }) : t("assignment.none");
-    const freed = freedBy(record, importByKey(record, hex(cancellation)) ?? {}, movements);
-    return freed.length ? t("refusal.ends", { list, trucks: labels(freed) }) : list;
+    return movements.length ? t("refusal.stay_refused", { trucks: labels(movements) }) : t("assignment.none");
   },
+  frees: ({ frees }) => frees.map((mrn) => truckLabel(record.ucr, mrn)).join("; ") || "—",
   cancellation: ({ cancellation }) => {
     const cancelled = importByKey(record, hex(cancellation));
     return cancelled && dateTime(cancelled.since.time_ms);

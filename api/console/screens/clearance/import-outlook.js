@@ -4,6 +4,7 @@ import { pair, t } from "../../core/i18n.js";
 import { vehicleName } from "../../ui/map.js";
 import { reasonsOf, verdictName } from "../movement/verdict.js";
 import { importName } from "./import-fields.js";
+import { truckLabel } from "./trucks.js";
 
 const MAX_PLATES_NAMED = 5;
 
@@ -24,15 +25,20 @@ function verdictLines(trucks) {
 }
 
 /** `numbers` are those of the imports that the decision is about. */
-export function importOutlook(record, { verdicts = /** @type {any[]} */ ([]), more_verdicts = false }, numbers) {
+export function importOutlook(
+  record,
+  { verdicts = /** @type {any[]} */ ([]), more_verdicts = false, freed_trucks = /** @type {string[]} */ ([]) },
+  numbers,
+) {
   const states = record.imports
     .filter(({ number }) => numbers.includes(number))
     .map((declared) => pair(`${t("declaration.import")} ${declared.number}`, importName(declared)));
   const lines = verdictLines(verdicts);
   const unsaid = states.filter((state) => !lines.some((line) => line.includes(state)));
+  const freed = freed_trucks.map((mrn) => truckLabel(record.ucr, mrn)).join("; ");
   return {
     title: t("verdicts.after_signing"),
     isTrouble: verdicts.some(({ verdict }) => verdict.needs_attention),
-    lines: [...lines, more_verdicts && t("verdicts.more"), ...unsaid],
+    lines: [freed && t("refusal.ends", { trucks: freed }), ...lines, more_verdicts && t("verdicts.more"), ...unsaid],
   };
 }

@@ -30,6 +30,8 @@ import {
   refusalsOf,
   refusing,
   releasing,
+  statesRefusals,
+  withFreedTrucks,
   withNote,
 } from "./import-steps.js";
 import { PROCEDURE_FORM } from "./procedure.js";
@@ -139,7 +141,9 @@ const REFUSAL = {
     const { reason_code, reason } = reasonValues(REASON_SCHEMA, context.form.values);
     const remark = reason?.trim() ? { reason: reason.trim() } : {};
     const others = context.form.get(OTHERS) === "refused" ? otherTrucks(context) : [];
-    return refusing(importOf(context, number), [truckOf(context), ...others], { reason_code, ...remark });
+    const mrns = [truckOf(context), ...others];
+    const steps = refusing(importOf(context, number), mrns, { reason_code, ...remark }, statesRefusals(context));
+    return withFreedTrucks(steps, context);
   },
   review: inOfficersWords,
   danger: true,
@@ -168,7 +172,7 @@ const LIFTING = {
     if (!refusalsOf(record, mrn).length) throw new FormError(t("refusal.not_refused"));
     const release =
       form.get(IMPORT) === NO_IMPORT ? [] : releasing(importOf(context, number), mrn, otherTrucks(context));
-    return withNote([...release, ...freeing(record, [mrn])], note);
+    return withNote(withFreedTrucks([...release, ...freeing(record, [mrn])], context), note);
   },
   review: inOfficersWords,
 };
@@ -196,10 +200,11 @@ export const CANCELLATION = {
     trucks: RefusedTrucks,
     reason: {},
   },
-  omit: ["receipt"],
+  omit: ["receipt", "refused"],
   statements: (reasonFields, context) => {
     const trucks = isOffered(context.view, "assign_import") ? chosenTrucks(context.form) : [NOT_KNOWN];
-    return refusing(chosenImport(context), trucks.includes(NOT_KNOWN) ? null : trucks, reasonFields);
+    const mrns = trucks.includes(NOT_KNOWN) ? null : trucks;
+    return withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields, statesRefusals(context)), context);
   },
   review: inOfficersWords,
 };

@@ -1,6 +1,6 @@
 // The trucks of an export, each with its imports, its verdict, and the button that refuses or frees its goods.
 
-import { RELEASED_STATES, RELEASING } from "../../../verify/tables.js";
+import { RELEASED_STATES, RELEASING, RETURN_CODE } from "../../../verify/tables.js";
 import { recall, useData, useSource } from "../../core/data.js";
 import { getAll } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
@@ -50,6 +50,10 @@ function useMayRefuse(view) {
 export const isOnlyApproved = ({ state, procedure }) =>
   Boolean(procedure) && RELEASED_STATES.includes(state) && !RELEASING.includes(procedure.kind);
 
+/** A cancellation erases the procedure, but keeps this code. */
+export const isForDisposal = (declared) =>
+  isCancelled(declared) && declared.receipt?.code === RETURN_CODE && declared.movements?.length > 0;
+
 function ProcedureStatus({ declared }) {
   const { state, procedure } = declared;
   const approved = html`<${Badge} tone=${procedure.awaits_answer ? "warning" : "neutral"}>${t("imports.procedure.approved")}<//>`;
@@ -63,7 +67,8 @@ export function ImportStatus({ declared }) {
   if (declared.procedure) return html`<${ProcedureStatus} declared=${declared} />`;
   const isRefusal = isCancelled(declared) && declared.movements?.length > 0;
   if (!isRefusal) return html`<${Status} of="import" state=${declared.state} />`;
-  return html`<${Badge} tone="danger">${t("refusal.refused")}<//>`;
+  const disposal = isForDisposal(declared) && html`<span class="subline">${t("imports.procedure.refusal")}</span>`;
+  return html`<${Badge} tone="danger">${t("refusal.refused")}<//>${disposal}`;
 }
 
 function ImportsOfTruck({ record, mrn }) {

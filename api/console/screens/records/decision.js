@@ -243,7 +243,10 @@ export function DecisionForm({
     version: about.view?.record.version,
     spelled: design.review?.(payload, { ...context, form }),
   });
-  const review = ({ about }) => view && About && !design.statements && html`<${About} ...${about} caller=${caller} />`;
+  const review = ({ about, payload }) => {
+    if (design.About) return html`<${design.About} ...${about} payload=${payload} />`;
+    return view && About && !design.statements && html`<${About} ...${about} caller=${caller} />`;
+  };
   const offer = view && offerOf(view, kind);
   const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;
   const subjectSchema = { type: "string", maxLength: 128 };

@@ -17,6 +17,7 @@ import { actionName } from "../../core/terms.js";
  * @property {(payload: any, context: any) => string | Promise<string>} [subject] of a new record
  * @property {(subject: string, context: any) => Promise<object>} [upload] stores files, and returns the fields that name them
  * @property {(payload: any, context: any) => object} [review] by field, a reference spelled out for the review
+ * @property {(props: any) => any} [About] shown in the review instead of the profile's, with the `payload` to be signed
  * @property {(context: any) => Promise<object>} [evidence] props of `About` that must be loaded before the review opens
  * @property {(context: any) => boolean} [isComplete] whether the other fields of the schema are left out
  * @property {(payload: any, context: any) => Promise<object>} [complete] returns the payload with what had to be looked

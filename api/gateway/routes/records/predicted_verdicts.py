@@ -13,6 +13,7 @@ from comity._api.gateway.records.verdicts import TripVerdict
 from comity._api.gateway.routes.records.verdicts import verdicts_of
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.record import Declaration, declaration_key
+from comity._contracts.declaration.v6.refusals import freed_trucks
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
 from comity._ledger.statement import Statement
 
@@ -36,7 +37,7 @@ def is_decision_on_imports(statements: Sequence[Statement]) -> bool:
 async def predicted_verdicts(
     gateway: Gateway, caller: Principal, before: Declaration, after: Declaration
 ) -> dict[str, Any]:
-    """Return the `verdicts` and `more_verdicts` of a trial. The caller must be allowed to see every truck."""
+    """Return the verdicts and the freed trucks of a trial. The caller must be allowed to see every truck."""
     named = [movement_key(mrn) for mrn in _trucks_concerned(before, after)[: TRUCKS_JUDGED + 1]]
     fetched = await gateway.pool.records(named) if named else {}
     newest, following = await trip_page(gateway, caller, TripFilter(ucr=after.ucr), "", TRUCKS_JUDGED, lambda _: True)
@@ -50,6 +51,7 @@ async def predicted_verdicts(
             for truck, verdict in zip(judged, verdicts, strict=True)
         ],
         "more_verdicts": following is not None or len(trucks) > len(judged),
+        "freed_trucks": freed_trucks(before, after),
     }
 
 

@@ -116,6 +116,9 @@ class TrialResult(Model):
         "The trucks of those imports come first, and then the export's newest.",
     )
     more_verdicts: bool = Field(False, description=f"The export has other trucks than these {TRUCKS_JUDGED}.")
+    freed_trucks: list[str] | None = Field(
+        None, description="Beside `verdicts`: the MRNs that a refusal names before the statements, and not after them."
+    )
     assumes_free: bool = Field(
         False, description="It creates a record, whose number may be that of one which the caller may not see."
     )

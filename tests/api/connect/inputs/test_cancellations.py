@@ -91,3 +91,30 @@ def test_a_return_counts_although_its_number_was_cancelled_before(tmp_path, monk
             office.send(file)
         assert (office.waiting, office.dead) == ({}, {})
     assert (recorded(lot), lot.verdicts()) == ([("cancelled", lot.trucks)], ["no"])
+
+
+@pytest.mark.parametrize("code", ["return", "D"])
+def test_a_release_receipt_that_is_skipped_is_logged(office, caplog, code):
+    payload = {"number": NUMBER, "reason": "pests", "receipt": {"code": code, "time_ms": 2 * 10**12}}
+    office.send({"kind": "declaration.cancel_import", "payload": payload})
+    assert office.send(receipt("P")) == []
+    assert f"the release of the import {NUMBER} is not recorded" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("event", "fields"),
+    [("cancel", {"reason": "pests", "receipt": {"code": "return"}}), ("control", {"receipt": {"time_ms": 2}})],
+)
+def test_a_release_decision_that_is_skipped_is_logged(office, caplog, event, fields):
+    office.send({"kind": f"declaration.{event}_import", "payload": {"number": NUMBER, **fields}})
+    release = {"kind": "declaration.release_import", "payload": {"number": NUMBER, "receipt": {"time_ms": 1}}}
+    assert office.send(release) == []
+    assert f"the release of the import {NUMBER} is not recorded" in caplog.text
+
+
+def test_the_connectors_own_failure_quotes_no_value(office, monkeypatch):
+    monkeypatch.setattr("comity._api.connect.inputs.imports.plan", lambda *_, **__: int("8745.00 USD"))
+    office.send(receipt("P"))
+    (reason,) = office.dead.values()
+    assert "ValueError" in reason
+    assert "8745" not in reason

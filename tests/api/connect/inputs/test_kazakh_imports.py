@@ -13,11 +13,18 @@ from tests.contracts.escort.v4.post_support import KZ_SYSTEM
 from tests.contracts.lots.chinese_lot_support import ChineseLot, kazakh_number
 
 
-@pytest.fixture
-def connect(tmp_path, monkeypatch):
+@pytest.fixture(params=[5, 6], ids="declaration {}".format)
+def connect(request, tmp_path, monkeypatch):
     with ExitStack() as stack:
         yield lambda lot, **more: stack.enter_context(
-            open_office(tmp_path, monkeypatch, 5, KZ_SYSTEM, world=lot.post, **more)
+            open_office(
+                tmp_path,
+                monkeypatch,
+                request.param,
+                KZ_SYSTEM,
+                world=lot.post.under("declaration", request.param),
+                **more,
+            )
         )
 
 

@@ -5,6 +5,7 @@ from hashlib import sha256
 from types import SimpleNamespace
 
 from comity._api.client.http import NotFound, RejectedStatement
+from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.governance.changes import contract_version
@@ -43,6 +44,9 @@ class LedgerClient:
         if outcome is not Outcome.ACCEPTED:
             raise RejectedStatement(outcome.fact, {"outcome_code": int(outcome), "detail": outcome.fact})
         self.statements[self.ledger.last_statement.id_hex] = raw
+
+    def _trial(self, kind, ucr, payload):
+        return {"freed_trucks": freed_by_assignment(self.ledger.declaration(ucr), payload)}
 
     def statement(self, statement_id):
         return SimpleNamespace(raw=self.statements[statement_id])

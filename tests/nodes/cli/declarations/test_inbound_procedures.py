@@ -13,11 +13,13 @@ from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, brokers_file
 from tests.commands import run_command
-from tests.contracts.escort.v4.post_support import KZ
+from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM
+from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.chinese_lot_support import TOMATOES, ChineseLot, kazakh_number
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
 
 NUMBER = kazakh_number(1)
+under_version_6 = pytest.mark.parametrize("lot_of", [10], indirect=True)
 
 
 class PostClient(LedgerClient):
@@ -31,13 +33,13 @@ class PostClient(LedgerClient):
         return [*super().find(number, kind), *({"contract": "declaration", "subject": ucr} for ucr in exports)]
 
 
-@pytest.fixture
-def lot_of(tmp_path, monkeypatch):
+@pytest.fixture(params=[9, 10], ids=["declaration 5", "declaration 6"])
+def lot_of(request, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")
 
     def connected(trucks):
-        lot = ChineseLot(trucks)
+        lot = ChineseLot(trucks, post=Border(request.param))
         client = PostClient(lot.post)
         monkeypatch.setattr("comity._nodes.cli.declarations.inbound.open_client", lambda *_: nullcontext(client))
         return lot
@@ -237,3 +239,55 @@ def test_a_number_that_was_cancelled_as_a_mistake_can_be_used_for_a_destruction(
     record(lot.file(procedure=DESTRUCTION))
     inbound("release", NUMBER)
     assert lot.verdicts() == ["no"]
+
+
+@under_version_6
+def test_one_file_is_divided_between_two_exports_and_its_decisions_reach_both(lot_of):
+    first = lot_of(1)
+    second = ChineseLot(post=first.post, serial=2)
+    file = brokers_file(NUMBER, {TOMATOES: 18_000, "0707000500": 17_000}, DESTRUCTION)
+    for lot, items, mass_g in ((first, "1", 18_000_000), (second, "2-2", 17_000_000)):
+        assert record(file, "--ucr", lot.ucr, "--items", items).exit_code == 0
+        payload = lot.post.last_statement.payload
+        assert payload["procedure"] == "refusal"
+        assert [item["mass_g"] for item in payload["figures"]["goods"]] == [mass_g]
+    assert "covers several exports" in record(file, "--ucr", first.ucr, "--amend").output
+    assert inbound("release", NUMBER).exit_code == 0
+    assert first.verdicts() == second.verdicts() == ["no"]
+
+
+@under_version_6
+@pytest.mark.parametrize("items", ["", "0", "2", "2-1", "1,", "one"])
+def test_items_that_the_file_lacks_are_a_usage_error(lot_of, items):
+    lot = lot_of(1)
+    assert record(lot.file(), "--ucr", lot.ucr, "--items", items).exit_code == 2
+    assert lot.imports() == []
+
+
+@under_version_6
+def test_each_export_of_an_import_can_get_its_own_decision(lot_of):
+    first = lot_of(1)
+    second = ChineseLot(post=first.post, serial=2)
+    for lot in (first, second):
+        assert inbound("declare", NUMBER, "--ucr", lot.ucr, "--shared").exit_code == 0
+    inbound("cancel", NUMBER, "--ucr", first.ucr, "--reason", "pests", "--refused")
+    inbound("cancel", NUMBER, "--reason", "withdrawn", "--not-refused")
+    assert first.imports() == [("cancelled", (*first.trucks,))]
+    assert second.imports() == [("cancelled", ())]
+
+
+@pytest.mark.parametrize("lot_of", [9], indirect=True)
+def test_an_option_says_which_version_it_needs(lot_of):
+    assert "--shared needs `declaration` 6" in inbound("declare", NUMBER, "--ucr", lot_of(1).ucr, "--shared").output
+
+
+@under_version_6
+def test_a_systems_script_frees_trucks_only_expressly(lot_of):
+    lot = lot_of(2)
+    record(lot.file())
+    inbound("cancel", NUMBER, "--reason", "pests")
+    inbound("assign", NUMBER, *lot.trucks)
+    assert run("assign", NUMBER, lot.trucks[0], signer=KZ_SYSTEM).exit_code == 1
+    assert lot.verdicts() == ["no", "no"]
+    assert run("assign", NUMBER, "--none", "--free", signer=KZ_SYSTEM).exit_code == 0
+    assert lot.verdicts() == ["yes", "yes"]

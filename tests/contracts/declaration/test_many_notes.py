@@ -1,0 +1,34 @@
+"""Harmless notes make room for newer ones, and never push out a note that decides a verdict."""
+
+import pytest
+
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from tests.contracts.escort.v4.post_support import CN, KZ
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.lots.lot_support import Lot
+
+
+def add_notes(lot, count, who=CN, **fields):
+    for _ in range(count):
+        lot.post.do("declaration.note", who, lot.ucr, {"kind": "laboratory", **fields})
+
+
+@pytest.mark.parametrize(
+    ("first", "verdict"), [({"result": "findings"}, "no"), ({"pending": True}, "not_yet"), ({"who": KZ}, "yes")]
+)
+def test_an_adverse_note_and_the_other_sides_outlast_many_harmless_ones(first, verdict):
+    lot = Lot(1, post=Border(10))
+    add_notes(lot, 1, **first)
+    (oldest,) = lot.view()["notes"]
+    add_notes(lot, MAX_NOTES_KEPT, result="satisfactory")
+    assert lot.view()["notes"][0] == oldest
+    assert lot.verdicts() == [verdict]
+
+
+def test_a_list_that_may_have_lost_a_finding_stays_full():
+    lot = Lot(1, post=Border(9))
+    add_notes(lot, 1, result="findings")
+    add_notes(lot, MAX_NOTES_KEPT)
+    lot.post.under("declaration", 6)
+    add_notes(lot, 1)
+    assert lot.verdicts() == ["not_shown"]

@@ -1,0 +1,107 @@
+"""Nothing sealed is published without its declarant's express request."""
+
+import pytest
+
+from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
+from comity._contracts.declaration.newest import SEALED_GROUPS
+from tests.contracts.declaration.sealing_support import PARTIES, PRICE, content_with, sealed_export
+from tests.contracts.escort.v4.post_support import AGRO, CN, KZ_SYSTEM, MACHINES
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.lots.lot_support import number
+
+OPENED = "sealed_field_opened"
+
+
+class Export:
+    def __init__(self, sealed=(*PARTIES, "value")):
+        self.post = Border(10)
+        self.sealed = sealed
+        self.ucr = sealed_export(self.post, sealed)
+
+    def content(self, *opened, sealed=None):
+        return content_with(self.post, sealed or self.sealed, opened)
+
+    def say(self, event, who=KZ_SYSTEM, **payload):
+        return self.post.say(f"declaration.{event}", who, self.ucr, payload)
+
+    def correct(self, content):
+        return self.say("correct", content=content, reason="weighed")
+
+    def amend(self, content, who=AGRO, **more):
+        return self.say("request_amendment", who, content=content, reason="weighed", **more)
+
+
+def test_every_sealable_field_is_in_one_group():
+    kinds = [*SEALABLE_FIELDS, *(f"goods/{each}" for each in SEALABLE_ITEM_FIELDS), "documents"]
+    assert sorted(kind for group in SEALED_GROUPS.values() for kind in group) == sorted(kinds)
+
+
+@pytest.mark.parametrize("field", ["value", "valuation", "goods/0/value", "goods/0/valuation", "consignee", "parties"])
+def test_only_the_declarant_opens_a_field_and_only_by_naming_its_group(field):
+    export = Export()
+    content = export.content(field)
+    group, other = ("parties", "prices") if field in ("consignee", "parties") else ("prices", "parties")
+    assert export.correct(content) == OPENED
+    assert export.amend(content) == OPENED
+    assert export.amend(content, reveals=[other]) == OPENED
+    assert export.amend(content, KZ_SYSTEM, declarant=AGRO, reveals=[group]) == OPENED
+    assert export.amend(content, reveals=[group]) == "accepted"
+
+
+def test_customs_can_move_a_sealed_price_but_not_drop_it():
+    export = Export()
+    assert export.correct(export.content(sealed=PARTIES)) == OPENED
+    assert export.correct(export.content(sealed=(*PARTIES, "valuation"))) == "accepted"
+
+
+def test_a_price_that_the_declarant_has_left_out_stays_sealed():
+    export = Export()
+    assert export.amend(export.content(sealed=PARTIES)) == "accepted"
+    assert export.say("accept_amendment") == "accepted"
+    assert export.correct(export.content("value")) == OPENED
+    assert export.amend(export.content("value")) == OPENED
+
+
+def test_a_price_that_only_an_amendment_has_sealed_stays_sealed():
+    export = Export(PARTIES)
+    assert export.amend(export.content(sealed=(*PARTIES, "value"))) == "accepted"
+    assert export.correct(export.content("value")) == OPENED
+    assert export.say("refuse_amendment", reason="late") == "accepted"
+    assert export.correct(export.content()) == "accepted"
+    assert export.correct(export.content("value")) == OPENED
+
+
+def test_a_revealed_group_can_be_corrected_openly():
+    export = Export()
+    assert export.amend(export.content("value"), reveals=["prices"]) == "accepted"
+    assert export.say("accept_amendment") == "accepted"
+    assert export.correct(export.content("value", "valuation")) == "accepted"
+
+
+def test_the_declarant_can_add_a_certificate_beside_sealed_documents():
+    export = Export((*PARTIES, "documents/0"))
+    invoice = export.content() | {"documents": [{"kind": "invoice", "number": "77"}]}
+    certificate = export.content() | {"documents": [{"kind": "01207", "number": "77", "certificate": "origin"}]}
+    assert export.amend(invoice) == OPENED
+    assert export.correct(certificate) == OPENED
+    assert export.amend(certificate) == "accepted"
+
+
+def test_a_new_goods_list_must_seal_what_the_items_did():
+    export = Export((*PARTIES, "value", "goods/0/value"))
+    content = export.content(sealed=(*PARTIES, "value"))
+    del content["goods"]
+    summary = {"sha256": bytes(32), "items": 200, "hs": [MACHINES]}
+    assert export.amend(content | {"goods_list": summary}) == OPENED
+    assert export.amend(content | {"goods_list": summary | {"sealed": ["value"]}}) == "accepted"
+
+
+def test_an_import_opens_neither_the_exports_price_nor_its_own():
+    goods = {"goods": [{"hs": MACHINES}]}
+    priced = goods | {"value": PRICE}
+    sealed = goods | {"commitments": [{"name": "value", "sha256": bytes(32)}], "envelope_sha256": bytes(32)}
+    assert Export((*PARTIES, "valuation")).say("declare_import", CN, number=number(1), figures=priced) == OPENED
+    export = Export(PARTIES)
+    assert export.say("declare_import", CN, number=number(1), figures=sealed) == "accepted"
+    assert export.say("amend_import", CN, number=number(1), figures=priced) == OPENED
+    assert export.say("declare_import", CN, number=number(2), figures=priced) == "accepted"

@@ -1,0 +1,111 @@
+"""The fields by which a program states an import's procedure, a refusal, and the end of one."""
+
+import pytest
+
+from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
+from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
+from tests.contracts.escort.v5.border_support import Border
+from tests.contracts.lots.lot_support import Lot
+
+
+def lot_of(trucks=1, tonnes=None):
+    return Lot(trucks, tonnes, Border(10))
+
+
+def figures(tonnes=30, **more):
+    return {"goods": [{"hs": MACHINES, "mass_g": grams(tonnes), **more}]}
+
+
+@pytest.mark.parametrize(("mark", "procedure"), PROCEDURE_MARKS.items())
+def test_a_procedure_is_stored_as_the_mark_that_earlier_verifiers_read(mark, procedure):
+    lot = lot_of()
+    lot.do("declare", 1, figures=figures(), procedure=procedure)
+    assert lot.view()["imports"][0]["figures"] == figures(extension=mark)
+    assert lot.say("amend", 1, figures=figures(), procedure=procedure) == "nothing_changes"
+    assert lot.say("amend", 1, figures=figures(29)) == "import_procedure_unclear"
+    assert lot.say("amend", 1, figures=figures(29, extension=mark)) == "accepted"
+    assert lot.say("amend", 1, figures=figures(29), procedure="release") == "accepted"
+
+
+def test_a_procedure_that_cannot_be_stored_is_rejected():
+    lot = lot_of()
+    assert lot.say("declare", 1, procedure="refusal") == "import_procedure_unclear"
+    assert lot.say("declare", 1, procedure="release", figures=figures(extension="RFSL")) == "import_procedure_unclear"
+    assert lot.say("declare", 1, procedure="release") == "accepted"
+
+
+def test_an_approved_refusal_keeps_its_procedure():
+    lot = lot_of()
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    assert lot.say("amend", 1, figures=figures(), procedure="release") == "refusal_already_approved"
+    assert lot.say("amend", 1, figures=figures(extension="WHSE")) == "refusal_already_approved"
+    assert lot.say("amend", 1, figures=figures(29), procedure="refusal") == "accepted"
+    assert lot.verdicts() == ["no"]
+
+
+@pytest.mark.parametrize(
+    ("reason_code", "refused", "verdict"),
+    [
+        ("health", None, "no"),
+        ("goods_differ", None, "no"),
+        ("quota", True, "no"),
+        ("health", False, "yes"),
+        ("data_error", None, "yes"),
+    ],
+)
+def test_a_release_of_the_same_mass_ends_no_refusal_but_raises_a_task(reason_code, refused, verdict):
+    lot = lot_of()
+    lot.declare(1)
+    lot.do("cancel", 1, reason_code=reason_code, refused=refused)
+    lot.declare(2, "release", tonnes=30)
+    assert lot.verdicts() == [verdict]
+    assert lot.partners_tasks() == (["assign_import"] if verdict == "no" else [])
+
+
+def test_a_refusal_in_a_lot_asks_for_its_trucks():
+    lot = lot_of(2)
+    lot.declare(1, "cancel")
+    assert lot.verdicts() == ["not_yet", "not_yet"]
+    assert lot.partners_tasks() == ["assign_import"]
+
+
+@pytest.mark.parametrize("stage", ["planned", "at_border"])
+def test_a_refusal_before_the_crossing_names_no_truck_and_is_never_a_typing_error(stage):
+    lot = lot_of(0, 30)
+    lot.trucks = [lot.post.trip(lot.ucr, stage)]
+    lot.declare(1, "cancel")
+    lot.post.on(lot.trucks[0], "discharged")
+    lot.declare(2, "release", tonnes=30)
+    assert lot.verdicts() == ["not_yet"]
+    assert lot.partners_tasks() == ["assign_import"]
+
+
+def test_a_cancelled_destruction_is_never_a_typing_error():
+    lot = lot_of()
+    lot.declare(1, "release", tonnes=30)
+    lot.declare(2, "release", tonnes=30, mark="LRFS")
+    lot.do("cancel", 2, reason_code="checked", receipt={"code": "D", "time_ms": 7})
+    assert lot.view()["imports"][1]["receipt"] == {"code": "return", "time_ms": 7}
+    assert lot.verdicts() == ["not_yet"]
+
+
+@pytest.mark.parametrize("decision", ["cancel", "release"])
+def test_a_system_frees_only_the_trucks_that_it_lists(decision):
+    lot = lot_of(3)
+    first, second, third = lot.trucks
+    lot.declare(1, decision, tonnes=90, mark="RFSL")
+    lot.assign(1, 0, 1, 2)
+    for frees in (None, [second], lot.trucks):
+        assert lot.say("assign", 1, CN_SYSTEM, movements=[first], frees=frees) == "freed_trucks_differ"
+    assert lot.say("assign", 1, movements=[first], frees=[]) == "freed_trucks_differ"
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[first, second], frees=[third]) == "accepted"
+    assert lot.say("assign", 1, movements=[first]) == "accepted"
+    assert lot.verdicts()[1:] == ["yes", "yes"]
+
+
+def test_the_contract_itself_rejects_an_impossible_mass():
+    lot = lot_of()
+    huge = {"quantities": [{"amount": "1000001", "unit": "TNE"}]}
+    correction = {"content": lot.post.content(30, item=huge), "reason": "weighed"}
+    assert lot.say("declare", 1, figures=figures(**huge)) == "declaration_limit_reached"
+    assert lot.post.say("declaration.correct", "kz-kgd/system", lot.ucr, correction) == "goods_mass_exceeds_gross_mass"
