@@ -1,4 +1,4 @@
-"""Predicts whose refusal an `assign_import` ends, by the contract's own rule. Clients ask a gateway's trial instead."""
+"""Finds the trucks that no refusal names any more. Gateways and connectors ask here, and clients ask a gateway."""
 
 from __future__ import annotations
 
@@ -6,9 +6,29 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from comity._contracts.declaration import procedure_marks as marks
+from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v5.imports import assigned_import
-from comity._contracts.declaration.v6.refusals import freed_trucks
+
+
+def freed_trucks(before: Declaration, after: Declaration) -> list[str]:
+    """Return the MRNs that a cancellation or an approved refusal names before a statement, and not after it."""
+    cancelled_before, approved_before = _refused_trucks(before)
+    cancelled_after, approved_after = _refused_trucks(after)
+    # An approval alone may leave the verdict open, so it cannot take the place of a cancellation.
+    return sorted((cancelled_before | (approved_before - approved_after)) - cancelled_after)
+
+
+def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:
+    cancelled: set[str] = set()
+    approved: set[str] = set()
+    for declared in record.all_imports:
+        if declared.state == CANCELLED:
+            cancelled.update(declared.movements or ())
+        elif declared.movements and marks.is_approved(declared, marks.REFUSING):
+            approved.update(declared.movements)
+    return cancelled, approved
 
 
 def freed_by_assignment(record: Declaration, payload: Mapping[Any, Any]) -> list[str]:

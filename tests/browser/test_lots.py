@@ -45,7 +45,9 @@ def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):
     assert verdicts() == ["yes", "yes", "no", "yes", "yes"]
 
     # The command corrects the list, and the console can empty it.
-    assert run_command("inbound", "assign", numbers[2], trucks[3].lower(), *connection).exit_code == 0
+    assert (
+        run_command("inbound", "assign", numbers[2], trucks[3].lower(), "--drop", trucks[2], *connection).exit_code == 0
+    )
     assert verdicts() == ["yes", "yes", "yes", "no", "yes"]
     go(page, "#/decide")
     expect(row).to_have_count(0)

@@ -34,7 +34,7 @@ class Lot:
     def refuse(self, *mrns):
         number = import_number(self.corridor)
         self.report(number, "declare")
-        self.report(number, "cancel", reason_code="health")
+        self.report(number, "cancel", reason_code="inspection")
         if mrns:
             self.report(number, "assign", movements=list(mrns))
         return number
@@ -45,7 +45,7 @@ class Lot:
         language = page.get_attribute("html", "lang")
         for plate, verdict in zip(self.plates, verdicts, strict=True):
             separator = "：" if language == "zh" else ": "
-            predicted = page.locator(".prediction-line", has_text=plate)
+            predicted = page.locator(".prediction-line", has_text=plate).last
             expect(predicted).to_contain_text(separator + translate(language, f"box.verdict.{verdict}"))
         expect(page.locator("[data-sign]")).to_be_in_viewport()
         confirm(page)
@@ -148,7 +148,6 @@ def test_the_queue_asks_whose_goods_were_destroyed(computers, corridor):
     expect(page.locator("#decision .change-before")).to_contain_text(f"{before['goods'][0]['mass_g'] // 1000:,}")
     expect(page.locator("#decision .change-after")).to_contain_text("3,000")
     expect(page.locator("#decision")).not_to_contain_text("RFSL")
-    page.screenshot(path="/tmp/w/decl_review.png", full_page=True)
     confirm(page)
     assert lot.record()["imports"][0]["figures"] == before | {"goods": [before["goods"][0] | {"mass_g": 3_000_000}]}
 
@@ -297,7 +296,7 @@ def test_a_refusal_is_not_lifted_offline_because_a_colleague_may_have_added_a_tr
     page.click("#trucks [data-task=free]")
     page.select_option("[name='#import']", "none")
     page.click("[data-review]")
-    expect(page.locator(".prediction-line", has_text=lot.plates[0])).to_be_visible()
+    expect(page.locator(".prediction-line", has_text="This ends the refusal of")).to_contain_text(lot.plates[0])
     page.context.set_offline(True)
     lot.report(number, "assign", movements=lot.mrns)
     page.click("[data-sign]")

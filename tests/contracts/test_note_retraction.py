@@ -122,3 +122,4 @@ def test_harmless_notes_on_a_declaration_push_out_nothing_that_a_retraction_need
     assert in_order(post, truck.mrn) == "not_yet"
     truck.note({"kind": "laboratory", "result": "satisfactory", "settles": awaited})
     assert in_order(post, truck.mrn) == "yes"
+    assert [each.kind for each in truck.notes()].count("retraction") == 4

@@ -682,8 +682,8 @@ class GoodsItem(Record):
     - `origin`: where the goods were produced
     - `package_kind`: UN/ECE Recommendation 21, such as `BG`
     - `containers`: among those of the content
-    - `valuation`: sealed by default
-    - `national_fields`: for one country only; sealed by default
+    - `valuation`: public for ever unless replaced by a commitment
+    - `national_fields`: for one country only; public for ever unless replaced by a commitment
     """
 
     hs: str
@@ -858,10 +858,10 @@ class Content(Record):
     - `packages`: of the whole
     - `package_kind`: UN/ECE Recommendation 21, such as `BG`
     - `trade_country`: where the other party to the sale is established
-    - `vehicles`: sealed by default
-    - `parties`: sealed by default
-    - `valuation`: sealed by default
-    - `national_fields`: for one country only; sealed by default
+    - `vehicles`: public for ever unless replaced by a commitment
+    - `parties`: public for ever unless replaced by a commitment
+    - `valuation`: public for ever unless replaced by a commitment
+    - `national_fields`: for one country only; public for ever unless replaced by a commitment
     - `original`: the national file that it was made from
     - `attachments`: the hashes of sealed files
     """

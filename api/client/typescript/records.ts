@@ -618,9 +618,9 @@ export interface GoodsItem {
   package_kind?: string;
   /** among those of the content */
   containers?: Array<string>;
-  /** sealed by default */
+  /** public for ever unless replaced by a commitment */
   valuation?: Valuation;
-  /** for one country only; sealed by default */
+  /** for one country only; public for ever unless replaced by a commitment */
   national_fields?: Array<NationalField>;
 }
 
@@ -777,14 +777,14 @@ export interface Content {
   offices?: Array<Office>;
   delivery_terms?: DeliveryTerms;
   transport_mode?: string;
-  /** sealed by default */
+  /** public for ever unless replaced by a commitment */
   vehicles?: Array<DeclaredVehicle>;
-  /** sealed by default */
+  /** public for ever unless replaced by a commitment */
   parties?: Array<Party>;
   trusted_traders?: Array<TrustedTrader>;
-  /** sealed by default */
+  /** public for ever unless replaced by a commitment */
   valuation?: Valuation;
-  /** for one country only; sealed by default */
+  /** for one country only; public for ever unless replaced by a commitment */
   national_fields?: Array<NationalField>;
   /** the national file that it was made from */
   original?: Original;

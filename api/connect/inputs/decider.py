@@ -224,6 +224,9 @@ class Decider:
             outcome = _outcome(result)
             if isinstance(result, Receipt) or outcome in _ON_THE_LOG:
                 self._in_flight[each.intent.key] = each.intent, time.monotonic() + _RESEND_S
+            elif outcome is Outcome.NOTHING_CHANGES and self._may_have_other_exports(each.intent):
+                reason = f"{each.intent.subject} has this decision already, but the import has other exports"
+                self._put_aside(each.message, NotYetError(reason, each.intent.key), [each.intent.key])
             elif outcome is Outcome.NOTHING_CHANGES:
                 _report_outdated_release(each.intent, result.detail)
                 self._finish(each.message, Plan(subject=each.intent.subject))
@@ -232,6 +235,9 @@ class Decider:
                 self._put_aside(each.message, rejection, [each.intent.key])
             else:
                 self._put_aside(each.message, _refusal(result, each.intent), [each.intent.key])
+
+    def _may_have_other_exports(self, intent: Intent) -> bool:
+        return len(self._judge.records.ucrs_of(intent.payload.get("number", ""))) > 1
 
     def _put_aside(self, message: InboxMessage, error: Exception, keys: Collection[str]) -> None:
         if isinstance(error, NotTakenError):

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.machine import Context
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note, add_note
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, Note, add_note
 
 
 def _harmless(notes: tuple[Note, ...]) -> list[Note]:
@@ -21,7 +21,8 @@ def _harmless(notes: tuple[Note, ...]) -> list[Note]:
     adverse = {each.statement for each in notes if each.result == "findings"}
     # A retraction makes the pending note that the findings had settled pending again.
     reopenable = {each.settles for each in notes if each.result == "findings"}
-    finished = (each for each in notes if each.status != "pending" and each.statement not in reopenable)
+    ordinary = (each for each in notes if each.kind in NOTE_KINDS)  # a retraction keeps both of its signatures
+    finished = (each for each in ordinary if each.status != "pending" and each.statement not in reopenable)
     return [each for each in finished if adverse.isdisjoint((each.statement, each.settles))]
 
 

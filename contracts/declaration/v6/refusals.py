@@ -12,8 +12,8 @@ If that leaves the trucks open, [the queue may ask](docs/reference/border-rules.
 the cancellation of an approved refusal is stored with the receipt code `return`, and so is a refusal before the first
 truck has crossed. No release makes such a cancellation count as a typing error.
 
-A system's `assign_import` must name in `frees` each truck whose refusal it ends, so that an outdated list cannot undo
-an officer's decision. `POST /v1/trials` tells an officer's program which trucks a list would free.
+A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
+undo an officer's decision. `POST /v1/trials` tells an officer's program which trucks a list would free.
 """
 
 from __future__ import annotations
@@ -57,32 +57,21 @@ def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) ->
     return after.with_additions(imports=tuple(stored if each is cancelled else each for each in after.all_imports))
 
 
-def freed_trucks(before: Declaration, after: Declaration) -> list[str]:
-    """Return the MRNs that a cancellation or an approved refusal names before a statement, and not after it."""
-    cancelled_before, approved_before = _refused_trucks(before)
-    cancelled_after, approved_after = _refused_trucks(after)
-    # An approval alone may leave the verdict open, so it cannot take the place of a cancellation.
-    return sorted((cancelled_before | (approved_before - approved_after)) - cancelled_after)
-
-
-def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:
-    cancelled: set[str] = set()
-    approved: set[str] = set()
-    for declared in record.all_imports:
-        if declared.state == CANCELLED:
-            cancelled.update(declared.movements or ())
-        elif declared.movements and marks.is_approved(declared, marks.REFUSING):
-            approved.update(declared.movements)
-    return cancelled, approved
+def _dropped_trucks(ctx: Context) -> list[str]:
+    """Return the trucks that leave a refusal's list, even if another refusal names them: that one may end first."""
+    target = v5.assigned_import(ctx.record, ctx.payload)
+    if target is None or not (target.state == CANCELLED or marks.is_approved(target, marks.REFUSING)):
+        return []
+    return sorted(set(target.movements or ()).difference(ctx.payload["movements"]))
 
 
 @refuses(Outcome.FREED_TRUCKS_DIFFER)
 def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
-    """`frees` has every truck whose refusal ends, and none of `movements`. Only an officer may leave the field out."""
+    """`frees` has every truck that leaves a refusal's list, and none of `movements`. An officer may omit it."""
     if "frees" not in ctx.payload and SYSTEM not in ctx.issuer.roles:
         return None
     listed = set(ctx.payload.get("frees", ()))
-    unlisted = [mrn for mrn in freed_trucks(ctx.record, v5.assign_import(ctx)) if mrn not in listed]
+    unlisted = [mrn for mrn in _dropped_trucks(ctx) if mrn not in listed]
     if unlisted:
         ctx.detail = f"expected the refused truck {unlisted[0]} in movements or in frees, got it in neither"
     elif in_both := listed.intersection(ctx.payload["movements"]):

@@ -120,8 +120,11 @@ def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
 
 def remember_sealed_kinds(ctx: Context, after: Declaration) -> Declaration:
     """Store what new content drops, and what only an amendment seals, so that a later version cannot publish it."""
-    in_contents = [sealed_field_kinds(each) for each in _contents(after)]
-    kinds = sorted(_protected_kinds(ctx).union(*in_contents) - in_contents[0].intersection(*in_contents))
-    if "content" in ctx.payload and kinds != list(ctx.working.row(_sealed_key(after.ucr)) or ()):
+    if "content" not in ctx.payload:
+        return after
+    in_newest = sealed_field_kinds(_contents(after)[-1])
+    always_visible = in_newest & sealed_field_kinds(after.content)
+    kinds = sorted((_protected_kinds(ctx) | in_newest) - always_visible)
+    if kinds != list(ctx.working.row(_sealed_key(after.ucr)) or ()):
         ctx.working.put(_sealed_key(after.ucr), tuple(kinds) or None)
     return after

@@ -25,6 +25,8 @@ from comity._nodes.cli.offline import read_policy, stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 _F = TypeVar("_F", bound=Callable[..., Any])
+# The fields that earlier versions of the contract lack.
+_OPTIONS_BY_FIELD = {"shared": "--shared", "refused": "--refused or --not-refused", "frees": "--drop"}
 
 
 @click.group(cls=OrderedGroup)
@@ -168,8 +170,8 @@ def _by_hand(
     ucr = typed_ucr(ucr)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
-        if "shared" in payload or "refused" in payload:
-            recorder.require_stating_version("--shared" if "shared" in payload else "--refused or --not-refused")
+        for name in sorted(payload.keys() & _OPTIONS_BY_FIELD.keys()):
+            recorder.require_stating_version(_OPTIONS_BY_FIELD[name])
         recorder.record_event(event, payload, ucr, is_latest=is_latest, frees=frees)
         recorder.collect_questions()
     _finish(recorder, as_json)
@@ -236,6 +238,7 @@ def cancel(reason: str, refused: bool | None, **arguments: Any) -> None:
 @click.argument("number")
 @click.argument("mrns", nargs=-1, metavar="[MRN]...")
 @click.option("--none", "is_none", is_flag=True, help="It is cancelled, and no truck's goods stay refused.")
+@click.option("--drop", multiple=True, metavar="MRN", help="A refused truck that this list frees on purpose.")
 @click.option("--cancellation", metavar="ID", help="The statement that cancelled it, if its number was used again.")
 @click.option("--latest", "is_latest", is_flag=True, help="It is the latest of several imports with this number.")
 @click.option(
@@ -246,7 +249,9 @@ def cancel(reason: str, refused: bool | None, **arguments: Any) -> None:
 )
 @_signing_options
 @dry_run_option
-def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arguments: Any) -> None:
+def assign(
+    mrns: tuple[str, ...], is_none: bool, drop: tuple[str, ...], cancellation: str | None, **arguments: Any
+) -> None:
     """Name all the trucks that had the goods of the import declaration NUMBER.
 
     Its control or cancellation then counts against these trucks alone. For a cancelled import, name only those that
@@ -254,7 +259,7 @@ def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arg
 
     If a cancellation's new list leaves a refused truck out, you are asked whether to free it. --keep-refused adds to
     the list instead, and --none --free frees all. Without a terminal, a warning names the truck. An officer's list then
-    frees it, and a system's is rejected.
+    frees it, and a system's is rejected unless --drop names each such truck.
 
     A release does not end a refusal. If you name a refused truck on an import that is not cancelled, you are asked
     whether that import has all the refused goods. --free says yes, and takes the truck off each cancellation.
@@ -267,10 +272,15 @@ def assign(mrns: tuple[str, ...], is_none: bool, cancellation: str | None, **arg
         raise click.UsageError("--cancellation: expected a statement's id, which has 64 hexadecimal digits")
     try:
         movements = sorted({normalise_identifier(parse_mrn, each) for each in mrns})
+        dropped = sorted({normalise_identifier(parse_mrn, each) for each in drop})
     except IdentifierError as error:
         stop(str(error), EXIT_USAGE)
     _by_hand(
         "assign_import",
-        {"movements": movements, "cancellation": cancellation and bytes.fromhex(cancellation)},
+        {
+            "movements": movements,
+            "frees": dropped or None,
+            "cancellation": cancellation and bytes.fromhex(cancellation),
+        },
         **arguments,
     )

@@ -291,7 +291,7 @@ class Recorder:
         # It would read as if it freed the trucks that it names, but a cancellation's list refuses them.
         if frees and not is_in_force and payload["movements"]:
             stop(f"--free needs an import in force, which {number} is not: to end a refusal, give --none", EXIT_USAGE)
-        if target is not None:
+        if target is not None and "frees" not in payload:
             steps = [self._confirmed_list(export["ucr"], target, steps[0], frees)]
         refused = refused_among(export, payload.get("movements", ())) if is_in_force else []
         if refused:
@@ -315,7 +315,7 @@ class Recorder:
         trial = self._client._trial("declaration.assign_import", ucr, payload_for_version(freeing, self._version))
         freed = trial.get("freed_trucks", dropped)  # a gateway of an earlier release does not say
         if not freed:
-            return step
+            return step if movements else freeing
         trucks = ", ".join(freed)
         if frees is None and not self._quiet and _has_terminal():
             frees = click.confirm(f"This list ends the refusal of {trucks}. Free them?", default=None, err=True)

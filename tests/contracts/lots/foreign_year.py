@@ -28,7 +28,7 @@ WEIGHTS = {
     "cancel_destruction": 1,
     "send_outdated_list": 2,
     "free_truck": 1,
-    "report_samples": 0.1,
+    "report_samples": 0.3,
     "write_version": 6,
     "answer_amendment": 3,
 }

@@ -75,7 +75,7 @@ def test_the_model_finds_the_faults_of_release_0_8_0(tmp_path):
 
 
 def test_a_few_years_of_foreign_programs_hold():
-    assert_true(range(3), play_foreign_programs)
+    assert_true((0, 1, 408), play_foreign_programs)
 
 
 def test_many_years_of_foreign_programs_hold():

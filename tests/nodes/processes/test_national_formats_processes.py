@@ -120,6 +120,9 @@ def check_amendment_and_archive(url):
     run("export", "archive", "--gateway", url, *OFFICER, *POLICY)
     offline = ("archive", *POLICY, "--envelope-key", "cn-envelope.key", "--attachment", "lodged/amended.envelope")
     assert ">9000.1<" in draft(*offline)["draft"]
+    opened = lodge(url, "opened.xml", wheat(), "--amend", "published", "--ucr", wheat_ucr(), "--open")
+    assert opened["state"] == "final"
+    assert "prices" in opened["payload"]["reveals"]
 
 
 def check_large_declaration(url):

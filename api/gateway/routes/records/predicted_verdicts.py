@@ -11,9 +11,9 @@ from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trip_filter import TripFilter, trip_page
 from comity._api.gateway.records.verdicts import TripVerdict
 from comity._api.gateway.routes.records.verdicts import verdicts_of
+from comity._contracts.declaration.freed_trucks import freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.record import Declaration, declaration_key
-from comity._contracts.declaration.v6.refusals import freed_trucks
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
 from comity._ledger.statement import Statement
 

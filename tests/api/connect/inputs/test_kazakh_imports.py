@@ -177,6 +177,7 @@ def test_the_transit_of_goods_that_arrive_from_china_is_not_lodged(connect):
     assert ["for goods that arrive from the other side" in each for each in office.dead.values()] == [True]
 
 
+@pytest.mark.parametrize("connect", [5], indirect=True)
 def test_a_list_that_frees_a_truck_is_logged(connect, caplog):
     lot = ChineseLot(2)
     office = connect(lot)

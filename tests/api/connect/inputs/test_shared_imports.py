@@ -51,7 +51,7 @@ def test_a_message_by_number_reaches_every_export(office, lots, message, state):
 
 @pytest.mark.parametrize("place", range(3))
 def test_an_export_that_has_the_decision_does_not_keep_it_from_the_others(office, lots, place):
-    lots[0].post.do("declaration.control_import", CN, lots[place].ucr, {"number": NUMBER})
+    office.send(decision("control") | {"subject": lots[place].ucr})
     office.send(decision("control"))
     assert states(lots) == ["under_control"] * 3
 
@@ -79,3 +79,10 @@ def test_figures_for_the_whole_import_are_not_put_on_one_export(office, message)
     assert office.send(message) == []
     (reason,) = office.dead.values()
     assert "covers several exports" in reason
+
+
+def test_a_decision_that_an_officer_has_just_overtaken_on_one_export_is_kept(office, lots):
+    lots[1].post.do("declaration.control_import", CN, lots[1].ucr, {"number": NUMBER})
+    office.send(decision("control"))
+    (reason,) = office.waiting.values()
+    assert "other exports" in reason
