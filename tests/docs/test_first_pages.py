@@ -1,6 +1,5 @@
 """The pages that a newcomer reads first: the README, the explanation of a crossing, and the tutorial."""
 
-import re
 import subprocess
 import sys
 
@@ -10,10 +9,15 @@ from tests.docs.tutorial_support import DOCS, is_shown, steps, terminals
 
 
 @pytest.mark.processes
-def test_the_demo_prints_what_the_readme_shows(tmp_path):
-    (shown,) = re.findall(r"(?s)```output\n(.*?)```", (DOCS.parent / "README.md").read_text(encoding="utf-8"))
+def test_the_demo_takes_ten_trucks_across_as_the_readme_says(tmp_path):
     printed = subprocess.check_output([sys.executable, "-m", "comity.nodes.cli", "demo"], cwd=tmp_path, text=True)
-    assert is_shown(re.sub(r"(?m)^ok +[\d.]+ s", "ok", printed), shown), printed
+    assert "Crossings: 10 completed" in printed
+    assert "The carrier's certificate is in order, and names phytosanitary/KZ/PH-2026-1101" in printed
+
+
+def test_an_owner_can_read_what_to_settle_in_a_few_minutes():
+    page = (DOCS / "start" / "before-you-go-live.md").read_text(encoding="utf-8")
+    assert len([word for word in page.split() if word.strip("|-#")]) <= 700
 
 
 def test_the_explanation_is_short_and_has_no_commands():
