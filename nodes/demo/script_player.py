@@ -209,6 +209,7 @@ class ScriptPlayer:
                 payload["statement"] = decided[-1].statement.id
             accepted = [each.statement for said, each in played or () if said.outcome == ACCEPTED]
             payload |= step.amendment_field(accepted) | step._ruling_time_field(accepted, now_ms)
+            payload |= step.retracted_note_field(accepted)
             device.clock_ahead_s = step.clock_s
             delivery = device.sign(step.kind, step.subject, payload)
             device.clock_ahead_s = 0

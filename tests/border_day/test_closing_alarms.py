@@ -180,7 +180,8 @@ def test_every_step_that_can_end_a_trip_is_checked_for_an_alarm():
     unchecked = {event for event in events if f"escort.{event}" not in RELEASING_KINDS}
     reports = {"accept", "arrive", "incident", "offer", "undo"}
     away_from_the_lanes = {"forward", "resolve_overdue", "unload"}
-    assert unchecked == reports | away_from_the_lanes
+    stopped_by_any_finding = {"release_loaded"}
+    assert unchecked - stopped_by_any_finding == reports | away_from_the_lanes
 
 
 def test_a_finding_that_arrives_just_before_a_resumption_holds_its_truck(site):

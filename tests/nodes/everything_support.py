@@ -92,6 +92,7 @@ class Playing:
             step.payload_at(self.now_ms, self.began_ms)
             | named
             | step.amendment_field(each[2] for each in self.accepted)
+            | step.retracted_note_field(each[2] for each in self.accepted)
             | step._ruling_time_field((each[2] for each in self.accepted), self.now_ms)
         )
 

@@ -92,7 +92,7 @@ MISTAKES = [
         'roles = ["carrier"]',
         'roles = ["truck"]',
         "participants[2].roles",
-        "expected declarant, carrier, agency or auditor",
+        "expected declarant, carrier, agency, auditor or customs.officer",
     ),
     ('destination = "baketu"', 'destination = "bakhty"', "routes[0].destination", "of the other authority"),
     ('hs = "100199"', 'hs = "770199"', "declarations[0].goods[0].hs", "chapter"),

@@ -32,7 +32,7 @@ steps = [
 - `with` sets fields of the step's payload, and an empty text removes one. You need no real hashes or keys: for a
   `sha256`, give any text to hash, and for a `key` or `kid`, any name. In a joint ruling (`rule`), times count from the
   crossing's first statement, and may be negative. Without `happened_ms`, the ruled event is dated when the first
-  officer signs.
+  officer signs. `retract_note` is about the last note with findings.
 - `wait` names a state to wait for in real time, such as `overdue`.
 - `about` names another subject, `clock_s` offsets the device's clock, and `again = true` resends the statement.
 
@@ -98,6 +98,7 @@ DEFAULT_SIGNERS: Final = {
     "declaration.suspend_recognition": "partner officer",
     "declaration.resume_recognition": "partner officer",
     "declaration.withdraw_recognition": "partner officer",
+    "declaration.retract_note": "home officer",
     "declaration.attach": "declarant",
     **{f"declaration.{event}": "partner system" for event in IMPORT_EVENTS},
     "declaration": "home system",
@@ -115,6 +116,7 @@ DEFAULT_SIGNERS: Final = {
     "escort.incident": "truck",
     "escort.plan": "home system",
     "escort.forward": "partner officer",
+    "escort.release_loaded": "partner officer",
     "escort.send_back": "partner officer",
     "escort.take_back": "gate",
     "escort.reroute": "home officer",
@@ -130,7 +132,7 @@ DEFAULT_SIGNERS: Final = {
     "governance": "partner registrar",
 }
 # Declaration events whose default payload is only a reason.
-REASON_ONLY_EVENTS: Final = ("reopen", "name_carrier", "correct_number")
+REASON_ONLY_EVENTS: Final = ("reopen", "name_carrier", "correct_number", "retract_note")
 BATCH: Final = "batch"
 # The default reasons.
 DEFAULT_REASONS: Final = (
@@ -470,6 +472,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             "arrive": {},
             "reach_border": {},
             "forward": {"seals": self._readings()},
+            "release_loaded": {"seals": self._readings()},
             "take_back": {"seals": self._readings()},
             "control": {"control": "scan"} if "not_done" in given else {"control": "scan", "result": "satisfactory"},
             "seen": {},

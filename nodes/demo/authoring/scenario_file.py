@@ -18,6 +18,7 @@ from typing import Final
 
 from comity._contracts.governance.payloads import parse_proposal_id
 from comity._contracts.kernel import identifiers
+from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import genesis_parameters
 from comity._contracts.kernel.plates import parse_any_vehicle
@@ -309,8 +310,8 @@ class _Reader:
             table.text("description", ""),
         )
         for role in participant.roles:
-            if role not in ("declarant", "carrier", "agency", "auditor"):
-                table.fault("roles", f"expected declarant, carrier, agency or auditor, got {role!r}")
+            if role not in ("declarant", "carrier", "agency", "auditor", OFFICER):
+                table.fault("roles", f"expected declarant, carrier, agency, auditor or {OFFICER}, got {role!r}")
         self._participants[participant.id] = participant
         table.end()
 

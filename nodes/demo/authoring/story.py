@@ -73,6 +73,14 @@ class ScriptStep:
         requests = [each.id for each in accepted if (each.kind, each.sub) == (_AMEND, self.subject)]
         return {"amendment": requests[-1]} if self.names_amendment and requests else {}
 
+    def retracted_note_field(self, accepted: Iterable[Statement]) -> dict[str, Value]:
+        """Return the field that names the note which the step retracts: its subject's last one with findings."""
+        if not self.kind.endswith(".retract_note"):
+            return {}
+        notes = (each for each in accepted if each.kind.endswith(".note") and each.sub == self.subject)
+        adverse = [each.id for each in notes if each.payload.get("result") == "findings"]
+        return {"retracts": adverse[-1] if adverse else bytes(32)}
+
     def _ruling_time_field(self, accepted: Iterable[Statement], now_ms: int) -> dict[str, Value]:
         """Return the time of a ruling on the present. The second officer must sign the same time as the first."""
         if not self.rules_on_present:
@@ -83,7 +91,7 @@ class ScriptStep:
 
     def decides(self) -> bool:
         """Whether the step is expected to be accepted and is more than a report."""
-        told = ("escort.position", "escort.control", "escort.seen", "escort.note")
+        told = ("escort.position", "escort.control", "escort.seen", "escort.note", "escort.retract_note")
         return self.outcome == ACCEPTED and not self.wait and self.kind not in told
 
     def check(self) -> None:
@@ -95,7 +103,7 @@ class ScriptStep:
             return  # stands in for the track that the truck will record
         named: dict[str, Value] = {"proposal": bytes(32)} if self.names_proposal else {}
         named |= {"statement": bytes(32)} if self.names_decision else {}
-        validate_payload(self.kind, self.payload_at(0) | named)
+        validate_payload(self.kind, self.payload_at(0) | named | self.retracted_note_field(()))
 
 
 @dataclass(frozen=True, slots=True)

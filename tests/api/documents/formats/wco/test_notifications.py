@@ -197,7 +197,15 @@ def test_the_table_has_exactly_one_row_for_each_authority_decision() -> None:
     assert contract is not None
     events = {event for machine in contract.machines for _, event in machine.transitions}
     untold = {event for event in events - set(ROWS) if not event.endswith("_import")}  # the partner's own declarations
-    assert untold == {"lodge", "request_amendment", "request_invalidation", "name_carrier", "attach", "note"}
+    assert untold == {
+        "lodge",
+        "request_amendment",
+        "request_invalidation",
+        "name_carrier",
+        "attach",
+        "note",
+        "retract_note",
+    }
     assert set(ROWS) <= events
 
 
