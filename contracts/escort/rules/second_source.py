@@ -184,7 +184,7 @@ def _discounted_sources(draft: MovementDraft, finding: Finding) -> set[str]:
 def _has_two_sources(draft: MovementDraft, finding: Finding) -> bool:
     sources = {finding.answered_by, *second_sources(draft.timeline, finding)}
     discounted = _discounted_sources(draft, finding)
-    if draft.event == "answer" and finding.number in draft.payload["findings"]:
+    if discounted and draft.event == "answer" and finding.number in draft.payload["findings"]:
         discounted.discard(draft.by)
         if _disagrees(draft, finding):  # a new finding has taken its place
             discounted.clear()
