@@ -14,6 +14,8 @@ PARTNER = "cn-gacc/officer"
 OTHER = c.make_ucr(2)
 T = 1_000_000  # grams of a tonne
 NEWEST_ESCORT = newest_versions()["escort"]
+# It goes with `declaration` 5, the last version that accepts an impossible mass. Ledgers keep such records.
+ESCORT_WITH_MISTYPED_MASSES = 9
 
 
 class Today(c.Ledger):

@@ -25,9 +25,9 @@ class ProvingBorder(ChainedBorder):
 
     size, status_proof = RealLedger.size, RealLedger.status_proof
 
-    def __init__(self):
+    def __init__(self, escort=NEWEST_ESCORT):
         self._previous_payload = {}
-        super().__init__(NEWEST_ESCORT)
+        super().__init__(escort)
 
     def note(self):
         return cosigned(Checkpoint(ORIGIN, self.chain.size, self.chain.root), *COSIGNERS, time_s=self.now_ms // 1000)

@@ -7,6 +7,7 @@ from random import Random
 from typing import NamedTuple
 
 from comity._contracts.kernel.outcome import Outcome
+from tests.contracts.today import NEWEST_ESCORT
 from tests.odd_records.borders import ProvingBorder, UnchainedBorder
 from tests.odd_records.failures import noted_in
 from tests.odd_records.histories import HISTORIES, SETTLEMENT
@@ -29,6 +30,7 @@ class Case(NamedTuple):
     variations: tuple
     pause: int
     seed: int = 0
+    escort: int = NEWEST_ESCORT
 
     def __str__(self):
         lines = (describe(HISTORIES[self.history], each) for each in self.variations)
@@ -56,7 +58,7 @@ def accepted_steps(case):
 
 
 def all_failures_of(case, readers=tuple(READERS)):
-    border = ProvingBorder()
+    border = ProvingBorder(case.escort)
     failures = []
     with tempfile.TemporaryDirectory() as folder:
 

@@ -5,6 +5,7 @@ import pytest
 from comity._api.documents.formats.epcis.crossing import MovementTracker
 from comity._api.tables import rows
 from comity._contracts.execute import BlockExecution
+from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.odd_records import histories as h
 from tests.odd_records.borders import ProvingBorder
 from tests.odd_records.histories import HISTORIES
@@ -21,6 +22,10 @@ SEEDS = range(0, len(HISTORIES) ** 2, len(HISTORIES) + 1)
 def case_with(history, kind, path, value):
     step = [each.kind for each in HISTORIES[history]].index(kind)
     return Case(history, (SetField(step, path, value),), step)
+
+
+def case_with_amount(history, kind, part, amount):
+    return case_with(history, kind, (part, *AMOUNT), amount)._replace(escort=ESCORT_WITH_MISTYPED_MASSES)
 
 
 @pytest.mark.parametrize("seed", SEEDS)
@@ -54,7 +59,7 @@ def test_every_route_that_is_asked_answers_for_some_ordinary_history():
     ],
 )
 def test_a_number_beyond_64_bits_costs_only_its_statement_or_record(history, kind, part, amount, readers):
-    failures = all_failures_of(case_with(history, kind, (part, *AMOUNT), amount))
+    failures = all_failures_of(case_with_amount(history, kind, part, amount))
     assert [str(each) for each in failures if not each.is_contained_overflow] == []
     assert {each.reader for each in failures} >= readers
 
@@ -80,7 +85,7 @@ def test_an_error_is_found_although_the_program_contains_it(monkeypatch, owner, 
     original = getattr(owner, name)
     monkeypatch.setattr(owner, name, broken)
     # The huge amount excuses only an overflow.
-    case = case_with("sent_back", "declaration.lodge", ("content", *AMOUNT), SERIAL_NUMBER)
+    case = case_with_amount("sent_back", "declaration.lodge", "content", SERIAL_NUMBER)
     assert {each.reader for each in failures_of(case, ["tables"])} == {reader}
 
 

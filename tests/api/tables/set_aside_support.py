@@ -8,6 +8,7 @@ from functools import cache
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN_SYSTEM
+from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.odd_records import histories as h
 from tests.odd_records.borders import ProvingBorder
 from tests.odd_records.values import UNSIGNED_ONLY
@@ -19,7 +20,7 @@ MOVEMENT = f"escort/{h.MRN}"
 
 
 def _played(others, steps):
-    border = ProvingBorder()
+    border = ProvingBorder(ESCORT_WITH_MISTYPED_MASSES)
     border.marks = {}
     for step in (*others, *steps):
         assert border.play(step) is Outcome.ACCEPTED, (step.kind, border.detail)

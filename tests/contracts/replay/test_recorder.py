@@ -14,7 +14,7 @@ from tests.contracts import mistyped_lot_support as lot
 from tests.contracts.corridor import KEYS
 from tests.contracts.replay import corpus
 from tests.contracts.replay.record import SCRIPTS
-from tests.contracts.today import NEWEST_ESCORT
+from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.figures.ledger_support import ChainedBorder
 
 DAY_MS = 86_400_000
@@ -45,7 +45,7 @@ def input_of(recorder, kind, signer, subject, payload):
 
 
 def at_the_far_gate(amount):
-    ledger = ChainedBorder(NEWEST_ESCORT)
+    ledger = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
     for step in (*lot.released(amount), *lot.TO_THE_FAR_GATE):
         ledger.must(*step)
     return ledger

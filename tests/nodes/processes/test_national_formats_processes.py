@@ -147,7 +147,7 @@ def check_repeat_consignment(url):
 
 def check_routes(url):
     with connect(url, "kz/declarant/agro", parse_key_location("declarant.key", Path())) as client:
-        assert [file["kind"] for file in client.documents(wheat_ucr())].count("document") == 3
+        assert [file["kind"] for file in client.documents(wheat_ucr())].count("document") == 4
         report = client.import_declaration(wheat(NUMBER))
         assert (report["ready"], report["subject"], report["payload"]["home"]) == (True, wheat_ucr(), "kz-kgd")
         written = client.draft(wheat_ucr(), "cn-decmessage")

@@ -23,7 +23,7 @@ from tests.contained_errors import PlantedError, expected
 from tests.contracts import corridor as c
 from tests.contracts import mistyped_lot_support as lot
 from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, FAR, GATE, MILL, STEPPE
-from tests.contracts.today import NEWEST_ESCORT
+from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES, NEWEST_ESCORT
 from tests.figures.ledger_support import ChainedBorder, gateway_of
 
 DECLARATION, MOVEMENT = f"declaration/{lot.UCR}", f"escort/{lot.MRN}"
@@ -56,7 +56,7 @@ def derived(border):
 @pytest.fixture
 def border():
     """A border with two released lots of 30 t."""
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
     steps = lot.released("30000")
     play(border, *steps)
     for kind, signer, _, payload in steps[3:]:

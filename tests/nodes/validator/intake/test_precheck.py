@@ -27,7 +27,7 @@ from tests.api.access import story as s
 from tests.contained_errors import PlantedError
 from tests.contracts import corridor as c
 from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.today import NEWEST_ESCORT
+from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.figures.ledger_support import ChainedBorder
 from tests.nodes.validator.intake.submissions_support import answers_of
 from tests.nodes.world import HandClock
@@ -154,7 +154,7 @@ def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
 
 
 def test_a_mistyped_mass_is_refused_unless_its_statement_is_on_the_log() -> None:
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
     *earlier, mistyped = lot.released(lot.SERIAL_NUMBER)[:4]
     for step in earlier:
         border.must(*step)
