@@ -11,7 +11,7 @@ from comity._api.bridge.drivers.command_errors import BarrierFailed as BarrierFa
 from comity._api.bridge.drivers.http_device import RESPONSE_TIMEOUT_S, HttpCommand
 from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, MqttListener, publish_once
 from comity._api.bridge.drivers.mqtt_connection import Unacknowledged
-from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, session
+from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, is_refusal, session
 from comity._api.runtime.redaction import redact
 
 OPEN: Final = b"open"
@@ -73,28 +73,46 @@ class OpcUaBarrier:
 
     async def open(self) -> None:
         from asyncua import ua  # slow to import, and fleets do not need it
-        from asyncua.ua.uaerrors import UaStatusCodeError
 
-        is_sent = False
+        may_have_opened = False
         try:
             async with session(self.url, self.access, RESPONSE_TIMEOUT_S) as client:
                 # Controllers such as Siemens S7 refuse a value with timestamps, which asyncua adds to a bare True.
                 value = ua.DataValue(ua.Variant(True, ua.VariantType.Boolean), SourceTimestamp=None)
                 command = await find_node(client, self.node)
-                is_sent = True
-                await command.write_value(value)
-                if self.opened_node:
-                    await self._wait_until_open(await find_node(client, self.opened_node))
+                position = await find_node(client, self.opened_node) if self.opened_node else None
+                may_have_opened = True
+                try:
+                    await command.write_value(value)
+                except Exception as error:
+                    may_have_opened = not is_refusal(error)
+                    raise
+                if position is not None and not await self._has_risen(position):
+                    may_have_opened = False
+                    raise ValueError(
+                        f"took the command, but {self.opened_node} is not true after {_RISE_TIMEOUT_S:g} s"
+                    )
         except Exception as error:  # asyncua raises errors of many kinds
-            is_lost = is_sent and not isinstance(error, UaStatusCodeError | ValueError)
-            raise (AnswerLost if is_lost else BarrierFailed)(f"{redact(self.url)}: {explain(error)}") from error
+            raise (AnswerLost if may_have_opened else BarrierFailed)(f"{redact(self.url)}: {explain(error)}") from error
 
-    async def _wait_until_open(self, position: Any) -> None:
+    async def _has_risen(self, position: Any) -> bool:
+        """Poll the limit switch. Return False only if every reading was good, since the arm may have fallen again."""
+        from asyncua.ua.uaerrors import UaStatusCodeError
+
         until_s = asyncio.get_running_loop().time() + _RISE_TIMEOUT_S
-        while await position.read_value() is not True:
-            if asyncio.get_running_loop().time() > until_s:
-                raise ValueError(f"took the command, but {self.opened_node} is not true after {_RISE_TIMEOUT_S:g} s")
+        bad_reading = None
+        while True:
+            try:
+                if await position.read_value() is True:
+                    return True
+            except UaStatusCodeError as error:
+                bad_reading = error
+            if asyncio.get_running_loop().time() >= until_s:
+                break
             await asyncio.sleep(_RISE_POLL_S)
+        if bad_reading is not None:
+            raise bad_reading
+        return False
 
     async def probe(self) -> None:
         """Log in, and check that the variable is a Boolean that this user may write. Raises BarrierFailed."""

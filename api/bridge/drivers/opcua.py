@@ -25,6 +25,22 @@ _SESSION_TIMEOUT_MS: Final = 30_000
 _match_node_id = re.compile(
     r"(?:ns=\d{1,5};|nsu=(?P<uri>[^;]+);)?(?P<id>i=\d{1,10}|s=.+|g=[0-9a-fA-F-]{36}|b=.+)", re.DOTALL
 ).fullmatch
+# These say that a write was not carried out. After any other status, such as a timeout, it may have been.
+_REFUSALS: Final = (
+    "BadAttributeIdInvalid",
+    "BadNodeIdInvalid",
+    "BadNodeIdUnknown",
+    "BadNotWritable",
+    "BadOutOfRange",
+    "BadSecurityModeInsufficient",
+    "BadServiceUnsupported",
+    "BadSessionIdInvalid",
+    "BadSessionNotActivated",
+    "BadTooManyOperations",
+    "BadTypeMismatch",
+    "BadUserAccessDenied",
+    "BadWriteNotSupported",
+)
 _HINTS: Final = {
     "No matching endpoints": "set `security` and `security_mode` to what the server offers",
     "BadUserAccessDenied": "check `username` and `password_file`",
@@ -88,6 +104,14 @@ async def find_node(client: Any, node_id: str) -> Any:
         if uri in namespaces:
             return client.get_node(f"ns={namespaces.index(uri)};{found['id']}")
     raise ValueError(f"has no namespace {found['uri']}, only {', '.join(namespaces)}")
+
+
+def is_refusal(error: Exception) -> bool:
+    """Return whether the error of a write shows that nothing was written."""
+    from asyncua.ua.status_codes import StatusCodes
+    from asyncua.ua.uaerrors import UaStatusCodeError
+
+    return isinstance(error, UaStatusCodeError) and any(error.code == getattr(StatusCodes, name) for name in _REFUSALS)
 
 
 def explain(error: Exception) -> str:

@@ -4,12 +4,13 @@ import asyncio
 from contextlib import suppress
 from types import SimpleNamespace
 
-from comity._api.bridge.drivers.command_errors import AnswerLost
+from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS, is_for_figures
+from tests.border_day.faults.opcua_controller import open_barrier
 from tests.border_day.road import SCALE_ERROR_KG, STOP_M, Road
 
 OFFSETS_KG = (400, 600)
@@ -201,8 +202,18 @@ class BrokenRoad(Road):
             self.drives_off_s.setdefault(drive, post.now_s + drive.truck.arrival.hesitates_s)
         self.effect("barrier")
         if self.has("lost answer"):
-            raise AnswerLost("no answer")
+            await self._lose_answer()
         self.confirmed.append(drive)
+
+    async def _lose_answer(self):
+        """The controller has taken the command. Then its write times out, or its limit switch is uncertain."""
+        fault = {"write_status": "BadTimeout"} if self.fault.variant // 2 % 2 else {"readings": ["Uncertain"]}
+        try:
+            await open_barrier(**fault)
+        except BarrierFailed as error:
+            if not isinstance(error, AnswerLost):
+                self._post.fail("a command that was carried out will be repeated", str(error))
+            raise
 
     # ---- the invariants
 

@@ -21,9 +21,11 @@ from comity._api.bridge.config import LaneConfig
 from comity._api.bridge.drivers import barrier as barriers
 from comity._api.bridge.drivers import weighbridge
 from comity._api.bridge.drivers.barrier import BarrierFailed
+from comity._api.bridge.drivers.command_errors import AnswerLost
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.api.bridge.lane.lane_support import LANE_FILE
+from tests.border_day.faults.opcua_controller import open_barrier
 from tests.ports import free_port
 from tests.waiting import PATIENCE_S
 
@@ -150,3 +152,24 @@ async def test_a_secured_controller_is_checked_opened_and_read(folder: Path, mon
 def test_a_wrong_setting_is_named(folder: Path, old: str, new: str, message: str) -> None:
     with pytest.raises(ConfigError, match=message):
         lane(folder, "opc.tcp://plc.invalid", access=SECURE.replace(old, new))
+
+
+@pytest.mark.parametrize(
+    ("fault", "failure"),
+    [
+        ({"write_status": "BadTimeout"}, AnswerLost),
+        ({"write_status": "BadCommunicationError"}, AnswerLost),
+        ({"readings": ["UncertainLastUsableValue"]}, AnswerLost),
+        ({"readings": ["BadNodeIdUnknown"]}, AnswerLost),
+        ({"write_status": "BadNotWritable"}, BarrierFailed),
+        ({"readings": [False]}, BarrierFailed),
+    ],
+)
+async def test_a_command_may_be_repeated_only_if_the_barrier_is_known_to_be_shut(fault, failure):
+    with pytest.raises(BarrierFailed) as raised:
+        await open_barrier(**fault)
+    assert raised.type is failure
+
+
+async def test_an_uncertain_limit_switch_is_read_until_it_shows_the_barrier_open():
+    await open_barrier(readings=["Uncertain", False, True], rise_timeout_s=3600)
