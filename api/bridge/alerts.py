@@ -78,6 +78,7 @@ class Reason(StrEnum):
     UNRECORDED = auto()
     UNREAD_EQUIPMENT = auto()
     SENT_OUT = auto()
+    HOLD_LIFTED = auto()
     NOT_LEFT = auto()
     NOT_RETURNED = auto()
     FINDING = auto()
@@ -110,6 +111,7 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.UNRECORDED: "an alarm or a broken seal is on no movement's record",
     Reason.UNREAD_EQUIPMENT: "neither side's customs has read the vehicle's trailer or container",
     Reason.SENT_OUT: "an officer has sent the vehicle out of the lane",
+    Reason.HOLD_LIFTED: "the vehicle is no longer held, and waits to be called back",
     Reason.NOT_LEFT: "the vehicle was sent out of the lane, and still blocks it",
     Reason.NOT_RETURNED: "the vehicle was sent out of the lane, and has not come back",
     Reason.FINDING: "a finding blocks the vehicle until an officer decides",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -300,7 +301,10 @@ class Operations:
 
     def _order_lane(self, order: dict[str, Any]) -> dict[str, Any]:
         content = json.dumps(order).encode()
-        return self._run(self._driver._put("/v1/lanes/orders", "application/json", content, "POST"))
+        return self._run(self._driver._post_once("/v1/lanes/orders", content, secrets.token_hex(16)))
+
+    def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
+        return self._run(self._driver.queried("/v1/lanes/holds", query))
 
     def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
         return self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
@@ -313,9 +317,10 @@ class Operations:
     def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
 
-    def _set_truck_hold(self, mrn: str, *, held: bool) -> None:
+    def _set_truck_hold(self, mrn: str, *, held: bool, reason: str = "") -> None:
         path = f"/v1/movements/{exchange.segment(mrn)}/hold"
-        self._run(self._driver._put(path, "application/json", json.dumps({"held": held}).encode()))
+        wanted = {"held": held, **({"reason": reason} if reason else {})}
+        self._run(self._driver._put(path, "application/json", json.dumps(wanted).encode()))
 
     def _obstacles(self, mrn: str) -> dict[str, Any]:
         path = f"/v1/movements/{exchange.segment(mrn)}/obstacles"

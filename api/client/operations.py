@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -300,7 +301,10 @@ class AsyncOperations:
 
     async def _order_lane(self, order: dict[str, Any]) -> dict[str, Any]:
         content = json.dumps(order).encode()
-        return await self._run(self._driver._put("/v1/lanes/orders", "application/json", content, "POST"))
+        return await self._run(self._driver._post_once("/v1/lanes/orders", content, secrets.token_hex(16)))
+
+    async def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
+        return await self._run(self._driver.queried("/v1/lanes/holds", query))
 
     async def _report_lane(self, status: dict[str, Any]) -> dict[str, Any]:
         return await self._run(self._driver._put("/v1/lanes/status", "application/json", json.dumps(status).encode()))
@@ -313,9 +317,10 @@ class AsyncOperations:
     async def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         await self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
 
-    async def _set_truck_hold(self, mrn: str, *, held: bool) -> None:
+    async def _set_truck_hold(self, mrn: str, *, held: bool, reason: str = "") -> None:
         path = f"/v1/movements/{exchange.segment(mrn)}/hold"
-        await self._run(self._driver._put(path, "application/json", json.dumps({"held": held}).encode()))
+        wanted = {"held": held, **({"reason": reason} if reason else {})}
+        await self._run(self._driver._put(path, "application/json", json.dumps(wanted).encode()))
 
     async def _obstacles(self, mrn: str) -> dict[str, Any]:
         path = f"/v1/movements/{exchange.segment(mrn)}/obstacles"

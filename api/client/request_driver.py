@@ -215,6 +215,13 @@ class RequestDriver:
         request = exchange.Request(method, path, {"content-type": media_type}, content, True)
         return exchange.json_of((yield from exchange.exchange(request, self.retry, self._rng)))
 
+    def _post_once(self, path: str, document: bytes, key: str) -> Conversation[dict[str, Any]]:
+        """Post JSON under a key, by which the gateway knows our own repetitions and those of a proxy."""
+        request = exchange.Request(
+            "POST", path, {"content-type": "application/json", "idempotency-key": key}, document, True
+        )
+        return exchange.json_of((yield from exchange.exchange(request, self.retry, self._rng)))
+
     def dwell_times(
         self, post: str, first: str, last: str, size: int | None, utc_offset_min: int = 0
     ) -> Conversation[dict[str, Any]]:

@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any, NamedTuple
 
 from comity._api.messages.formatting import labelled, mass, translate, word
+from comity._contracts.escort.alarms import alarm_source, alarm_state
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.assessment.result import (
     Assessment,
@@ -116,6 +117,8 @@ def _labelled_value(remark: Remark, language: str) -> str:
         parts.append(seen)
     if remark.answer:
         parts.append(word(language, "verdict", remark.answer))
+    if source := alarm_source(remark.value, remark.seen):
+        parts = [word(language, "alarm.state", alarm_state(remark.answer)), source]
     return labelled(language, label, translate(language, "timeline.one", each=tuple(parts)))
 
 

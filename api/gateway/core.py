@@ -51,7 +51,7 @@ from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.trucks.alarm_findings import AlarmFindings
 from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.signed_holds import SignedHolds
+from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
 from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
@@ -157,7 +157,7 @@ class Gateway:
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
         self._alarm_findings = AlarmFindings(config.authority, self.lane_board.holds, pool, access)
-        self.submit = SignedHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
+        self.submit = SignedTruckHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)

@@ -113,7 +113,7 @@ class GatewayHealth:
         else:
             self._can_store_holds = True
         with suppress(Problem, OSError):
-            self._about_holds = await read_for_lanes(lanes.hold_observations, self._config.name)
+            self._about_holds = await read_for_lanes(lanes.truck_hold_observations, self._config.name)
 
     def _probe_store(self) -> None:
         """Notice a folder that has gone since the start. The cause is shown to anybody, so it has no path."""

@@ -2,7 +2,10 @@
 
 import hashlib
 import json
-from typing import Final, Literal
+from collections.abc import Mapping
+from typing import Any, Final, Literal
+
+from comity._contracts.escort.alarms import ALARM_PREFIX
 
 Action = Literal["go", "wait", "aside", "back_out", "return"]
 Order = Literal["read_again", "aside", "hold", "release", "recall", "dismiss", "close_alarm"]
@@ -14,6 +17,10 @@ HoldDelivery = Literal["confirmed", "waiting", "silent", "lifted"]
 # The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.
 CUSTOMS_HOLD: Final = "customs_hold"
 _ALARM_HOLD: Final = "alarm-"
+# of each kind, in one visit
+# Marks a name as a camera's reading of a plate, which may be partial or wrong. All other names are compared exactly,
+# except that a Chinese plate may be typed without its Chinese characters.
+READING: Final = "read:"
 
 MAX_TRUCKS_ASIDE: Final = 20
 MAX_PHOTOS_PER_VISIT: Final = 6
@@ -22,6 +29,7 @@ MAX_ORDERS_PER_LANE: Final = 32
 MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
 MAX_OTHER_HOLDS: Final = 200
+MAX_LOCAL_LIFTINGS: Final = 50
 MAX_HOLDS_PER_ORDER: Final = 4
 # A gateway takes 32 alerts of a terminal, and the trucks that stand aside need 20 of them.
 MAX_ALARMS_SHOWN: Final = 8
@@ -41,8 +49,14 @@ def is_alarm_hold(hold_id: str) -> bool:
 
 def alarm_finding(source: str) -> str:
     """Return how a lane words the finding for an alarm of this system."""
-    return f"alarm of {source}"
+    return ALARM_PREFIX + source
 
 
 def is_alarm_finding(seen: object) -> bool:
     return isinstance(seen, str) and seen.startswith(alarm_finding(""))
+
+
+def reason_in(payload: Mapping[Any, Any]) -> str:
+    """Return a statement's reason as a hold or its lifting keeps it: the code, and then the officer's words."""
+    parts = (payload.get(name) for name in ("reason_code", "reason", "note"))
+    return ": ".join(part.strip() for part in parts if isinstance(part, str) and part.strip())[:MAX_REASON_CHARS]

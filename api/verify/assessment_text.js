@@ -1,6 +1,7 @@
 // Puts an assessment into words, as the command line and the PDF do (api/documents/assessment_text.py).
 // Tests compare the two.
 
+import { alarmSource, alarmState } from "./alarms.js";
 import { known, say } from "./languages.js";
 import { TOPICS } from "./tables.js";
 
@@ -161,7 +162,9 @@ function labelledValue(remark, language) {
   if (expected !== null) each.push(say(language, code, { expected, seen: seen ?? "–" }));
   else if (seen !== null) each.push(seen);
   if (remark.answer) each.push(word(language, "verdict", remark.answer));
-  return `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each })}`;
+  const source = alarmSource(remark.value, remark.seen);
+  const parts = source ? [word(language, "alarm.state", alarmState(remark.answer)), source] : each;
+  return `${label}${language === "zh" ? "：" : ": "}${say(language, "timeline.one", { each: parts })}`;
 }
 
 // Word a gap of a journey, or a difference between its legs.

@@ -1,6 +1,7 @@
 // The history of a crossing as its proven record has it, for `escort` 4 and later
 // (contracts/proofs/recorded_history.py). Nothing is replayed.
 
+import { alarmSource, alarmState, lifterIn } from "./alarms.js";
 import { decode, hex } from "./cbor.js";
 import { known, Said, said } from "./languages.js";
 import {
@@ -147,6 +148,7 @@ const kindOf = ({ kind, subject }) =>
 
 function findingParts(finding) {
   const { kind, expected, seen, verdict, answered_by } = finding;
+  if (alarmSource(kind, seen)) return [word("alarm.state", alarmState(verdict)), alarmSource(kind, seen)];
   const parts = [kindOf(finding)];
   if (kind === "inspection") parts.push(word("value", seen));
   else if (expected !== null || seen !== null)
@@ -155,11 +157,13 @@ function findingParts(finding) {
   return answered_by === BY_RULE ? [...parts, word("verdict", "by_rule")] : parts;
 }
 
-function noteParts({ kind, status, text: words, record }) {
+function noteParts({ kind, status, text: words, record, ledger, sha256 }) {
+  const lifter = lifterIn({ kind, record, ledger }, sha256 && hex(sha256));
+  const reference = lifter ? text("hold_lifted", { name: lifter }) : record;
   const [code] = words.split(": ");
   const isCoded = kind === "retraction" && known(`reason.${code}`);
   const texts = isCoded ? [word("reason", code), words.slice(code.length + 2)] : [words];
-  return [...texts, record, ["pending", "retracted"].includes(status) && text(status)].filter(Boolean);
+  return [...texts, reference, ["pending", "retracted"].includes(status) && text(status)].filter(Boolean);
 }
 
 function change([name, ...values]) {

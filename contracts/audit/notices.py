@@ -12,6 +12,7 @@ from typing import Any, cast
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
+from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
@@ -81,6 +82,8 @@ class NoticingWorkingSet(WorkingSet):
             notices.append(_of_attestation(statement))
         elif statement is not None and statement.kind in _RETRACTING:
             notices += _of_retraction(self, statement)
+        elif statement is not None and statement.kind == "escort.note" and (lifter := lifter_in(statement.payload)):
+            notices.append(Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,)))
         if statement is not None and statement.kind in NOTICED_KINDS:
             notices += _of_statement(statement)
         elif statement is not None and statement.kind == RESOLVE:  # it may end a dispute without a timeline
@@ -129,6 +132,8 @@ def _of_corrections(mrn: str, timeline: Timeline, statement: Statement) -> Itera
             yield _of_correction(mrn, finding)
         elif finding.number in answered and finding.answer_statement not in (None, statement.id):
             verdict = str(statement.payload["verdict"])
+            if alarm_source(finding.kind, finding.seen):
+                verdict = f"alarm {alarm_state(verdict)}"
             yield _of_correction(mrn, finding)._replace(what="second_answer", signers=(statement.iss,), reason=verdict)
     for gain in timeline.supplement.additions.weather_gains[:1]:
         if gain.statement == statement.id:
@@ -138,11 +143,12 @@ def _of_corrections(mrn: str, timeline: Timeline, statement: Statement) -> Itera
 def _of_correction(mrn: str, finding: Finding) -> Notice:
     """One officer's word can make a difference lawful, so an auditor sees each, whatever the summary says."""
     expected, seen = finding.expected, finding.seen
+    source = alarm_source(finding.kind, seen)
     return Notice(
         Category.CORRECTIONS,
-        finding.verdict,
+        f"alarm_{alarm_state(finding.verdict)}" if source else finding.verdict,
         mrn,
-        about="" if finding.kind == "mass" else f"{finding.kind} {finding.subject}".strip(),
+        about="" if finding.kind == "mass" else source or f"{finding.kind} {finding.subject}".strip(),
         signers=(finding.answered_by,),
         reason="; ".join(filter(None, (finding.reason_code, finding.reason))),
         goods_g=seen - expected if isinstance(seen, int) and isinstance(expected, int) else None,

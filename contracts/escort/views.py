@@ -6,6 +6,7 @@ from typing import cast
 
 from comity._contracts.escort.account import account_of, balance_of
 from comity._contracts.escort.additions import UNATTESTED
+from comity._contracts.escort.alarms import alarm_state_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, Reading
 from comity._contracts.escort.summary.movement import MovementSummary, added_up, summarise
@@ -50,7 +51,13 @@ def _summary_view(record: Movement, summary: MovementSummary) -> MovementSummary
         "vehicle": summary.vehicle,
         "stopped_by": summary.stopped_by,
         "adverse": [
-            {"topic": each.topic, "value": each.value, "severity": str(each.severity), "subject": each.subject or None}
+            {
+                "topic": each.topic,
+                "value": each.value,
+                "severity": str(each.severity),
+                "subject": each.subject or None,
+                "alarm": alarm_state_of(each.value, each.seen, each.answer),
+            }
             for each in summary.adverse
         ],
         "witnessed": [

@@ -230,10 +230,13 @@ class CarriedGoodsView(TypedDict):
 
 
 class AdverseFactView(TypedDict):
+    """If it is the finding of an alarm, `alarm` is `open`, `confirmed` or `dismissed`."""
+
     topic: str
     value: str
     severity: str
     subject: str | None
+    alarm: str | None
 
 
 class WitnessedFactView(TypedDict):

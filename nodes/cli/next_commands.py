@@ -15,6 +15,7 @@ _OTHER_NAMES = {
     "document.resume_recognition": "resume",
     "document.withdraw_recognition": "withdraw",
 }
+_STEPS_STOPPED_BY_HOLD = ("load", "seal", "start", "reach_border", "offer", "accept")
 
 
 def verbs(described: Mapping[str, Any], events: str) -> list[str]:
@@ -44,6 +45,10 @@ def _command(contract: str, verb: str) -> str:
 
 def task_text(described: Mapping[str, Any], task: Mapping[str, Any], *, is_whole: bool = False) -> str:
     """Word a task by its subcommands or, if `is_whole`, by commands that begin with `comity`."""
+    hold = described.get("hold")
+    is_own_side = hold and (task.get("mine") or task.get("by") == hold["authority"])
+    if is_own_side and task["event"].split()[0].rstrip(",") in _STEPS_STOPPED_BY_HOLD:
+        return "nothing until an officer lifts the hold, with `comity movement resume`"
     names, contract = verbs(described, task["event"]), described["contract"]
     if is_whole:
         names = [f"`comity {_command(contract, each)}`" for each in names]

@@ -12,6 +12,7 @@ from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGI
 from comity._api.messages.formatting import word
 from comity._contracts.declaration.import_procedures import import_state_text
 from comity._contracts.declaration.procedure_marks import procedure_in
+from comity._contracts.escort.alarms import alarm_source, alarm_state, alarm_state_of
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS
@@ -58,12 +59,22 @@ def cause_text(cause: str) -> str:
     return FINDING_KINDS.get(cause) or word("en", TOPICS["incident"].words, cause)
 
 
+def stop_text(record: View) -> str:
+    """Word what stops the truck of a record. An open alarm comes before anything else."""
+    if any(each["open"] and alarm_source(each["kind"], each["seen"]) for each in record.get("finding_details", ())):
+        return "alarm"
+    cause = record.get("summary", {}).get("stopped_by")
+    return cause_text(cause) if cause else ""
+
+
 def obstacle_text(obstacle: View) -> str:
     return ": ".join(filter(None, (obstacle["subject"], obstacle["summary"] or cause_text(obstacle["kind"]))))
 
 
 def stopped_text(trip: View) -> str:
     """Say what stops a truck of a list, or would stop it at the border."""
+    if trip["trouble"] == "reported" and (trip.get("adverse") or {}).get("alarm") == "open":
+        return "alarm"
     obstacles = "; ".join(map(obstacle_text, trip.get("obstacles") or ()))
     return obstacles or (cause_text(trip["trouble"]) if trip["trouble"] else "")
 
@@ -114,10 +125,19 @@ def _masses(masses_g: Mapping[str, int]) -> str:
 def _adverse(fact: View) -> str:
     if fact["topic"] not in TOPICS:  # from a later release
         return fields_text(fact)
+    alarm = fact.get("alarm") or alarm_state_of(fact["value"], fact.get("seen"), fact.get("answer"))
+    if alarm:
+        return f"{word('en', 'remark', fact['topic'])}: {word('en', 'alarm.state', alarm)}"
     return remark_text(Remark(fact["topic"], fact["value"], Severity(fact["severity"]), fact["subject"] or ""))
 
 
 def _finding(each: View) -> str:
+    if source := alarm_source(each["kind"], each["seen"]):
+        return (
+            f"alarm, {source} (open, for {each['authority']})"
+            if each["open"]
+            else f"alarm {alarm_state(each['verdict'])}, {source}"
+        )
     values = ((name, each[name]) for name in ("expected", "seen") if each[name] is not None)
     compared = [f"{name} {kilograms(value) if isinstance(value, int) else value}" for name, value in values]
     answer = f"open, for {each['authority']}" if each["open"] else each["verdict"] or "closed"
@@ -126,7 +146,7 @@ def _finding(each: View) -> str:
 
 def _movement(record: View) -> _Facts:
     summary = record.get("summary", {})
-    yield "stopped by", summary.get("stopped_by") and cause_text(summary["stopped_by"])
+    yield "stopped by", stop_text(record)
     yield "vehicle", record["vehicle"]
     yield from ((name, record.get(name)) for name in ("trailer", "carrier", "receiver"))
     yield "route", " to ".join(record[post].partition("@")[0] for post in ("exit_post", "entry_post"))
@@ -256,6 +276,14 @@ def fact_lines(described: View) -> Iterator[str]:
     """Yield what a reader needs to know about a record, and who must act next."""
     contract = described["contract"]
     facts = [("in order", verdict_text(described["verdict"]))] if described.get("verdict") else []
+    if hold := described.get("hold"):
+        origin = f"by {hold['by'] or hold['authority']} since {local_time(hold['since_ms'])}"
+        facts.append(
+            (
+                "held",
+                "; ".join(filter(None, (origin, hold.get("alarm") and "after an alarm", *hold.get("reasons", ())))),
+            )
+        )
     facts += [("obstacle", obstacle_text(each)) for each in described.get("obstacles", ())]
     facts += (
         [(name, text) for name, text in _FACTS[contract](described["record"]) if text] if contract in _FACTS else []

@@ -24,6 +24,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
+    from comity._api.client.receipt import Receipt
     from comity._api.documents.attachments.documents import Document
 
 FILE = click.Path(path_type=Path, dir_okay=False)
@@ -85,11 +86,15 @@ class Session:
             self.client.put_attachment(DOCUMENT.media_type, each.raw)
         return [each.sha256 for each in sealed]
 
-    def send(self, kind: str, subject: str, payload: Mapping[str, Any], done: str) -> None:
-        """Sign a statement without the fields that are None, wait until it is final, and report it."""
+    def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> Receipt:
+        """Sign a statement without the fields that are None, and wait until it is final."""
         given: Any = {name: value for name, value in payload.items() if value is not None}
         statement = signed_statement(private_key(self.key), kind, self.participant, subject, given, client=self.client)
-        receipt = send_one(self.client, statement.raw)
+        return send_one(self.client, statement.raw)
+
+    def send(self, kind: str, subject: str, payload: Mapping[str, Any], done: str) -> None:
+        """Sign a statement, and report it."""
+        receipt = self.sign(kind, subject, payload)
         result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index}
         self.show(result, [f"{subject}: {done} (entry {receipt.index})"])
 

@@ -16,6 +16,7 @@ from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
 from comity._contracts.declaration.record import Recognition
+from comity._contracts.escort.alarms import ALARM_PREFIX, LIFTING_SHA256
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
@@ -131,6 +132,8 @@ def tables_js() -> str:
         "WHOLE_LOAD_PERCENT": import_coverage.WHOLE_LOAD_PERCENT,
         "RETURN_CODE": RETURN_CODE,
         "RELEASED_STATES": RELEASED_STATES,
+        "ALARM_PREFIX": ALARM_PREFIX,
+        "LIFTING_SHA256": LIFTING_SHA256.hex(),
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
         "DOCUMENT_CHANGES_KEPT": _CHANGES_KEPT,

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import secrets
 import shutil
 from collections import defaultdict
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
@@ -16,6 +17,7 @@ from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.files.storage import threads
 from comity._api.gateway.routes.records import alarm_holds
+from comity._nodes.cli import session as sessions
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
 from tests.api.gateway.local_post_support import local_post
@@ -106,6 +108,11 @@ class Site:
     def run(self, lane):
         return self._loop.run_until_complete(lane.run_once())
 
+    def reach_gateway(self, lane):
+        """Let a lane fetch its orders, and nothing else."""
+        with suppress(ClientError):
+            self._loop.run_until_complete(lane.reporter.report(lane.reporter.status()))
+
     def wait(self, *pauses_s):
         for pause_s in pauses_s or (1, 1, 6, 6):
             self.ledger.now_ms += pause_s * 1000
@@ -145,16 +152,19 @@ class Site:
     # ---- the officer
 
     def command(self, *words, status=None):
-        """Run `comity bridge`. The lanes work while it waits for them."""
+        return self.comity("bridge", *words, status=status)
+
+    def comity(self, *words, **options):
+        """Run a command. The lanes work while it waits for them."""
         officer = self.gateway.officer
         with ExitStack() as stack:
-            session = Session(stack.enter_context(self.gateway.client()), officer, None, as_json=False)
+            session = Session(stack.enter_context(self.gateway.client()), officer, None, as_json="--json" in words)
             clock = SimpleNamespace(sleep=lambda _: self.wait(1), time=self._now_s, time_ns=self._now_ns)
-            for module in (alarms, outage):
+            for module in (alarms, outage, sessions):
                 stack.enter_context(mock.patch.object(module, "open_session", return_value=nullcontext(session)))
             stack.enter_context(mock.patch.object(alarms, "time", clock))
-            stack.enter_context(mock.patch.object(Session, "send", self._sign))
-            return run_command("bridge", *words, status=status)
+            stack.enter_context(mock.patch.object(Session, "sign", self._sign))
+            return run_command(*words, **options)
 
     def _now_s(self):
         return self.ledger.now_ms / 1000
@@ -162,8 +172,9 @@ class Site:
     def _now_ns(self):
         return self.ledger.now_ms * 1_000_000
 
-    def _sign(self, kind, subject, payload, _):
+    def _sign(self, kind, subject, payload):
         self.ledger.must(kind, self.gateway.officer, subject, payload)
+        return SimpleNamespace(id="", index=self.ledger.chain.size - 1)
 
     def open_alarms(self, *place):
         """Return the numbers of the alarms that the command lists, by default through the gateway."""
@@ -183,7 +194,10 @@ class Site:
         for truck in (truck for truck in shown["trucks"] if truck["in_lane"] and order in truck["orders"]):
             visit = {"terminal": lane.who, "lane": shown["lane"], "visit": truck["visit"]}
             self.gateway.ask(
-                "lanes/orders", method="POST", json=visit | {"movement": truck["movement"], "order": order}
+                "lanes/orders",
+                method="POST",
+                idempotency_key=secrets.token_hex(8),
+                json=visit | {"movement": truck["movement"], "order": order},
             )
 
     def held_names(self):

@@ -13,7 +13,7 @@ from comity._api.client.errors import Unreachable
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.models.lanes import LaneStatus
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.signed_holds import SignedHolds
+from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
 from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.single_trucks import BEHIND, PLATE, empty
 from tests.contracts.escort.v4.post_support import KZ
@@ -44,7 +44,9 @@ class Gateway:
         signed_ms = self.gate.ledger.now_ms - age_s * 1000
         statement = SimpleNamespace(kind="escort.resume", sub=mrn, iat_s=signed_ms // 1000, iss=KZ)
         answer = SimpleNamespace(index=50, block_time_ms=signed_ms)
-        SignedHolds("kz-kgd", self.board, None, None, None)._apply(statement, answer, self.gate.ledger.movement(mrn))
+        SignedTruckHolds("kz-kgd", self.board, None, None, None)._apply(
+            statement, answer, self.gate.ledger.movement(mrn)
+        )
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import accessibility_faults, give_reason, sign
+from tests.browser.console_support import accessibility_faults, give_reason, go, sign
 from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, entered
 from tests.waiting import wait_until
@@ -36,10 +36,10 @@ def alarm_at_lane(corridor, folder, trip, number, portal):
 
 def name_the_truck(page, plate, button):
     page.locator("nav a[href='#/lanes']").click()
-    page.locator("#gates ~ .lane-board .lane-tiles").wait_for()
+    page.locator("#alarms ~ .lane-board .lane-tiles").wait_for()
     page.click("[name=alarm-truck]")
     page.keyboard.type(plate)
-    page.get_by_role("button", name=button).click()
+    page.locator("#alarms").get_by_role("button", name=button).click()
     return page.locator("dialog[open]")
 
 
@@ -73,14 +73,14 @@ def test_the_truck_of_a_real_alarm_stays_after_its_finding_is_confirmed_until_th
     page = computers.enter(corridor)
     case = page.locator(f".lane-case[data-movement='{trip.mrn}']")
     with alarm_at_lane(corridor, tmp_path, trip, 2, "optional") as devices:
-        dialog = name_the_truck(page, "612 SRC 18", "Close and hold the truck")
+        dialog = name_the_truck(page, "612 SRC 18", "Hold the truck")
         expect(dialog).to_contain_text(trip.container)
         dialog.get_by_role("button", name="Close the alarm").click()
         expect(dialog).to_contain_text("KZ 612SRC18 is held")
         dialog.locator("[data-close]").click()
         expect(case.locator("[data-answer]")).to_have_attribute("aria-disabled", "false")
         case.locator("[data-answer]").click()
-        dialog.locator("[data-name=verdict][value=confirmed]").check()
+        dialog.get_by_label("Source found").check()
         give_reason(page, "inspection")
         sign(page)
         dialog.locator("[data-close]").click()
@@ -89,4 +89,15 @@ def test_the_truck_of_a_real_alarm_stays_after_its_finding_is_confirmed_until_th
         expect(case.locator(".lane-case-foot [role=status]")).to_contain_text("done")
         assert not devices.opened.is_set()
         case.get_by_role("button", name="Lift the hold").click()
+        expect(dialog).to_contain_text("Alarm confirmed")
+        page.fill("[name=hold-reason]", "Source removed")
+        page.click("[data-confirm]")
+        assert accessibility_faults(page) == []
+        assert not devices.opened.is_set()
+        page.click("[data-sign]")
+        expect(page.locator(".progress")).to_have_attribute("data-state", "final")
         wait_until(devices.opened.is_set)
+    go(page, f"#/movement/{trip.mrn}")
+    expect(page.locator("#history")).to_contain_text("hold of an alarm lifted by")
+    expect(page.locator("main")).not_to_contain_text("reported difference", ignore_case=True)
+    assert "Source removed" not in str(corridor.record(trip))

@@ -50,6 +50,11 @@ def test_a_held_truck_is_not_suggested_for_a_take_over_until_the_hold_is_lifted(
     expect(offline.locator("#next-step")).to_contain_text("Held by")
     expect(offline.locator("#next-step .primary")).to_have_count(0)
     offline.click("#hold")
+    offline.click("[data-confirm]")
+    offline.fill("[name=hold-reason]", "Papers checked")
+    offline.keyboard.press("Enter")
+    assert post.is_held(mrn)
+    offline.click("[data-confirm]")
     expect(offline.locator("#next-step .primary")).to_have_attribute("data-action", "escort.accept")
 
 
@@ -119,26 +124,26 @@ def test_an_officer_closes_an_alarm_by_plate_after_a_confirmation(offline, post)
     alarm = {"since_ms": 77, "why": "alarm", "detail": "portal", "missing": ["vehicle"]}
     post.ask("gates/1: alarm 77", GATE, method="PUT", json=alarm)
     enter(offline, post, KZ, "#/decide")
-    expect(offline.locator("#gates")).to_contain_text("may be on the wrong truck")
+    expect(offline.locator("#alarms")).to_contain_text("may be on the wrong truck")
     dialog = offline.locator("dialog[open]")
 
     def review(truck):
         offline.fill("[name=alarm-truck]", truck)
         offline.click("[data-review-alarm]")
 
-    review("")
+    offline.click("[data-no-truck]")
     expect(dialog).to_contain_text("You have named no truck")
     dialog.locator("[data-close]").click()
     go(offline, "#/lanes")
     post.report(status)
-    expect(offline.locator("#gates ~ .lane-board .lane-tiles .tone-danger")).to_contain_text("Alarm")
+    expect(offline.locator("#alarms ~ .lane-board .lane-tiles .tone-danger")).to_contain_text("Alarm")
     review("17BKA18")
     expect(dialog.locator("[role=alert]")).to_contain_text("No open movement")
     dialog.locator("[data-close]").click()
     for unknown in ("BKA18", "26KZ000009000900J4"):
         with offline.expect_response("**/orders"):
             review(unknown)
-        expect(offline.locator("#gates [role=status]")).to_contain_text("Enter a whole plate")
+        expect(offline.locator("#alarms [role=status]")).to_contain_text("Enter a whole plate")
     review("417 вка 18")
     expect(dialog).to_contain_text(mrn)
     assert (post.report(status)["orders"], post.is_held(mrn)) == ([], False)
@@ -165,3 +170,34 @@ def test_a_hold_names_the_lane_that_has_not_confirmed_it(offline, post):
     post.report(status_of(mrn) | {"holds": [hold["id"]]})
     go(offline, "#/lanes")
     expect(offline.locator(".lane-case [data-hold-lanes]")).to_have_text("Lanes that have confirmed the hold: 1 of 1.")
+
+
+def test_the_next_shift_finds_a_held_plate_without_a_trip_and_later_its_lifting(offline, post):
+    post.gateway.lane_board.holds.place_for_alarm("1", ["KZ/905TRK16"], KZ, "<b>Cs-137</b>")
+    enter(offline, post, KZ, "#/decide")
+    for address in ("#/decide", "#/search/905 trk", "#/lanes"):
+        go(offline, address)
+        expect(offline.locator("#holds")).to_contain_text("Alarm: <b>Cs-137</b>")
+    offline.click("[data-lift]")
+    offline.fill("[name=hold-reason]", "Mistyped")
+    offline.click("[data-confirm]")
+    expect(offline.locator("#holds li")).to_have_count(0)
+    offline.get_by_role("link", name="Lifted holds").click()
+    expect(offline.locator("tbody tr", has_text="905TRK16")).to_contain_text("Mistyped")
+
+
+def test_an_alarms_suspect_is_held_without_typing_but_must_be_chosen_to_be_released(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border", vehicle="KZ/417BKA18")
+    post.ask("gates/1: alarm 77", GATE, method="PUT", json={"since_ms": 77, "why": "alarm", "movement": mrn})
+    enter(offline, post, KZ, "#/decide")
+    expect(offline.locator("[data-suspect]")).to_have_text("KZ 417BKA18")
+    offline.click("[data-harmless-alarm]")
+    expect(offline.locator("#alarms [role=status]")).to_contain_text("Choose a suspected truck")
+    offline.click("[data-review-alarm]")
+    expect(offline.locator("dialog[open]")).to_contain_text("KZ 417BKA18 will be held")
+
+
+def test_the_help_names_the_buttons_by_their_labels(offline, post):
+    enter(offline, post, KZ, "#/help")
+    expect(offline.locator("#officers-help")).to_contain_text("“Lift the hold”")
+    expect(offline.locator("#officers-help")).not_to_contain_text("{")

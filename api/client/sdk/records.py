@@ -1315,6 +1315,7 @@ class SideHold(Record):
     - `lanes`: For its officers: the lanes that report to this gateway.
     - `elsewhere`: Whether only lanes have it, because it was placed at another gateway.
     - `alarm`: For its officers: whether an alarm was closed with this truck.
+    - `reasons`: For its officers: the reasons that were given.
     """
 
     authority: str
@@ -1323,6 +1324,7 @@ class SideHold(Record):
     lanes: list[HoldAtLane] | None
     elsewhere: bool | None
     alarm: bool | None
+    reasons: list[str] | None
 
 
 class NotPlanned(Record):
@@ -1658,8 +1660,9 @@ class Trip(Record):
     """A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if nothing
     stops it. `adverse` is the worst that stands on its record, or else an answer that awaits a second
     source. `mass_g` was loaded, and `masses_g` says where that is now. A truck that would be stopped at the
-    border has `obstacles`, and the kind of the first as its `trouble`. `verdict` also covers its
-    declarations, imports and documents. Only `GET /v1/trips` gives it.
+    border has `obstacles`, and the kind of the first as its `trouble`. `held` says that this side holds it,
+    whatever its state on the ledger. `verdict` also covers its declarations, imports and documents. Only
+    `GET /v1/trips` gives it.
     """
 
     mrn: str
@@ -1667,6 +1670,7 @@ class Trip(Record):
     stage: str
     milestone: str | None
     trouble: str | None
+    held: bool | None
     adverse: WorstFact | None
     verdict: TripVerdict | None
     obstacles: list[dict[str, Any]] | None

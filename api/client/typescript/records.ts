@@ -1163,6 +1163,8 @@ export interface SideHold {
   elsewhere?: boolean;
   /** For its officers: whether an alarm was closed with this truck. */
   alarm?: boolean;
+  /** For its officers: the reasons that were given. */
+  reasons?: Array<string>;
 }
 
 /** Why the connector has not planned a request, and who can act. It is not on the ledger. */
@@ -1446,13 +1448,14 @@ export interface TripPosition {
   longitude_udeg: number;
 }
 
-/** A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if nothing stops it. `adverse` is the worst that stands on its record, or else an answer that awaits a second source. `mass_g` was loaded, and `masses_g` says where that is now. A truck that would be stopped at the border has `obstacles`, and the kind of the first as its `trouble`. `verdict` also covers its declarations, imports and documents. Only `GET /v1/trips` gives it. */
+/** A movement as a row of a board. `trouble` is an incident code, a finding or a state; null if nothing stops it. `adverse` is the worst that stands on its record, or else an answer that awaits a second source. `mass_g` was loaded, and `masses_g` says where that is now. A truck that would be stopped at the border has `obstacles`, and the kind of the first as its `trouble`. `held` says that this side holds it, whatever its state on the ledger. `verdict` also covers its declarations, imports and documents. Only `GET /v1/trips` gives it. */
 export interface Trip {
   mrn: string;
   state: string;
   stage: string;
   milestone?: string;
   trouble?: string | null;
+  held?: boolean;
   adverse?: WorstFact | null;
   verdict?: TripVerdict | null;
   obstacles?: Array<Record<string, any>> | null;

@@ -15,6 +15,7 @@ import { now_s, renewingTokens, signToken, TOKEN_RENEWAL_S } from "./signing.js"
  * @property {string} [type] the body's media type
  * @property {string} [accept]
  * @property {string} [knownTag] the entity tag of an earlier answer; the status is 304 if that still holds
+ * @property {string} [idempotencyKey] lets the gateway know a request that a proxy repeats
  * @property {boolean} [anonymous] send no token
  * @property {TokenSource} [tokens] instead of the signed-in user's
  * @property {AbortSignal} [signal]
@@ -155,6 +156,7 @@ export async function request(path, options = {}) {
   if (type) headers.set("Content-Type", type);
   if (accept) headers.set("Accept", accept);
   if (options.knownTag) headers.set("If-None-Match", options.knownTag);
+  if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
   if (token) headers.set("Authorization", `Bearer ${token}`);
   const init = { method, body, headers, signal: signal ?? AbortSignal.timeout(timeout_ms) };
   const response = await orAway(fetch(new URL(path, ROOT), { ...init, credentials: "omit" }));

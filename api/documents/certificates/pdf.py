@@ -90,6 +90,7 @@ from comity._api.documents.certificates.typography import (
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.citations import Citation
 from comity._contracts.declaration.list_summary import listed_codes
+from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.incidents import INCIDENTS, SAME
 from comity._contracts.kernel.corridor import Corridor, countries_mismatch
 from comity._contracts.proofs.assessment.certificate import assess_certificate
@@ -530,7 +531,9 @@ class _Document:
         return {step.statement for step in steps if step.what == "own_hold_lifted"}
 
     def _timeline_row(self, told: HistoryEvent, countries: Sequence[str]) -> list[Any]:
-        parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
+        findings = self._story.timeline.findings if isinstance(self._story, RecordedHistory) else ()
+        alarms = [finding.number for finding in findings if alarm_source(finding.kind, finding.seen)]
+        parts = zip(*(event_details(told, language, alarms) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
         what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
         if is_delayed(told.time_ms, told.block_time_ms):

@@ -9,6 +9,7 @@ from typing import Any
 from comity._api.documents.certificates.translations import labelled, mass, translate, utc, word
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.escort.account import CROSSED, Balance, Entry, account_of, balance_of
+from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
 from comity._contracts.escort.timeline import BY_RULE, GRAMS, Amendment, Breach, Finding, Reading, Ruling, Timeline
 from comity._contracts.kernel.notes import RETRACTED, RETRACTION, Note
 from comity._contracts.kernel.reasons import reason_code_of
@@ -110,7 +111,7 @@ def _ruling(ruling: Ruling, timeline: Timeline, language: str) -> Iterator[str]:
         yield translate(language, "timeline.breaches_lifted")
 
 
-def _finding(finding: Finding, language: str) -> Iterator[str]:
+def _difference(finding: Finding, language: str) -> Iterator[str]:
     yield f"{finding.number}. {_kind(finding.kind, finding.subject, language)}"
     if finding.line is not None:
         yield translate(language, "timeline.line", n=finding.line)
@@ -121,6 +122,14 @@ def _finding(finding: Finding, language: str) -> Iterator[str]:
         code = "timeline.found_goods" if finding.kind == "undeclared" and finding.expected else "timeline.compared"
         yield translate(language, code, expected=expected, seen=seen)
     yield word(language, "verdict", finding.verdict or "open")
+
+
+def _finding(finding: Finding, language: str) -> Iterator[str]:
+    if source := alarm_source(finding.kind, finding.seen):
+        yield f"{finding.number}. {word(language, 'alarm.state', alarm_state(finding.verdict))}"
+        yield source
+    else:
+        yield from _difference(finding, language)
     if finding.answered_by:
         by = translate(language, "verdict.by_rule") if finding.answered_by == BY_RULE else finding.answered_by
         yield labelled(language, by, finding.reason or word(language, "reason", finding.reason_code))
@@ -160,6 +169,9 @@ def _amendment(amendment: Amendment, language: str) -> Iterator[str]:
 
 def _note(note: Note, language: str) -> Iterator[str]:
     yield f"{word(language, 'timeline.note', note.kind)}, {note.by}"
+    if lifter := lifter_in(note._asdict()):
+        yield translate(language, "timeline.hold_lifted", name=lifter)
+        note = note._replace(record="", sha256=None)
     if note.kind == RETRACTION and (code := reason_code_of(note.text)):
         yield word(language, "reason", code)
         note = note._replace(text=note.text.partition(": ")[2])

@@ -8,7 +8,7 @@ from the corridor, by default the pilot. Text from statements is not escaped her
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -20,6 +20,7 @@ from comity._api.messages.formatting import mass as mass
 from comity._api.messages.formatting import translate as translate
 from comity._api.messages.formatting import word as word
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.escort.alarms import alarm_state, lifter_in
 from comity._contracts.kernel.corridor import Corridor, format_offset
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
@@ -104,9 +105,18 @@ def event_detail(told: HistoryEvent, language: str = "en") -> str:
     return "; ".join(part for part in event_details(told, language) if part)
 
 
-def event_details(told: HistoryEvent, language: str = "en") -> list[str]:
-    """Return the details of a timeline event. The list has the same length in every language."""
-    parts = payload_details(told.payload, language)
+def event_details(told: HistoryEvent, language: str = "en", alarms: Collection[int] = ()) -> list[str]:
+    """Return the details of a timeline event. The list has the same length in every language.
+
+    `alarms` has the numbers of the findings that report an alarm.
+    """
+    payload = dict(told.payload)
+    answered = payload.get("findings", ()) if told.event == "answer" else ()
+    is_about_alarm = bool(answered) and all(number in alarms for number in answered)
+    parts = [word(language, "alarm.state", alarm_state(payload.pop("verdict")))] if is_about_alarm else []
+    if told.event == "note" and (lifter := lifter_in(payload)):
+        parts.append(translate(language, "timeline.hold_lifted", name=lifter))
+    parts += payload_details(payload, language)
     if told.happened_ms is not None and told.event in _OPEN_OUTCOME:
         parts.append(translate(language, "timeline.then", state=word(language, "movement.state", told.state)))
     if told.is_withheld:

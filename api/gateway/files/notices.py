@@ -1,4 +1,4 @@
-"""Stores short-lived notices from gates and people that wait for a person of the gateway's authority.
+"""Stores notices for the people of the gateway's authority. Most expire soon, but holds on trucks last.
 
 Notices are in the shared database, or else in the folder `shared` inside the attachments folder, which may be a link to
 another gateway's. Gateways that see the same notices also use the same key for list cursors
@@ -41,7 +41,8 @@ DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
 _LONGEST_TTL_S = 3_600.0
-LASTING_KINDS = ("truck_hold", "lifted_hold")  # those of `api.gateway.trucks.truck_holds`, which outlive that time
+# Those of `api.gateway.trucks.truck_holds`, which outlive that time.
+LASTING_KINDS = ("truck_hold", "lifted_hold", "unrecorded_lifting")
 LIFTING_KEPT_S = 366 * 86_400.0
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.

@@ -22,8 +22,8 @@ from comity._ledger.time_format import time_text
 
 Row = tuple[str, str, str, float, str]
 COLUMNS: Final = "kind, name, sender, at_s, content"
-LASTING: Final = "WHERE kind IN (?, ?) ORDER BY at_s, name"
-_HELD, _LIFTED = LASTING_KINDS
+LASTING: Final = "WHERE kind IN (?, ?, ?) ORDER BY at_s, name"
+_HELD, _LIFTED, _ = LASTING_KINDS
 
 
 def files_in(root: Path) -> list[str]:
@@ -55,7 +55,7 @@ def add(rows: Sequence[Row], path: Path) -> None:
 
 def drop_lifted(db: Transaction) -> None:
     db.execute(
-        "DELETE FROM notices WHERE kind = ? AND name IN (SELECT name FROM notices WHERE kind = ?)", LASTING_KINDS
+        "DELETE FROM notices WHERE kind = ? AND name IN (SELECT name FROM notices WHERE kind = ?)", (_HELD, _LIFTED)
     )
 
 

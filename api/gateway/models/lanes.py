@@ -11,6 +11,7 @@ from comity._api.protocol.lanes import (
     MAX_ALARMS_SHOWN,
     MAX_HOLDS,
     MAX_HOLDS_PER_ORDER,
+    MAX_LOCAL_LIFTINGS,
     MAX_ORDERS_PER_LANE,
     MAX_OTHER_HOLDS,
     MAX_PHOTOS_PER_VISIT,
@@ -25,6 +26,7 @@ SHA256_PATTERN = r"^[0-9a-f]{64}$"
 Text = Annotated[str, Field(max_length=200)]
 Name = Annotated[str, Field(min_length=1, max_length=200, pattern=r"^[^\x00]+$")]
 Texts = Annotated[list[Text], Field(max_length=16)]
+ReasonText = Annotated[str, Field(max_length=MAX_REASON_CHARS)]
 Mrn = Annotated[str, Field(pattern=r"^([0-9A-Z]{18})?$")]
 Number = Annotated[int, Field(strict=True, ge=0, lt=2**53)]
 
@@ -109,6 +111,10 @@ class ReportedHold(LaneHold):
     closure: LaneClosure | None = Field(None, description="Asks the gateway to hold this truck at every lane.")
 
 
+class LocalLifting(LaneHold):
+    reason: ReasonText = ""
+
+
 class LaneAlarm(BaseModel):
     since_ms: Number
     source: Text
@@ -125,6 +131,9 @@ class LaneStatus(_LaneState):
     )
     other_holds: list[ReportedHold] = Field(
         [], max_length=MAX_OTHER_HOLDS, description="The lane's holds that this gateway has not listed."
+    )
+    local_liftings: list[LocalLifting] | None = Field(
+        None, max_length=MAX_LOCAL_LIFTINGS, description="The holds that were lifted on the lane's machine."
     )
     trucks: Annotated[list[LaneTruck], Field(max_length=MAX_TRUCKS_ASIDE + 1)]
 
@@ -158,12 +167,15 @@ class OrderRequest(BaseModel):
     truck: Text = Field("", description="The plate or MRN to hold with `close_alarm`, or to free with `release`.")
     unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
     harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
-    reason: Annotated[str, Field(max_length=MAX_REASON_CHARS)] = Field("", description="For the lane's log.")
+    reason: ReasonText = Field("", description="For the list of holds, and the lane's log.")
+    holds: list[Name] | None = Field(
+        None, max_length=MAX_HOLDS, description="With `release`: lift only the holds with these ids."
+    )
     dry_run: bool = Field(False, description="With `close_alarm`: only say what it would do.")
 
     @model_validator(mode="after")
     def _names_its_visit(self) -> Self:
-        lifts_by_name = self.order == "release" and self.truck
+        lifts_by_name = self.order == "release" and (self.truck or self.holds)
         if not lifts_by_name and not self.model_fields_set.issuperset(("terminal", "lane", "visit")):
             raise ValueError("expected terminal, lane and visit")
         return self
@@ -205,10 +217,15 @@ class LaneOrder(Model):
     other_movements: list[str] = Field(default=[], description="With `close_alarm`: the vehicle's other open trips.")
     decided: bool = Field(False, description="With `close_alarm`: the gateway has seen to the holds.")
     reason: str = ""
+    holds: list[str] | None = None
 
 
 class HoldState(Model):
     held: bool
+
+
+class HoldRequest(HoldState):
+    reason: ReasonText = Field("", description="For the list of holds.")
 
 
 class LaneAnswer(Model):

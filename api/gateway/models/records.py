@@ -559,6 +559,7 @@ class SideHold(Model):
     lanes: list[HoldAtLane] | None = Field(None, description="For its officers: the lanes that report to this gateway.")
     elsewhere: bool = Field(False, description="Whether only lanes have it, because it was placed at another gateway.")
     alarm: bool = Field(False, description="For its officers: whether an alarm was closed with this truck.")
+    reasons: list[str] = Field([], description="For its officers: the reasons that were given.")
 
 
 class NotPlanned(CodedMessage):

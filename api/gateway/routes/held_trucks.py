@@ -11,15 +11,15 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.trucks.hold_delivery import HoldOverview
-from comity._api.gateway.trucks.truck_holds import TruckHold, holds_naming, identifiers_of
+from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
+from comity._api.gateway.trucks.truck_holds import TruckHold, holds_naming, stopping_names
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
-from comity._contracts.escort.timeline import CLOSED, HELD
+from comity._contracts.escort.timeline import HELD
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.registry.terminal_steps import Standing, standing_of
 
@@ -28,10 +28,8 @@ HELD_HERE = "an officer of this side holds the truck"
 
 
 def holds_on(holds: Sequence[TruckHold], record: Movement) -> list[TruckHold]:
-    """Return the holds on a movement. A vehicle's hold does not show on the trips that it has finished."""
-    if not holds:
-        return []
-    return holds_naming(holds, [record.plan.mrn] if timeline_of(record).phase == CLOSED else identifiers_of(record))
+    """Return the holds on a movement."""
+    return holds_naming(holds, stopping_names(record)) if holds else []
 
 
 def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
@@ -42,17 +40,19 @@ def _is_own_officer(gateway: Gateway, caller: Principal) -> bool:
     return OFFICER in caller.roles and caller.authority == gateway.config.authority
 
 
-async def holds_seen_by(gateway: Gateway, caller: Principal) -> HoldOverview:
+async def truck_holds_seen_by(gateway: Gateway, caller: Principal) -> TruckHoldOverview:
     """Only this side's officers learn what its lanes say, since that shows which lane would open for a held truck."""
     if _is_own_officer(gateway, caller):
         with suppress(Problem, StorageUnavailable):
             return await read_for_lanes(gateway.lane_board.hold_overview)
     with suppress(Problem):  # records stay readable, and the gateway's conditions tell of the outage
-        return HoldOverview(await gateway.lane_board.holds.known())
-    return HoldOverview([])
+        return TruckHoldOverview(await gateway.lane_board.holds.known())
+    return TruckHoldOverview([])
 
 
-def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, record: Movement) -> dict[str, Any]:
+def truck_hold_fields(
+    gateway: Gateway, caller: Principal, overview: TruckHoldOverview, record: Movement
+) -> dict[str, Any]:
     """Return `hold` and `answer_first` of a record's description, where they apply."""
     fields: dict[str, Any] = {}
     authority = gateway.config.authority
@@ -63,6 +63,8 @@ def hold_fields(gateway: Gateway, caller: Principal, overview: HoldOverview, rec
         if _is_own_officer(gateway, caller):
             holds = holds_on(overview.holds, record)
             fields["hold"] |= overview.describe(holds)
+            if reasons := [*dict.fromkeys(each.reason for each in holds if each.reason)]:
+                fields["hold"]["reasons"] = reasons
             if any(is_alarm_hold(each.id) for each in holds):
                 fields["hold"]["alarm"] = True
     timeline = timeline_of(record)

@@ -52,6 +52,7 @@ from comity._api.gateway.routes.records import (
     profiles,
     records,
     tares,
+    truck_hold_list,
     work,
 )
 from comity._api.gateway.routes.records import firms as _firms
@@ -90,6 +91,7 @@ ROUTES = (
     _whereabouts,
     _verdicts,
     live_lanes,
+    truck_hold_list,
     own_work,
     tares,
     work,

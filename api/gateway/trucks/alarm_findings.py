@@ -15,7 +15,7 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
 from comity._api.gateway.trucks.truck_holds import TruckHolds, identifiers_of
 from comity._api.gateway.upstream.pool import ValidatorPool
-from comity._api.protocol.lanes import is_alarm_finding
+from comity._api.protocol.lanes import is_alarm_finding, reason_in
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
@@ -64,7 +64,9 @@ class AlarmFindings:
         """Raise a Problem if the holds cannot be stored."""
         names = [name for trip in trips for name in identifiers_of(trip)]
         try:
-            await write_for_lanes(self._holds.place_for_alarm, statement.id_hex, names, statement.iss)
+            await write_for_lanes(
+                self._holds.place_for_alarm, statement.id_hex, names, statement.iss, reason_in(statement.payload)
+            )
         except StorageUnavailable as error:
             raise disk_problem(error) from error
 

@@ -41,10 +41,7 @@ class LaneHolds:
     def of_report(cls, report: Notice, now_s: float) -> LaneHolds:
         status = report.content
         lifted = frozenset(status.get("lifted_holds", ()))
-        others = [
-            TruckHold(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
-            for hold in status.get("other_holds", ())
-        ]
+        others = [TruckHold.of_report(hold) for hold in status.get("other_holds", ())]
         is_silent = abs(now_s - report.at_s) >= SILENT_AFTER_S
         return cls(
             report.sender, status["lane"], is_silent, frozenset(status.get("holds", ())) - lifted, lifted, others
@@ -61,7 +58,7 @@ class LaneHolds:
 
 
 @dataclass(frozen=True, slots=True)
-class HoldOverview:
+class TruckHoldOverview:
     """`others` are the holds that only lanes report. They are shown to officers, and not passed on to other lanes."""
 
     own: Sequence[TruckHold]

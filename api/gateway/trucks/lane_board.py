@@ -13,6 +13,7 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
   separately, for as long as other attachments.
 - For a year, it remembers when each lane's data began, so that it notices [a replaced lane](#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
+- For ten minutes, an order that is repeated with the same `Idempotency-Key` gets its first receipt, and does nothing.
 """
 
 from __future__ import annotations
@@ -27,8 +28,8 @@ from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
-from comity._api.gateway.trucks.hold_delivery import HoldOverview, LaneHolds
-from comity._api.gateway.trucks.truck_holds import TruckHolds, holds_naming
+from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
+from comity._api.gateway.trucks.truck_holds import TruckHold, TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -41,6 +42,7 @@ _STATES: Final = NoticeRules("lane", 86_400.0, MAX_LANES, MAX_LANES_PER_TERMINAL
 _PHOTOS: Final = NoticeRules("lane_photo", 3600.0, MAX_PHOTOS, MAX_PHOTOS_PER_LANE, "too many photos of stopped trucks")
 _ORIGINS: Final = NoticeRules("lane_origin", 366 * 86_400.0, 10 * MAX_LANES, MAX_LANES, "too many lanes were named")
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
+_RECEIPTS: Final = NoticeRules("lane_receipt", 600.0, 100_000, 2_000, "too many orders were given to this lane")
 
 
 def _key(terminal: str, lane: str) -> str:
@@ -86,6 +88,8 @@ class LaneBoard:
         # The holds are read after the orders, so that no lane closes an alarm before it has the hold.
         orders = [each for each in self._notices.all(_ORDERS, now_s) if each.sender == key]
         holds = self.holds.all()
+        with suppress(Problem):  # a lane must get its holds, and reports its liftings again
+            self._record_local_liftings(report, holds)
         return {
             "holds": [
                 {
@@ -104,6 +108,15 @@ class LaneBoard:
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
             **({"replaced": True} if self._is_replaced(report) else {}),
         }
+
+    def _record_local_liftings(self, report: Notice, holds: Sequence[TruckHold]) -> None:
+        own = {hold.id: hold for hold in holds}
+        liftings = report.content.get("local_liftings")
+        if liftings is None:  # a lane before 0.12.0 says only which of this gateway's holds it ignores
+            liftings = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
+        for lifting in liftings:
+            hold = own.get(lifting["id"]) or TruckHold.of_report(lifting)
+            self.holds.record_lifted_at_lane(report, hold, lifting["reason"])
 
     def _is_replaced(self, report: Notice) -> bool:
         """Return whether a lane has reported here with other data. The answer stays the same, in case it is lost."""
@@ -128,7 +141,7 @@ class LaneBoard:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
                 if truck.get("orders") is None:
                     truck["orders"] = _assumed_orders(truck)
-            for name in ("holds", "lifted_holds", "other_holds", "alarms", "created_ms"):
+            for name in ("holds", "lifted_holds", "other_holds", "local_liftings", "alarms", "created_ms"):
                 status.pop(name, None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
@@ -141,7 +154,7 @@ class LaneBoard:
         ids |= {hold.lifting_id: hold.id for hold in lane.others if hold.id in hold_ids}
         return sorted({ids[name] for name in self.holds.lifted_among(ids)})
 
-    def hold_overview(self) -> HoldOverview:
+    def hold_overview(self) -> TruckHoldOverview:
         now_s = self._clock_s()
         own = self.holds.all()
         reports = sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
@@ -150,9 +163,9 @@ class LaneBoard:
         lifted = self.holds.lifted_among({*reported, *(hold.id for hold in reported.values())})
         known = {*(hold.id for hold in own), *lifted}
         others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
-        return HoldOverview(own, others, lanes)
+        return TruckHoldOverview(own, others, lanes)
 
-    def hold_observations(self, gateway: str) -> list[Observation]:
+    def truck_hold_observations(self, gateway: str) -> list[Observation]:
         return [*self.hold_overview().observations(gateway, self._clock_s())]
 
     def silence_alerts(self) -> list[dict[str, Any]]:
@@ -174,19 +187,36 @@ class LaneBoard:
                 return {**alarm, "milestones": _milestones_at(status["step"])}
         return None
 
-    def order(self, terminal: str, lane: str, order: dict[str, Any], names: Sequence[str] = ()) -> str:
+    def receipt(self, order_id: str) -> dict[str, Any] | None:
+        """Return the receipt of an order that has been given already."""
+        stored = self._notices.one(_RECEIPTS, order_id, self._clock_s())
+        return stored.content if stored else None
+
+    def order(
+        self,
+        terminal: str,
+        lane: str,
+        order: dict[str, Any],
+        names: Sequence[str] = (),
+        receipt: dict[str, Any] | None = None,
+    ) -> str:
         """Leave an order for a lane, and return its id. A hold or its lifting counts for every lane.
 
-        `names` are those that the ledger has for the order's truck. `close_alarm` holds them all.
+        `names` are those that the ledger has for the order's truck. `close_alarm` holds them all. `receipt` has the
+        order's `id`, and is kept for a repetition.
         """
         status = next((row for row in self.lanes() if (row["terminal"], row["lane"]) == (terminal, lane)), None)
         if status is None or status["silent"]:
             raise Problem("bad_request", "lane: it does not report to this gateway now, so the order was not sent")
-        name = secrets.token_hex(8)
+        receipt = receipt or {"id": secrets.token_hex(8)}
+        name: str = receipt["id"]
         truck = next((truck for truck in status["trucks"] if truck["visit"] == order.get("visit")), None)
         with self._notices._transaction("notices"):
+            if self.receipt(name):
+                return name
+            self._notices.put(_RECEIPTS, Notice(name, _key(terminal, lane), self._clock_s(), receipt))
             if order["order"] == "close_alarm":
-                self.holds.place_for_alarm(name, names, order["by"])
+                self.holds.place_for_alarm(name, names, order["by"], order.get("reason", ""))
             elif truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
                 self._change_holds(name, order, truck, names)
             self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
@@ -200,12 +230,13 @@ class LaneBoard:
             for number, names in enumerate(truck.get("hold_names") or [known_as]):
                 # A lane that may not read the record names only its cameras' readings, which match no movement here.
                 with_plate = dict.fromkeys((*names, truck["vehicle"]))
-                self.holds.place(f"{order_id}-{number}", list(with_plate), order["by"])
+                self.holds.place(f"{order_id}-{number}", list(with_plate), order["by"], reason=order.get("reason", ""))
         elif order["order"] == "release":
             holds = self.hold_overview().holds
             listed = truck.get("holds")
             if listed is None:
                 listed = [hold.id for hold in holds_naming(holds, known_as)]
+            listed = [hold_id for hold_id in listed if hold_id in order.get("holds", listed)]
             # The terminal chose those ids, so the hold of a movement or an alarm is lifted only if the officer saw it.
             read = truck["read"]
             seen = [read["vehicle"], read.get("trailer", ""), *read.get("containers", ())]
@@ -214,7 +245,7 @@ class LaneBoard:
             known = {hold.id for hold in holds}
             hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and hold in shown]
             hold_ids += [hold_id for hold_id in listed if hold_id not in known]
-            self.holds.lift(hold_ids, order["by"])
+            self.holds.lift(hold_ids, order["by"], order.get("reason", ""), holds)
 
     def _lanes_showing(self, name: str) -> list[dict[str, Any]]:
         lanes = [each for each in self.lanes() if name in _photos_in(each)]
@@ -241,7 +272,7 @@ class LaneBoard:
 
     def sweep(self) -> None:
         """Delete what has expired, the photos of silent lanes, and those that have been erased."""
-        for rules in (_STATES, _PHOTOS, _ORDERS):
+        for rules in (_STATES, _PHOTOS, _ORDERS, _RECEIPTS):
             self._notices.sweep(rules, self._clock_s())
         kept = self._notices.senders(_PHOTOS, self._clock_s())
         shown = {name for each in self.lanes() for name in _photos_in(each)}

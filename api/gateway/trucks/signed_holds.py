@@ -17,7 +17,7 @@ from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
-from comity._api.protocol.lanes import CUSTOMS_HOLD, is_alarm_hold
+from comity._api.protocol.lanes import CUSTOMS_HOLD, is_alarm_hold, reason_in
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.queries.endings import has_ended
@@ -31,7 +31,7 @@ _NOT_STORED = "the ledger has the statement, but this gateway could not store it
 log = structlog.get_logger("comity.api.gateway.trucks.signed_holds")
 
 
-class SignedHolds:
+class SignedTruckHolds:
     def __init__(
         self, authority: str, board: LaneBoard, pool: ValidatorPool, access: AccessControl, forward: Submit
     ) -> None:
@@ -90,7 +90,9 @@ class SignedHolds:
         if statement.kind == _INCIDENT:
             # A repetition may be the first to reach the storage. `place` ignores a hold that has been lifted here.
             if not (answer.duplicate and has_ended(record.state)):
-                self._holds.place(statement.id_hex, names_of(record), statement.iss, answer.index)
+                self._holds.place(
+                    statement.id_hex, names_of(record), statement.iss, answer.index, reason_in(statement.payload)
+                )
             return
         holds = holds_naming(self._board.hold_overview().holds, names_of(record))
         # The vehicle's other trip may be held for a reason of its own.
@@ -107,4 +109,6 @@ class SignedHolds:
         known_s = max([min(statement.iat_s + 1, answer.block_time_ms / 1000), *own_times_s])
         # A gateway of 0.8.0 does not date its holds.
         unsigned = [hold for hold in holds if not hold.entry and 0 < hold.at_s <= known_s]
-        self._holds.lift([hold.lifting_id for hold in (*signed, *unsigned)], statement.iss)
+        self._holds.lift(
+            [hold.lifting_id for hold in (*signed, *unsigned)], statement.iss, reason_in(statement.payload), holds
+        )

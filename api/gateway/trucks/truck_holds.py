@@ -13,6 +13,10 @@ A held truck gets no pass. Only this side's customs lanes still fetch it, becaus
 
 A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
 the trip ends, any gateway stores a repeated hold, unless it was lifted there.
+
+The gateway keeps each lifting for a year, with its officer and its reason, and shows it only to this side's officers.
+A lane reports what was lifted on its machine once it reaches a gateway. The lifting of an alarm's hold on a trip stays
+a task, however old it is, until the trip has [its note](#the-note-of-a-lifted-hold).
 """
 
 from __future__ import annotations
@@ -22,22 +26,24 @@ import json
 import math
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from comity._api.gateway.files.notices import LASTING_KINDS, LIFTING_KEPT_S, Notice, NoticeRules, NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
-from comity._api.protocol.lanes import MAX_HOLDS, alarm_hold_id
+from comity._api.protocol.lanes import MAX_HOLDS, READING, alarm_hold_id, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
+from comity._contracts.escort.timeline import CLOSED
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.typed_plates import without_chinese
 
-_HELD_KIND, _LIFTED_KIND = LASTING_KINDS
+_HELD_KIND, _LIFTED_KIND, _UNRECORDED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
 # A lifting is stored, because a hold may also be unknown here after the storage was lost.
 _LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFTING_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
+_UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too many liftings await their notes")
 
 
 class TruckHold(NamedTuple):
@@ -49,11 +55,24 @@ class TruckHold(NamedTuple):
     names: Sequence[str]
     entry: int
     is_reported: bool = False  # another gateway's, of which only a terminal has told
+    reason: str = ""
+
+    @classmethod
+    def of_report(cls, hold: dict[str, Any]) -> TruckHold:
+        return cls(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
+
+    @property
+    def shown_names(self) -> list[str]:
+        """Its names without what only a lane understands: the visit, and the mark of a camera's reading."""
+        return [
+            *dict.fromkeys(name.removeprefix(READING) for name in self.names if name and not name.startswith("visit"))
+        ]
 
     @property
     def lifting_id(self) -> str:
         """The name under which its lifting is stored. A false report must not get the real hold with its id lifted."""
-        return hashlib.sha256(json.dumps(self).encode()).hexdigest() if self.is_reported else self.id
+        reported = (self.id, self.by, self.at_s, self.names, self.entry, self.is_reported)
+        return hashlib.sha256(json.dumps(reported).encode()).hexdigest() if self.is_reported else self.id
 
     @property
     def movement(self) -> str:
@@ -65,6 +84,30 @@ class TruckHold(NamedTuple):
         return ""
 
 
+class Lifting(NamedTuple):
+    """The lifting of one hold. `trips` are those that still lack its note, once the ledger has been asked."""
+
+    name: str
+    by: str
+    at_s: float
+    reason: str
+    lane: str
+    hold: TruckHold | None
+    trips: list[str]
+
+    @classmethod
+    def of_notice(cls, notice: Notice) -> Lifting:
+        """Gateways before 0.12.0 store no content."""
+        name, by, at_s, content = notice
+        hold = TruckHold(**content["hold"]) if content.get("hold") else None
+        return cls(name, by, at_s, content.get("reason", ""), content.get("lane", ""), hold, content.get("trips", []))
+
+
+def _stored_hold(notice: Notice) -> TruckHold:
+    name, by, at_s, content = notice
+    return TruckHold(name, by, at_s, content["names"], content["entry"], reason=content.get("reason", ""))
+
+
 def names_of(record: Movement) -> list[str]:
     return [record.plan.mrn, record.vehicle]
 
@@ -74,9 +117,18 @@ def identifiers_of(record: Movement) -> list[str]:
     return [name for name in (*names_of(record), timeline_of(record).trailer, *record.plan.containers) if name]
 
 
+def stopping_names(record: Movement) -> list[str]:
+    """Return the names whose holds show on a trip. A vehicle's hold does not show on the trips that it has finished."""
+    return [record.plan.mrn] if timeline_of(record).phase == CLOSED else identifiers_of(record)
+
+
+def spellings_of(names: Sequence[str]) -> set[str]:
+    """A Chinese plate may have been typed without its Chinese characters."""
+    return {*names, *(without_chinese(name) for name in names if name.startswith("CN/"))}
+
+
 def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[TruckHold]:
-    # A Chinese plate may have been typed without its Chinese characters.
-    spellings = {*names, *(without_chinese(name) for name in names if name.startswith("CN/"))}
+    spellings = spellings_of(names)
     return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
 
 
@@ -91,7 +143,7 @@ class TruckHolds:
     def all(self) -> list[TruckHold]:
         """Return the holds, oldest first."""
         notices = self._notices.all(_HELD, self._clock_s())
-        holds = [TruckHold(name, by, at_s, content["names"], content["entry"]) for name, by, at_s, content in notices]
+        holds = [_stored_hold(notice) for notice in notices]
         self._last_read = holds
         return holds
 
@@ -106,27 +158,68 @@ class TruckHolds:
             raise Problem("storage_unavailable", "the gateway has not yet been able to read which trucks are held")
         return self._last_read
 
-    def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0) -> None:
+    def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0, reason: str = "") -> None:
         """Store a hold, unless it has been stored before."""
         now_s = self._clock_s()
-        content = {"names": [name for name in names if name], "entry": entry}
+        content = {"names": [name for name in names if name], "entry": entry, "reason": reason}
         with self._notices._transaction("notices"):
             if content["names"] and not any(self._notices.one(rules, hold_id, now_s) for rules in (_HELD, _LIFTED)):
                 self._notices.put(_HELD, Notice(hold_id, by, now_s, content))
             self.all()  # for `known`
 
-    def place_for_alarm(self, closure_id: str, names: Iterable[str], by: str) -> None:
+    def place_for_alarm(self, closure_id: str, names: Iterable[str], by: str, reason: str = "") -> None:
         """Store all the holds of an alarm, or none. Each name has its own, so freeing a tractor frees no trailer."""
         with self._notices._transaction("notices"):
             for name in names:
-                self.place(alarm_hold_id(closure_id, name), [name], by)
+                self.place(alarm_hold_id(closure_id, name), [name], by, reason=reason)
 
-    def lift(self, hold_ids: Iterable[str], by: str) -> None:
-        """Lift holds. `known` learns of it from a later read, because this transaction may never commit."""
+    def lift(self, hold_ids: Iterable[str], by: str, reason: str = "", shown: Iterable[TruckHold] = ()) -> None:
+        """Lift holds, and record it. `shown` describes those that only lanes report.
+
+        `known` learns of it from a later read, because this transaction may never commit.
+        """
+        now_s = self._clock_s()
+        described = {hold.lifting_id: hold for hold in shown}
         with self._notices._transaction("notices"):
             for hold_id in hold_ids:
-                self._notices.put(_LIFTED, Notice(hold_id, by, self._clock_s(), {}))
+                stored = self._notices.one(_HELD, hold_id, now_s)
+                hold = _stored_hold(stored) if stored else described.get(hold_id)
+                self._record(_LIFTED, Notice(hold_id, by, now_s, {"reason": reason}), hold)
                 self._notices.remove_notice(_HELD, hold_id)
+
+    def record_lifted_at_lane(self, report: Notice, hold: TruckHold, reason: str) -> None:
+        """Record that the lane of a report ignores a hold. The hold stays in force everywhere else."""
+        name = hashlib.sha256(json.dumps([report.name, hold.id]).encode()).hexdigest()
+        if self.lifted_among([name]):
+            return
+        lifting = Notice(name, report.sender, report.at_s, {"reason": reason, "lane": report.content["lane"]})
+        with self._notices._transaction("notices"):
+            # A terminal must not use up the room that officers need.
+            self._record(_LIFTED._replace(max_of_sender=MAX_HOLDS), lifting, hold)
+
+    def _record(self, rules: NoticeRules, lifting: Notice, hold: TruckHold | None) -> None:
+        if self.lifted_among([lifting.name]):  # a repetition must not change who lifted it
+            return
+        lifting = lifting._replace(content=lifting.content | {"hold": hold._asdict() if hold else None})
+        self._notices.put(rules, lifting)
+        if hold and is_alarm_hold(hold.id):
+            self._notices.put(_UNRECORDED, lifting)
+
+    def liftings(self, within_s: float) -> list[Lifting]:
+        return [*map(Lifting.of_notice, self._notices.all(_LIFTED._replace(kept_s=within_s), self._clock_s()))]
+
+    def unrecorded(self) -> list[Lifting]:
+        """Return the liftings of alarms' holds that are not yet known to be on the ledger."""
+        return [*map(Lifting.of_notice, self._notices.all(_UNRECORDED, self._clock_s()))]
+
+    def await_notes(self, name: str, mrns: list[str]) -> None:
+        """Store which trips still lack the note of a lifting. Without any, its task ends."""
+        with self._notices._transaction("notices"):
+            task = self._notices.one(_UNRECORDED, name, self._clock_s())
+            if task and mrns:
+                self._notices.put(_UNRECORDED, task._replace(content=task.content | {"trips": mrns}))
+            else:
+                self._notices.remove_notice(_UNRECORDED, name)
 
     def lifted_among(self, hold_ids: Iterable[str]) -> list[str]:
         return [hold_id for hold_id in hold_ids if self._notices.one(_LIFTED, hold_id, self._clock_s())]

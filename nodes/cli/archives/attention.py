@@ -10,6 +10,7 @@ from itertools import islice
 from comity._api.documents.assessment_text import remark_text
 from comity._api.messages import catalogue, render
 from comity._api.messages.formatting import mass, word
+from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.table import TOPICS
 from comity._ledger.audit.attention import Attention, Category, Notice
@@ -97,7 +98,7 @@ def _fact(language: str, remark: Remark) -> str:
     name = word(language, TOPICS[remark.topic].words, remark.value)
     if remark.topic == "movement":
         return name[:1].lower() + name[1:]
-    if remark.topic != "finding":
+    if remark.topic != "finding" or alarm_source(remark.value, remark.seen):
         return remark_text(remark, language)
     if remark.value == "mass" and isinstance(remark.expected, int) and isinstance(remark.seen, int):
         text = _say(language, "weighed", seen=mass(remark.seen, language), expected=mass(remark.expected, language))

@@ -27,6 +27,7 @@ from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
 from comity._nodes.cli.subjects import is_in_final_state
+from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -109,6 +110,8 @@ def find(
         written = {} if out is None else _write_certificates(found, source, out)
         coverage = Coverage(days.from_ms, days.until_ms, cast("ArchiveLookup", source)._reach_ms) if archive else None
         missing = cast("ArchiveLookup", source).name_missing() if archive else {}
+        for line in [] if archive else hold_warnings(cast("Client", source), identifier):
+            click.echo(f"warning: {line}", err=True)
     with coverage.stated(as_json, allow_partial) if coverage else nullcontext():
         if as_json:
             files = {} if out is None else {"written": [str(path) for path in written.values()]}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import getpass
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -57,3 +58,10 @@ def saved_state(config: LaneConfig, *, must_be_intact: bool = False) -> LaneStat
     if must_be_intact and file.was_damaged:
         stop("the lane's state is unknown: restart the lane, and run this command again", EXIT_UNAVAILABLE)
     return state
+
+
+def user_name() -> str:
+    try:
+        return os.environ.get("SUDO_USER") or getpass.getuser()
+    except (KeyError, OSError):  # a container's user may have no name
+        return str(os.getuid())

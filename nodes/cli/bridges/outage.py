@@ -12,10 +12,11 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, using_data
+from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, user_name, using_data
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import open_session
+from comity._nodes.cli.truck_hold_review import NO_REASON, fetch_truck_holds, lift_after_review, reviewed_reason
 from comity._nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
@@ -85,20 +86,28 @@ def stop_truck(truck: str, files: tuple[Path, ...], reason: str) -> None:
 @click.command()
 @_truck
 @click.argument("files", nargs=-1, type=_FILE)
+@click.option("--reason", default="", help="Why a held truck may go. At a terminal, the command asks for it.")
 @gateway_option(required=False)
 @signer_options
 def lift(
-    truck: str, files: tuple[Path, ...], gateway: str | None, participant_id: str | None, key: KeyLocation | None
+    truck: str,
+    files: tuple[Path, ...],
+    gateway: str | None,
+    participant_id: str | None,
+    key: KeyLocation | None,
+    reason: str = "",
 ) -> None:
     """Lift the stop of TRUCK at the lanes in FILES. They then judge it like any other truck.
 
-    If none of them has such a stop, they ignore their side's holds on TRUCK instead. That is for an outage.
+    If none of them has such a stop, they ignore their side's holds on TRUCK instead. That is for an outage. Each lane
+    reports it to its gateways later, and an officer then signs the note for an alarm's hold.
 
     With --gateway instead of FILES, an officer lifts the holds of alarms on that plate, container or MRN alone. That is
-    for a name without a trip, such as a mistyped one.
+    for a name without a trip, such as a mistyped one, whose other holds are lifted too.
 
     Exit status: 0 success, 1 no lane had this stop, 2 usage error, 3 a lane's data folder cannot be written.
     """
+    from comity._api.bridge.lane.core.holds import describe
     from comity._api.bridge.lane.shell.stops import Stops
 
     identifier = _identifier(truck)
@@ -108,34 +117,49 @@ def lift(
     if bool(files) == names_gateway:
         raise click.UsageError("give either the lanes' FILES or --gateway")
     if gateway is not None and names_gateway:
-        _lift_at_gateway(identifier, gateway, participant_id, key)
+        _lift_at_gateway(identifier, gateway, participant_id, key, reason)
         return
     lanes = [*map(local_lane, files)]
-    had_stop = had_hold = False
+    had_stop = False
     for config in lanes:
         with using_data(config):
             if identifier in (stops := Stops(config.data)).reasons():
                 stops.lift(identifier)
                 had_stop = True
                 click.echo(f"lane {config.rules.name}: no longer stops {_as_argument(identifier)}")
+    holds = []
     for config in lanes:
         with using_data(config):
-            holds = {hold_id: hold for hold_id, hold in _holds(config).items() if _is_about(hold, identifier)}
-            for hold_id, hold in holds.items():
-                had_hold = True
-                # A stop often stands in for a hold until the link is back, and must not take that hold with it.
-                if had_stop:
-                    click.echo(f"lane {config.rules.name}: keeps the hold of {hold.by}")
-                else:
-                    Stops(config.data).lift_hold(hold_id)
-                    click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it at the gateway too")
-    if not (had_stop or had_hold):
+            holds += [(config, name, hold) for name, hold in _holds(config).items() if _is_about(hold, identifier)]
+    if holds and not had_stop:
+        lines = (f"lane {config.rules.name}: {identifier} is {describe(name, hold)}" for config, name, hold in holds)
+        reason = f"{reviewed_reason(lines, reason) or NO_REASON} (user {user_name()})"
+    for config, hold_id, hold in holds:
+        # A stop often stands in for a hold until the link is back, and must not take that hold with it.
+        if had_stop:
+            click.echo(f"lane {config.rules.name}: keeps the hold of {hold.by}")
+            continue
+        with using_data(config):
+            Stops(config.data).lift_hold(hold_id, reason)
+        click.echo(f"lane {config.rules.name}: ignores the hold of {hold.by}; lift it at the gateway too")
+    if not (had_stop or holds):
         stop(f"{_as_argument(identifier)} is not stopped; `comity bridge passes` lists the stops", EXIT_FAILED)
 
 
-def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: KeyLocation | None) -> None:
+def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: KeyLocation | None, reason: str) -> None:
     with open_session(gateway, participant_id, key, as_json=False) as session:
-        session.client._order_lane({"order": "release", "truck": name})
+        listed = fetch_truck_holds(session.client, name)
+        trucks = []
+        for truck in listed["trucks"] if listed else ():
+            named = [hold for hold in truck["holds"] if name in hold["names"]]
+            if holds := [hold for hold in named if hold["alarm"] or not truck["movement"]]:
+                trucks.append(truck | {"holds": holds})
+        if trucks:
+            lift_after_review(session, trucks, reason)
+        elif listed:
+            stop(f"no alarm holds {name}; `comity movement holds` lists the holds", EXIT_FAILED)
+        else:
+            session.client._order_lane({"order": "release", "truck": name})
     click.echo(f"no alarm holds {name} any more")
 
 

@@ -16,6 +16,7 @@ from comity._nodes.cli.session import Session, with_session
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, subject_of
 from comity._nodes.cli.text import local_time, table
+from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED
 
 # These would fill the screen, and `--json` has them.
@@ -73,6 +74,8 @@ def show_command(contract: str) -> click.Command:
         if session.as_json or not (sys.stdout.isatty() if as_summary is None else as_summary):
             record = record_of(session, contract, subject) | _verdict(session, contract, subject)
             session.show(record, flattened(record))
+            for line in hold_warnings(session.client, subject) if contract == "escort" else ():
+                click.echo(f"warning: {line}", err=True)
             return
         view = {**_view(session, contract, subject), **_verdict(session, contract, subject)}
         if contract == "declaration":

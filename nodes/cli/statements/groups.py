@@ -35,7 +35,7 @@ def declaration() -> None:
 @click.group(
     cls=OrderedGroup,
     sections={
-        "Questions": (*_QUESTIONS, "requests", "certificate"),
+        "Questions": (*_QUESTIONS, "requests", "holds", "certificate"),
         "Steps, in their order": (
             *("request", "plan", "load", "seal", "start"),
             *("reach-border", "offer", "accept", "arrive", "unload"),
@@ -96,7 +96,7 @@ _add(declaration, "declaration", lists.declarations, *event_commands("declaratio
 _add(
     movement,
     "escort",
-    *(lists.movements, lists.requests, tasks.certificate, tasks.hold, tasks.seize),
+    *(lists.movements, lists.requests, lists.holds, tasks.certificate, tasks.hold, tasks.seize),
     *event_commands("escort"),
     event_command("trip.request"),
     event_command("trip.withdraw", "withdraw-request"),

@@ -8,17 +8,21 @@ from typing import Any
 
 import click
 
-from comity._api.protocol.lanes import CUSTOMS_HOLD, SILENT_AFTER_S
+from comity._api.protocol.lanes import CUSTOMS_HOLD, SILENT_AFTER_S, reason_in
 from comity._contracts.escort.timeline import HELD
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.session import Session
 from comity._nodes.cli.text import printable_line
+from comity._nodes.cli.truck_hold_review import fetch_truck_holds, held_text, lift_after_review, reviewed_reason
 
 _POLL_S = 0.5
 
 
-def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mapping[str, Any]) -> bool:
-    """Do this side's part of a statement that holds or resumes. Return whether that leaves nothing to sign."""
+def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[str, Any]) -> bool:
+    """Do this side's part of a statement that holds or resumes. Return whether that leaves nothing to sign.
+
+    A reason that the officer types in the review is added to `payload`.
+    """
     from comity._api.client.errors import NotFound, Unavailable
 
     is_hold = kind == "escort.incident" and payload.get("code") == CUSTOMS_HOLD
@@ -33,6 +37,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
             _require_answers(mrn, view.get("answer_first", []))
             if (view.get("hold") or {}).get("alarm"):
                 click.echo("warning: the hold of its alarm stays: run this command again to lift that too", err=True)
+            if view.get("hold") and not is_dry_run():
+                _review_resuming(session, mrn, payload)
             return False  # the gateway lifts its hold once the ledger has accepted the statement
         if not is_hold and payload.keys() - {"note", "reason", "reason_code"}:
             raise click.UsageError(
@@ -40,7 +46,10 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
             )
         if is_dry_run():
             return not is_hold and _predict_lifting(session, kind, mrn, view)
-        session.client._set_truck_hold(mrn, held=is_hold)
+        if is_hold:
+            _place(session, mrn, reason_in(payload))
+        else:
+            _lift(session, mrn, reason_in(payload))
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
     except Unavailable:
@@ -59,6 +68,37 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: Mappin
     result = {"subject": mrn, "kind": kind, "statement": None, "index": None, "state": state, "held": is_hold}
     session.show(result | {"lanes": lanes}, [f"{text}; on the ledger it stays {state}"])
     return True
+
+
+def _place(session: Session, mrn: str, reason: str) -> None:
+    from comity._api.client.errors import ProblemError
+
+    try:
+        session.client._set_truck_hold(mrn, held=True, reason=reason)
+    except ProblemError as error:
+        if error.code != "bad_request" or not reason:
+            raise
+        session.client._set_truck_hold(mrn, held=True)  # a gateway before 0.12.0 takes no reason
+
+
+def _lift(session: Session, mrn: str, reason: str) -> None:
+    listed = fetch_truck_holds(session.client)
+    if listed is None:
+        session.client._set_truck_hold(mrn, held=False)
+        return
+    if trucks := [truck for truck in listed["trucks"] if truck["movement"] == mrn]:
+        lift_after_review(session, trucks, reason)
+    if session.client._view("escort", mrn, 0).get("hold"):
+        raise click.ClickException(f"{mrn} has a hold that you have not reviewed: see `comity movement holds`")
+
+
+def _review_resuming(session: Session, mrn: str, payload: dict[str, Any]) -> None:
+    if listed := fetch_truck_holds(session.client, mrn):
+        lines = [*map(held_text, listed["trucks"]), "your reason is signed and cannot be erased: do not name a person"]
+        given = reason_in(payload)
+        reason = reviewed_reason(lines, given)
+        if reason and not given:
+            payload["note"] = reason
 
 
 def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, Any]) -> bool:

@@ -246,6 +246,7 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/routine", "", "PUT", b"{}", "application/json", sided=True)
     yield Question("/v1/lanes/status", "", "PUT", b"{}", "application/json", sided=True)
     yield Question("/v1/lanes/status", sided=True)
+    yield Question("/v1/lanes/holds", sided=True)
     yield Question("/v1/lanes/orders", "", "POST", b"{}", "application/json", sided=True)
     yield Question(f"/v1/lanes/photos/{'0' * 64}", "", "PUT", b"no photo", "image/jpeg", sided=True)
     yield Question(f"/v1/lanes/photos/{LANE_PHOTO}")

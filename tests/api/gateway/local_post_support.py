@@ -44,18 +44,21 @@ class LocalPost:
             assert self.border.take(parse_statement(raw)).name == "ACCEPTED"
         callback(Accepted(*self._entries[raw], is_duplicate))
 
-    def request(self, method, path, who="", media_type="application/json", **body):
+    def request(self, method, path, who="", media_type="application/json", idempotency_key="", **body):
         who = who or self.officer
         now_s = self.border.now_ms // 1000
         token = bearer(key_of(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
-        headers = {"authorization": f"Bearer {token}", "content-type": media_type}
+        headers = {"authorization": f"Bearer {token}", "content-type": media_type, "idempotency-key": idempotency_key}
         return self._portal.call(lambda: self._http.request(method, f"/v1/{path}", headers=headers, **body))
 
     def client(self):
         """Return the SDK's client, whose requests are the officer's."""
 
         def forward(request):
-            answer = self.request(request.method, str(request.url).partition("/v1/")[2], content=request.content)
+            key = request.headers.get("idempotency-key", "")
+            answer = self.request(
+                request.method, str(request.url).partition("/v1/")[2], idempotency_key=key, content=request.content
+            )
             headers = {"content-type": answer.headers["content-type"]}
             return httpx.Response(answer.status_code, headers=headers, stream=httpx.ByteStream(answer.content))
 

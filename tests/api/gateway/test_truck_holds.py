@@ -1,7 +1,6 @@
 """An officer's hold binds this side until this side lifts it, however it was placed."""
 
 from contextlib import closing, suppress
-from types import SimpleNamespace
 from unittest import mock
 
 import click
@@ -115,8 +114,8 @@ def test_a_yard_gets_no_pass_for_a_held_truck(post, monkeypatch, step, gets_pass
 
 
 def command(post, event, mrn, who="", **payload):
-    client = SimpleNamespace(_view=lambda *_: post.ask(f"view/escort/{mrn}", who), _set_truck_hold=post.set_hold)
-    with click.Context(click.Command(event)):
+    with post.client() as client, click.Context(click.Command(event)):
+        client._view = lambda *_: post.ask(f"view/escort/{mrn}", who)
         return settle_without_ledger(mock.Mock(client=client), f"escort.{event}", mrn, payload)
 
 
@@ -284,11 +283,11 @@ def test_an_officer_is_told_which_lanes_lack_a_hold_and_nobody_else_is(post, cap
     def states():
         return [lane["state"] for lane in post.ask(f"view/escort/{mrn}")["hold"]["lanes"]]
 
-    assert (states(), board.hold_observations("g")) == (["waiting", "waiting"], [])
+    assert (states(), board.truck_hold_observations("g")) == (["waiting", "waiting"], [])
     post.border.now_ms += 31_000
     post.report(status_of(mrn) | {"holds": [hold["id"]]})
     assert states() == ["confirmed", "silent"]
-    assert [each.code for each in board.hold_observations("g")] == ["hold_undelivered"]
+    assert [each.code for each in board.truck_hold_observations("g")] == ["hold_undelivered"]
     assert not any(post.ask(f"view/escort/{mrn}", who)["hold"].get("lanes") for who in (STEPPE, post.partner))
     command(post, "incident", mrn, **HOLD)
     assert f"lane 2 ({post.terminal}) has not confirmed" in capsys.readouterr().err

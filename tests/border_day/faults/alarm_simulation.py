@@ -1,7 +1,8 @@
 """Plays a story about an alarm on real lanes with a real gateway. The officer uses the commands and their advice.
 
 The oracle knows which trip has the load, and watches only the barriers. The load must not cross until an officer has
-released it, and an officer must be able to free every truck.
+released it, and an officer must be able to free every truck. After each step, what officers are told
+of holds must be true.
 """
 
 import os
@@ -10,6 +11,7 @@ import tempfile
 from pathlib import Path
 from unittest import mock
 
+from tests.border_day.faults.hold_answers import check_cards, check_hold_answers
 from tests.border_day.faults.simulation import Violation
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import trip
@@ -36,6 +38,38 @@ class AlarmSimulation:
         self._named = ""
         self._is_released = False
         self._is_suspected = False  # whether the lane had cause to give the load's own trip the finding
+        self._trips = []
+        self._checked = None
+        for name in ("wait", "command", "press", "opens"):
+            setattr(site, name, self._checking(getattr(site, name)))
+        if story.repeats_orders:
+            site.gateway.request = self._repeating(site.gateway.request)
+
+    def _checking(self, step):
+        def checked_step(*arguments, **options):
+            result = step(*arguments, **options)
+            check_cards(self._site)
+            holds = self._site.gateway.gateway.lane_board.hold_overview().holds
+            state = (holds, [self._ledger.movement(mrn) for mrn in self._trips])
+            if state != self._checked:
+                check_hold_answers(self._site, self._trips)
+            self._checked = state
+            return result
+
+        return checked_step
+
+    def _repeating(self, request):
+        def repeated(method, path, *arguments, **options):
+            first = request(method, path, *arguments, **options)
+            if path == "lanes/orders" and first.is_success:
+                for lane in self._site.lanes:
+                    self._site.reach_gateway(lane)
+                second = request(method, path, *arguments, **options)
+                if second.json() != first.json():
+                    raise Violation("a repeated order counts as a new one", second.text)
+            return first
+
+        return repeated
 
     @property
     def limit(self):
@@ -84,8 +118,11 @@ class AlarmSimulation:
     def _trip(self, until, vehicle, trailer, containers=()):
         if containers:
             declared = self._ledger.declare(containers=containers)
-            return self._ledger.trip(declared, until, vehicle=vehicle, trailer=trailer, containers=containers)
-        return trip(self._ledger, until, vehicle=vehicle, trailer=trailer)
+            mrn = self._ledger.trip(declared, until, vehicle=vehicle, trailer=trailer, containers=containers)
+        else:
+            mrn = trip(self._ledger, until, vehicle=vehicle, trailer=trailer)
+        self._trips.append(mrn)
+        return mrn
 
     def _plan_load(self, until="sealed"):
         containers = [box(1)] * self.story.has_container

@@ -22,6 +22,7 @@ class AlarmStory:
     tries_at_once: bool = False  # the truck goes to the other lane, which may be before the first is back
     then: str = ""  # `restart`, `four days` or `lane off`
     lane: int = 0  # to which the load comes first in the end
+    repeats_orders: bool = False  # a load balancer sends each order again, after the lane has fetched it
 
     def __str__(self):
         unusual = (field.name for field in fields(self) if getattr(self, field.name) != field.default)
@@ -52,4 +53,5 @@ def around_an_alarm(seed):
         tries_at_once=dice.random() < 0.3,
         then=dice.choice(("", "restart", "four days", "lane off")),
         lane=dice.randrange(2),
+        repeats_orders=dice.random() < 0.3,
     )

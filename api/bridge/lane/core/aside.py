@@ -24,6 +24,7 @@ from comity._api.bridge.alerts import LaneAlert, Reason
 from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.events import LookUp
+from comity._api.bridge.lane.core.holds import present_stop
 from comity._api.bridge.lane.core.identification import (
     has_taken,
     identifiers_of,
@@ -113,8 +114,7 @@ def is_overdue(lane: LaneContext, truck: AsideTruck) -> bool:
 
 def alert(lane: LaneContext, truck: AsideTruck) -> LaneAlert | None:
     visit = truck.visit
-    why = visit.stop.why
-    detail = visit.stop.detail
+    why, detail = present_stop(lane, visit)
     if not truck.has_left and lane.has_lasted(truck.sent_ms, lane.rules.patience_s):
         why = Reason.NOT_LEFT
         detail = ""

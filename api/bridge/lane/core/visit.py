@@ -9,13 +9,12 @@ from typing import Final, Literal, NamedTuple, TypeVar
 from comity._api.bridge.lane.core.plates import Relation, compare, fitting
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
 from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
+from comity._api.protocol.lanes import READING as READING
 
 _T = TypeVar("_T")
-MAX_IDENTIFIERS: Final = 64  # of each kind, in one visit
-# Marks a name as a camera's reading of a plate, which may be partial or wrong. All other names are compared exactly,
-# except that a Chinese plate may be typed without its Chinese characters.
-READING: Final = "read:"
-# `uncertain`: the barrier's answer was lost. `interrupted`: the lane stopped during its command.
+MAX_IDENTIFIERS: Final = (
+    64  # `uncertain`: the barrier's answer was lost. `interrupted`: the lane stopped during its command.
+)
 Outcome = Literal["opened", "uncertain", "interrupted", "diverted"]
 
 

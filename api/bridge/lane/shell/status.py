@@ -14,7 +14,7 @@ from comity._api.bridge.lane.core import alarms, aside
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.director import DirectedTruck
 from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds, Signal
-from comity._api.bridge.lane.core.holds import holds_on, names_to_hold
+from comity._api.bridge.lane.core.holds import holds_on, names_to_hold, present_stop
 from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Alarm, Hold
 from comity._api.bridge.lane.core.visit import has_lasted
@@ -22,7 +22,7 @@ from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.exchange import ClientError, NotFound
 from comity._api.client.http import AsyncClient
-from comity._api.protocol.lanes import MAX_HOLDS, MAX_OTHER_HOLDS, SILENT_AFTER_S
+from comity._api.protocol.lanes import MAX_HOLDS, MAX_LOCAL_LIFTINGS, MAX_OTHER_HOLDS, MAX_REASON_CHARS, SILENT_AFTER_S
 from comity._api.runtime.program_metrics import LANE_OFFLINE
 from comity._ledger.keys.token import KeyUnavailable
 
@@ -35,6 +35,8 @@ _POLL_S: Final = 0.25
 _STOPPED_INTERVAL_S, _INTERVAL_S = 1.0, 3.0
 # A gateway of an earlier release has no such route.
 _UNSUPPORTED_PAUSE_S: Final = 60.0
+# A gateway forgets a lifting after a year, and would then take it for a new one.
+_LIFTING_REPORTED_S: Final = 300 * 86_400
 # The limits of `api.gateway.models.lanes`.
 _TEXT_CHARS, _ENTRIES = 200, 16
 
@@ -42,7 +44,8 @@ _TEXT_CHARS, _ENTRIES = 200, 16
 def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
     visit = truck.visit
     seen = visit.seen
-    why = (visit.stop.why or (Reason.STOPPED if truck.is_held else "")) if truck.instruction else ""
+    why, detail = present_stop(lane, visit)
+    why = (why or (Reason.STOPPED if truck.is_held else "")) if truck.instruction else ""
     photos = visit.photos if why else ()
     seals = sorted(seen.seals.items(), key=lambda each: each[1] == "intact")
     return {
@@ -57,7 +60,7 @@ def _truck_status(lane: LaneContext, truck: DirectedTruck) -> dict[str, Any]:
         "action": truck.instruction and truck.instruction.action,
         "place": truck.aside.sent.place if truck.aside else "",
         "why": why,
-        "detail": visit.stop.detail[:_TEXT_CHARS] if why else "",
+        "detail": detail[:_TEXT_CHARS] if why else "",
         "held": truck.is_held,
         "holds": holds_on(lane, visit, Relation.LIKELY)[:_ENTRIES],
         "hold_names": names_to_hold(visit, truck.movement),
@@ -158,7 +161,18 @@ class StatusReporter:
             "holds": [*lane.state.holds][:MAX_HOLDS],
             "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_HOLDS],
             "other_holds": [_hold_status(name, holds[name]) for name in others[:MAX_OTHER_HOLDS]],
+            "local_liftings": self._local_liftings(),
         }
+
+    def _local_liftings(self) -> list[dict[str, Any]]:
+        lane = self._lane.core.lane
+        holds = lane.state.holds
+        reasons = {name: "" for name in lane.local.lifted if name in holds}
+        if reasons:
+            with suppress(OSError):  # the gateway must learn of the lifting even without its reason
+                reasons = self._lane.stops.lifting_reasons(time.time() - _LIFTING_REPORTED_S)
+        names = [name for name in reasons if name in holds][:MAX_LOCAL_LIFTINGS]
+        return [_hold_status(name, holds[name]) | {"reason": reasons[name][:MAX_REASON_CHARS]} for name in names]
 
     def status(self) -> dict[str, Any]:
         """Return the body of `PUT /v1/lanes/status`."""

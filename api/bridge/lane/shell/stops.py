@@ -37,10 +37,15 @@ class Stops:
         paths = sorted(self.folder.iterdir()) if self.folder.exists() else []
         return {unquote(each.stem): _one_line(each) for each in paths if each.suffix == _SUFFIX}
 
-    def lift_hold(self, hold_id: str) -> None:
+    def lift_hold(self, hold_id: str, reason: str = "") -> None:
         """Free this lane from one of its side's holds, for when the gateway cannot do so."""
         self.folder.mkdir(exist_ok=True)
-        replace_file(self._path(hold_id).with_suffix(_LIFTED), b"", 0o644)
+        replace_file(self._path(hold_id).with_suffix(_LIFTED), reason.encode(errors="replace"), 0o644)
 
     def lifted_holds(self) -> list[str]:
         return [unquote(path.stem) for path in self.folder.glob(f"*{_LIFTED}")]
+
+    def lifting_reasons(self, since_s: float) -> dict[str, str]:
+        """Return the reason of each hold that was lifted here since then, the newest first."""
+        dated = sorted(((path.stat().st_mtime, path) for path in self.folder.glob(f"*{_LIFTED}")), reverse=True)
+        return {unquote(path.stem): _one_line(path) for lifted_s, path in dated if lifted_s >= since_s}

@@ -42,7 +42,8 @@ const FINISHED = ["all", "discharged"];
 /** A filter is a stage, `trouble`, `moving` or, as in the addresses of the earlier console, a state. */
 function isIn(filter, trip) {
   if (filter === "trouble") return Boolean(trip.trouble);
-  if (filter === "moving") return MOVING.includes(trip.state);
+  if (filter === "held" && trip.held) return true;
+  if (filter === "moving") return MOVING.includes(trip.state) && !trip.held;
   return !filter || trip.stage === filter || trip.state === filter;
 }
 

@@ -32,6 +32,7 @@ export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → 
 /** What is wrong with a trip, if its state does not say it. */
 export function troubleText({ trouble, state, adverse, masses_g, obstacles }) {
   if (obstacles) return obstacles.map(obstacleText).join("; ");
+  if (trouble === "reported" && adverse?.alarm === "open") return t("alarm.name");
   if (!trouble || trouble === state)
     return placesText(masses_g) || (adverse && adverse.value !== state ? adverseText(adverse) : "");
   const key = [`incident.${trouble}`, `finding.${trouble}`, `trouble.${trouble}`].find(hasWord);

@@ -6,7 +6,7 @@ import { submit } from "../../core/outbox.js";
 import { html, Progress, Review, StatementSummary } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
-import { findingText } from "../movement/describe.js";
+import { findingText, verdictText } from "../movement/describe.js";
 import { poll } from "./live.js";
 
 /** Return the open findings of an alarm, none if an officer has confirmed it already, or nothing while it has none. */
@@ -34,7 +34,12 @@ export async function releaseStatements(alarm, { trips, finding, stands_in_for }
       reason,
     };
     if (open.length)
-      statements.push({ ...about, kind: "escort.answer", payload, spelled: { findings: open.map(findingText) } });
+      statements.push({
+        ...about,
+        kind: "escort.answer",
+        payload,
+        spelled: { findings: open.map(findingText), verdict: verdictText(open[0], "misread") },
+      });
     if (stands_in_for.length)
       statements.push({ ...about, kind: "escort.read", payload: { lane: alarm.lane.terminal, stands_in_for } });
   }

@@ -1,22 +1,20 @@
 // The form with which an officer closes a lane's alarm. The gateway works out what belongs to the truck that they name.
 
-import { GatewayError } from "../../core/gateway.js";
+import { useData } from "../../core/data.js";
+import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { Observable, useObservable } from "../../core/observable.js";
 import { ActionButton, Button, Dialog, ErrorNotice, Facts, html, Notice, useAction } from "../../ui/index.js";
-import { vehicleName } from "../../ui/map.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
 import { Release, releaseStatements } from "./alarm-release.js";
+import { MAX_REASON_CHARS, nameText } from "./hold-text.js";
 import { postOrder, resultOf } from "./live.js";
 
-// As in api/protocol/lanes.py.
-const MAX_REASON_CHARS = 300;
 const UNKNOWN_TRUCK = ["not_found", "bad_identifier"];
 
 // A closed alarm leaves its list, and the dialog must outlast that.
 const closing = new Observable(/** @type {any} */ (null));
 
-const nameText = (name) => (name.includes("/") ? vehicleName(name) : name);
 const tripText = ({ vehicle, trailer, mrn }) => [vehicle, trailer, mrn].filter(Boolean).map(nameText).join(" · ");
 
 function Preview({ truck, harmless }) {
@@ -67,16 +65,16 @@ function Confirmation({ choice, onClose }) {
   };
   const reasonField = html`
     <label class="field">
-      ${t("alarm.reason")}
-      <input type="text" name="alarm-reason" autocomplete="off" autofocus required pattern=".*\\S.*"
+      ${t(choice.harmless ? "alarm.reason" : "alarm.hold_reason")}
+      <input type="text" name="alarm-reason" autocomplete="off" autofocus required=${choice.harmless} pattern=".*\\S.*"
         maxlength=${MAX_REASON_CHARS} value=${reason} onInput=${({ target }) => setReason(target.value)} />
-      <span class="muted small">${t("form.lasting")}</span>
+      <span class="muted small">${t(choice.harmless ? "form.lasting" : "holds.reason.hint")}</span>
     </label>
   `;
   return html`
     <form class="stack" onSubmit=${submit}>
       <${Preview} ...${choice} />
-      ${choice.harmless && reasonField}
+      ${choice.truck && reasonField}
       <p class="muted">${t("alarm.reopens")}</p>
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
@@ -100,13 +98,23 @@ export function AlarmDialog() {
   `;
 }
 
-/** The officer types the truck, because the one that the lane has chosen is what is in doubt. */
-export function AlarmForm({ lane, since_ms }) {
+/** The trips that the lane suspects, and the plate that the portal has read if it is none of theirs. */
+function useSuspects(movements, plates) {
+  const load = () => Promise.all(movements.map(async (mrn) => (await get(`v1/movements/${mrn}`)).record.vehicle));
+  const { data: vehicles = movements } = useData(movements.length ? `vehicles of ${movements}` : null, { load });
+  return [...new Set([...vehicles, ...plates])];
+}
+
+/** The lane's choice is what is in doubt. So its only suspect can be held at once, but must be chosen to be released. */
+export function AlarmForm({ lane, since_ms, movements, plates }) {
   const [typed, setTyped] = useState("");
+  const suspects = useSuspects(movements, plates);
   const alarm = { lane, visit: since_ms, movement: "" };
-  const name = typed.trim();
+  const suspect = (name) =>
+    html`<${Button} small data-suspect aria-pressed=${typed === name} onClick=${() => setTyped(name)}>${nameText(name)}<//>`;
   const review = async (harmless) => {
-    if (!name) return harmless ? t("alarm.unknown_truck") : closing.set({ alarm });
+    const name = typed.trim() || (!harmless && suspects.length === 1 && suspects[0]);
+    if (!name) return t(suspects.length ? "alarm.choose" : "alarm.unknown_truck");
     try {
       const { truck } = await postOrder(alarm, "close_alarm", { truck: name, harmless, dry_run: true });
       closing.set({ alarm, truck, harmless });
@@ -117,13 +125,15 @@ export function AlarmForm({ lane, since_ms }) {
   };
   return html`
     <span>${t("gate.why.open_alarm")} ${t("alarm.doubt")}</span>
+    ${suspects.length > 0 && html`<div class="alarm-actions"><strong>${t("alarm.suspects")}</strong>${suspects.map(suspect)}</div>`}
     <label class="small">
       ${t("alarm.truck")}
       <input type="text" name="alarm-truck" autocomplete="off" value=${typed} onInput=${({ target }) => setTyped(target.value)} />
     </label>
     <div class="alarm-actions">
-      <${ActionButton} small data-review-alarm action=${() => review(false)}>${t(name ? "alarm.hold" : "alarm.without_truck")}…<//>
-      <${ActionButton} small data-harmless-alarm action=${() => review(true)}>${t("alarm.harmless")}…<//>
+      <${ActionButton} variant="danger" data-review-alarm action=${() => review(false)}>${t("task.hold")}…<//>
+      <${ActionButton} data-harmless-alarm action=${() => review(true)}>${t("alarm.harmless")}…<//>
+      <${Button} data-no-truck onClick=${() => closing.set({ alarm })}>${t("alarm.without_truck")}…<//>
     </div>
   `;
 }

@@ -20,12 +20,13 @@ import { vehicleName } from "../../ui/map.js";
 import { useLayoutEffect, useState } from "../../vendor/hooks.js";
 import { useFleet } from "../fleet/trips.js";
 import { editDistance } from "../movement/characters.js";
-import { capitalised, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
+import { capitalised, holdText, MASS_KINDS, movementHeadline, openFindings } from "../movement/describe.js";
 import { HoldDelivery, holdingStep, liftingStep } from "../movement/hold.js";
 import { likelyMisreadings } from "../movement/tasks.js";
 import { detailText } from "../queue/gates.js";
 import { Decision } from "../records/decision.js";
 import { actionsOf, fetchView, viewPath } from "../records/profiles.js";
+import { askToLift, askWhyHeld } from "./hold-dialog.js";
 import { instructionText, isStillWaiting, plateOf, sendOrder, stopwatch, visitKey } from "./live.js";
 import { Readings } from "./readings.js";
 
@@ -89,6 +90,8 @@ function causeText({ why, detail }, view) {
   const headline =
     view && ["finding", "no_movement", "other_state", "bad_pass", "no_pass"].includes(why) && movementHeadline(view);
   if (headline || !why) return headline || "";
+  // The lane words a gateway's hold in English, and does not know its reason.
+  if (why === "stopped" && view?.hold) return holdText(view.hold);
   return why === "finding"
     ? capitalised(detailText(detail))
     : `${word("gate.why", why)} ${WITHOUT_DETAIL.includes(why) ? "" : detailText(detail)}`;
@@ -108,12 +111,18 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
   const { run, busy, error, result } = useAction(async (order, label) => {
     const lifting = order === "release" && view && liftingStep(view);
     if (lifting) return onSign({ truck, mrn, ...lifting });
+    const report = (outcome) => {
+      const text = `${label}: ${t(`order.result.${outcome}`)}`;
+      onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
+      return text;
+    };
+    const send = async (choices) => report(await sendOrder(truck, order, choices));
+    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, tellLane: send });
     const outcome = await sendOrder(truck, order);
     const holding = order === "hold" && view && holdingStep(view);
     if (holding) onSign({ truck, mrn, ...holding });
-    const text = `${label}: ${t(`order.result.${outcome}`)}`;
-    onResult(outcome === "done" ? "" : `${plateOf(truck)} · ${text}`);
-    return text;
+    else if (order === "hold" && outcome === "done") askWhyHeld((reason) => send({ reason }));
+    return report(outcome);
   });
   const step = stepFor(truck, view);
   const isBlocking = truck.in_lane && Boolean(truck.why);

@@ -11,9 +11,11 @@ import { Button, Card, classes, Empty, ErrorNotice, html, Icon, Loaded, Notice, 
 import { PostPicker } from "../../ui/post.js";
 import { useStillRows } from "../../ui/still.js";
 import { useEffect, useRef, useState } from "../../vendor/hooks.js";
-import { Gates, gateTitle, isAlarm, laneOf } from "../queue/gates.js";
+import { Alarms, gateTitle, isAlarm, laneOf } from "../queue/gates.js";
 import { AlarmDialog } from "./alarm.js";
 import { Case, Cause, SigningDialog } from "./case.js";
+import { HoldDialog } from "./hold-dialog.js";
+import { Holds, LiftedHolds } from "./holds.js";
 import { instructionText, laneKey, plateOf, stopwatch, useLanes, visitKey } from "./live.js";
 
 const ALARM_POLL_MS = 2_000;
@@ -98,7 +100,9 @@ function Aside({ trucks, isComplete, onOpen }) {
 /** The queue chimes for a finding. It hears of the other causes only after the lane's patience. */
 function useChime(trucks) {
   const known = useRef(/** @type {string[] | null} */ (null));
-  const keys = trucks.filter(({ why }) => !["", "finding", "stopped", "sent_out"].includes(why)).map(visitKey);
+  const keys = trucks
+    .filter(({ why }) => !["", "finding", "stopped", "sent_out", "hold_lifted"].includes(why))
+    .map(visitKey);
   useEffect(() => {
     if (sound.value === "on" && keys.some((each) => known.current?.includes(each) === false)) playChime(true);
     known.current = keys;
@@ -152,14 +156,16 @@ function Lanes({ caller }) {
   return html`
     <${Page} title=${t("lanes.title")} actions=${html`<${PostPicker} />`}>
       ${!result.error && html`<${ErrorNotice} error=${error} />`}
-      ${alarms.length > 0 && html`<${Gates} gates=${alarms} title=${t("alarm.open")} />`}
+      <${Alarms} gates=${alarms} />
       <${Loaded} result=${result}>${(lanes) => html`<${Board} lanes=${lanes} alarms=${alarms} caller=${caller} />`}<//>
+      <${Holds} isAlwaysShown />
       <${AlarmDialog} />
+      <${HoldDialog} />
     <//>
   `;
 }
 
-export const screens = { lanes: Lanes };
+export const screens = { lanes: Lanes, "lifted-holds": LiftedHolds };
 
 export const navigation = [
   {
@@ -168,6 +174,7 @@ export const navigation = [
     icon: "scan-line",
     group: "work",
     order: 105,
+    also: ["lifted-holds"],
     shown: (caller) => caller.isOfficer,
     isRestricted: true,
   },

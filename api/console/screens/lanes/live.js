@@ -68,14 +68,17 @@ export async function poll(ask) {
   }
 }
 
+export const giveOrder = (json) =>
+  get("v1/lanes/orders", { method: "POST", json, idempotencyKey: crypto.randomUUID() });
+
 /** Give the gateway an order about the visit or the alarm that was shown, and return its receipt. */
 export function postOrder({ lane, visit, movement }, order, choices = {}) {
-  const json = { terminal: lane.terminal, lane: lane.lane, visit, movement, order, ...choices };
-  return get("v1/lanes/orders", { method: "POST", json });
+  return giveOrder({ terminal: lane.terminal, lane: lane.lane, visit, movement, order, ...choices });
 }
 
 export const resultOf = async (lane, id) =>
   (await poll(async () => (await fetchLane(lane))?.results[id])) ?? "unconfirmed";
 
 /** Send an order, and return the lane's result. */
-export const sendOrder = async (truck, order) => resultOf(truck.lane, (await postOrder(truck, order)).id);
+export const sendOrder = async (truck, order, choices = {}) =>
+  resultOf(truck.lane, (await postOrder(truck, order, choices)).id);

@@ -1,11 +1,12 @@
 // Says in the user's language what has happened to a movement.
 
+import { alarmSource, alarmState } from "../../../verify/alarms.js";
 import { TOPICS } from "../../../verify/tables.js";
 import { hex } from "../../core/bytes.js";
 import { dateTime, distance, mass, time } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
 import { documentNumber, participantName } from "../../core/names.js";
-import { ledgerText, readReason } from "../../core/reasons.js";
+import { ledgerText, readReason, reasonText } from "../../core/reasons.js";
 import { authorityName, eventName, postName } from "../../core/terms.js";
 import { vehicleName } from "../../ui/map.js";
 import { areKinds, kindTitle } from "../certificates/kinds.js";
@@ -13,8 +14,6 @@ import { areKinds, kindTitle } from "../certificates/kinds.js";
 /** @import { Finding, Movement } from "../../records.js" */
 
 const EARTH_RADIUS_M = 6_371_000;
-// How api/bridge/lane/core/reports.py words an alarm, with the name of the system that has raised it.
-const LANE_ALARM = /^alarm of (.{1,40})$/;
 const DRIVING = ["started", "handed_over", "sent_back"];
 const DENIABLE_STEPS = ["truck_at_border", "gate_at_border", "offered", "arrived"];
 export const MASS_KINDS = ["mass", "excess", "tare", "unweighed", "undeclared"];
@@ -27,6 +26,18 @@ export const ORDINARY_PLACES = ["planned", "loaded", "under_way", "crossed"];
 
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const openFindings = (/** @type {Movement} */ record) => record.finding_details.filter(({ open }) => open);
+
+export const isAlarmFinding = ({ kind, seen }) => Boolean(alarmSource(kind, seen));
+
+/** An answer to a finding. That to an alarm does not say whether it was false, harmless or another truck's. */
+export const verdictText = (finding, verdict = finding.verdict) =>
+  isAlarmFinding(finding) ? t(`alarm.state.${alarmState(verdict)}`) : word("verdict", verdict);
+
+/** Why this side holds a truck. Only its officers are told more than that it does. */
+export function holdText({ alarm, reasons = [] }) {
+  const name = alarm ? t("holds.after_alarm") : word("incident", "customs_hold");
+  return reasons.length ? pair(name, reasons.map(reasonText).join("; ")) : name;
+}
 
 const roundedToKg = (grams) => Math.round(grams / 1000) * 1000 || grams;
 
@@ -45,7 +56,7 @@ export function findingValue({ kind }, value) {
 
 /** What a finding compares, with units. The text of undeclared goods already has their mass and code. */
 export function findingFigures(finding) {
-  if (finding.kind === "undeclared") return "";
+  if (finding.kind === "undeclared" || isAlarmFinding(finding)) return "";
   const [expected, seen] = [finding.expected, finding.seen].map((value) => findingValue(finding, value));
   return expected ? t("timeline.compared", { expected, seen: seen || "—" }) : seen;
 }
@@ -58,8 +69,11 @@ export function placesText(masses_g) {
 }
 
 /** An adverse fact of a movement's summary. */
-export const adverseText = ({ topic, value }) =>
-  pair(word(topic === "goods" ? "field" : "remark", topic), word(TOPICS[topic]?.words, value));
+export function adverseText({ topic, value, seen = null, answer = "", alarm: stated = "" }) {
+  const alarm = alarmSource(value, seen) ? alarmState(answer) : stated;
+  const what = alarm ? t(`alarm.state.${alarm}`) : word(TOPICS[topic]?.words, value);
+  return pair(word(topic === "goods" ? "field" : "remark", topic), what);
+}
 
 /** In the review of a decision on a declaration or a document: the trucks that it would stop. */
 export const stoppedTrucks = ({ stopped = /** @type {any[]} */ ([]), more_trucks = false }) => ({
@@ -79,8 +93,7 @@ export function findingText({ kind, subject, expected = null, seen = null }) {
       mass: mass(roundedToKg(Math.abs(seen - expected))),
     });
   }
-  const alarm = kind === "reported" && String(seen).match(LANE_ALARM);
-  if (alarm) return pair(t("alarm.name"), alarm[1]);
+  if (alarmSource(kind, seen)) return pair(t("alarm.name"), alarmSource(kind, seen));
   const name = capitalised(word("finding", kind));
   if (kind === "undeclared" && expected)
     return pair(name, t("timeline.found_goods", { expected: mass(Number(expected)), seen }));
@@ -184,9 +197,15 @@ function refusalText({ state, steps = /** @type {any[]} */ ([]), destination, re
   return why ? pair(what, why) : what;
 }
 
-/** What needs attention, in one line. A participant's own words never appear in it: the other side cannot read them. */
+/** What needs attention, in one line. It has no words of the other side's people, which the user cannot read. */
 export function movementHeadline(
-  { record, tasks, obstacles = /** @type {any[]} */ ([]), history = /** @type {any[]} */ ([]) },
+  {
+    record,
+    tasks,
+    hold = /** @type {any} */ (null),
+    obstacles = /** @type {any[]} */ ([]),
+    history = /** @type {any[]} */ ([]),
+  },
   said = [""],
 ) {
   const alerts = tasks.filter(({ event }) => event === "acknowledge").map(() => t("movement.document_alert"));
@@ -199,7 +218,9 @@ export function movementHeadline(
       ),
     ),
   ];
-  if (parts.length) return parts.filter((part) => !said.includes(part)).join("; ");
+  const stopped = word("incident", "customs_hold");
+  const explained = hold ? [holdText(hold), ...parts.filter((part) => part !== stopped)] : parts;
+  if (explained.length) return explained.filter((part) => !said.includes(part)).join("; ");
   const reason = record.reason_code ?? record.reason ?? "";
   return ORDINARY_STATES.includes(record.state) ? ledgerText(reason) : readReason(reason).translated;
 }

@@ -2,7 +2,7 @@
 
 import { mass } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
-import { capitalised, findingFigures, findingText, ORDINARY_PLACES } from "./describe.js";
+import { capitalised, findingFigures, findingText, ORDINARY_PLACES, verdictText } from "./describe.js";
 
 /** @import { Movement } from "../../records.js" */
 
@@ -43,7 +43,7 @@ export const changedFindings = (/** @type {Movement} */ before, /** @type {Movem
   );
 
 function findingChange(finding) {
-  if (!finding.open) return pair(findingText(finding), capitalised(word("verdict", finding.verdict)));
+  if (!finding.open) return pair(findingText(finding), capitalised(verdictText(finding)));
   return typeof finding.seen === "number"
     ? `${findingText(finding)} (${findingFigures(finding)})`
     : findingText(finding);

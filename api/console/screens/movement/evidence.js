@@ -39,6 +39,7 @@ import {
   spelledTerms,
   stoppedBy,
   termsOf,
+  verdictText,
 } from "./describe.js";
 
 /** @import { Movement } from "../../records.js" */
@@ -101,7 +102,7 @@ function Answer({ finding }) {
   if (finding.open)
     return html`<${Badge} tone="danger">${t("turn.other", { name: authorityName(finding.authority) })}<//>`;
   return html`
-    <${EntryLink} id=${finding.answer_statement}><${Badge}>${capitalised(word("verdict", finding.verdict))}<//><//>
+    <${EntryLink} id=${finding.answer_statement}><${Badge}>${capitalised(verdictText(finding))}<//><//>
     ${finding.answered_by === "rule" && html`<div class="small">${capitalised(t("verdict.by_rule"))}</div>`}
     ${finding.awaits_second_source && html`<div><${Badge} tone="warning">${t("finding.awaits_second")}<//></div>`}
     <div class="small"><${Reason} text=${finding.reason} code=${finding.reason_code} /></div>

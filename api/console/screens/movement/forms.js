@@ -22,7 +22,7 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { SchemaField } from "../records/schema-fields.js";
-import { findingFigures, findingText, openFindings } from "./describe.js";
+import { findingFigures, findingText, isAlarmFinding, openFindings, verdictText } from "./describe.js";
 import { holdAtOnce } from "./hold.js";
 import { RULING, Verdict } from "./ruling.js";
 import { Agreement, agreementText, awaitingSecond } from "./second-answers.js";
@@ -124,7 +124,7 @@ function FindingsToAnswer(context) {
   const options = answerable(context).map((each) => ({
     value: each.number,
     label: findingText(each),
-    hint: [findingFigures(each), each.verdict && pair(t("finding.first_answer"), word("verdict", each.verdict))]
+    hint: [findingFigures(each), each.verdict && pair(t("finding.first_answer"), verdictText(each))]
       .filter(Boolean)
       .join(". "),
   }));
@@ -135,9 +135,11 @@ function FindingsToAnswer(context) {
 function AnswerVerdict(context) {
   const [first] = answerable(context);
   if (first?.awaits_second_source) return html`<${Agreement} form=${context.form} name="verdict" finding=${first} />`;
-  const isOfMass = answerable(context).some(({ kind }) => ["mass", "tare"].includes(kind));
+  const chosen = answerable(context).filter(({ number }) => context.form.get("findings")?.includes(number));
+  const isOfAlarm = chosen.length > 0 && chosen.every(isAlarmFinding);
+  const isOfMass = !isOfAlarm && answerable(context).some(({ kind }) => ["mass", "tare"].includes(kind));
   const verdicts = context.schema.properties.verdict.enum.filter((each) => isOfMass || each !== "vehicle");
-  return html`<${Verdict} form=${context.form} verdicts=${verdicts} />`;
+  return html`<${Verdict} form=${context.form} verdicts=${verdicts} isOfAlarm=${isOfAlarm} />`;
 }
 
 function DisputeDecision({ form, record, caller }) {
@@ -249,6 +251,7 @@ export const FORMS = {
   take_back: reading(),
   read: { ...reading({}, { found: {} }), omit: ["not_weighed", "fix"] },
   resume: {
+    needsReason: ({ view }) => Boolean(view.hold),
     complete: async (payload, { view }) => {
       if (view.answer_first?.length) throw new FormError(t("hold.answer_first"));
       return payload;
@@ -279,9 +282,10 @@ export const FORMS = {
     fields: { findings: FindingsToAnswer, verdict: AnswerVerdict, reason: {} },
     review: ({ findings, verdict }, { record }) => {
       const named = findings.map((number) => record.finding_details.find((finding) => finding.number === number));
+      const firstAnswer = named.every(isAlarmFinding) ? verdictText(named[0], verdict) : undefined;
       return {
         findings: named.map((finding) => findingText(finding)),
-        verdict: named[0].open ? undefined : agreementText(named[0], verdict),
+        verdict: named[0].open ? firstAnswer : agreementText(named[0], verdict),
       };
     },
   },

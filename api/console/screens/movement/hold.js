@@ -5,20 +5,24 @@ import { dateTime } from "../../core/format.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
+import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
-import { ActionButton, Button, html, Notice } from "../../ui/index.js";
+import { Button, html, Notice } from "../../ui/index.js";
+import { askToLift, askWhyHeld } from "../lanes/hold-dialog.js";
+import { MAX_REASON_CHARS } from "../lanes/hold-text.js";
 import { instructionText, SILENT_AFTER_MS } from "../lanes/live.js";
 import { shortFormLinks } from "../records/profiles.js";
 
 const INSTRUCTIONS_POLL_MS = 2_000;
 
-const setHold = (mrn, held) => get(`v1/movements/${mrn}/hold`, { method: "PUT", json: { held } });
+const placeHold = (mrn, reason) => get(`v1/movements/${mrn}/hold`, { method: "PUT", json: { held: true, reason } });
 
 /** The statement may have to wait for the other side. If this fails, the gateway places the hold when it is accepted. */
 export async function holdAtOnce({ subject, payload }) {
   if (payload.code !== "customs_hold") return;
-  await setHold(subject, true).catch((error) => {
+  const reason = [payload.reason_code, payload.note].filter(Boolean).join(": ");
+  await placeHold(subject, [...reason].slice(0, MAX_REASON_CHARS).join("")).catch((error) => {
     if (!(error instanceof GatewayError)) throw error;
   });
 }
@@ -45,8 +49,9 @@ export function HoldButton({ view }) {
   if (view.isPartial || (!isHeld && view.record.phase === "closed")) return null;
   const step = isHeld ? liftingStep(view) : holdingStep(view);
   const label = t(isHeld ? "order.release" : "task.hold");
-  if (!step)
-    return html`<${ActionButton} key=${label} id="hold" action=${() => setHold(view.subject, !isHeld)}>${label}<//>`;
+  const ask = () =>
+    isHeld ? askToLift({ movement: view.subject }) : askWhyHeld((reason) => placeHold(view.subject, reason));
+  if (!step) return html`<${Button} id="hold" onClick=${ask}>${label}<//>`;
   const address = href("sign", step.kind, view.subject, ...(isHeld ? [] : ["hold"]));
   return html`<${Button} id="hold" href=${address}>${step.label}<//>`;
 }
@@ -77,8 +82,10 @@ export function HoldDelivery({ view }) {
 
 export function HoldNotice({ view }) {
   if (!view.hold) return null;
-  const { by, since_ms, alarm } = view.hold;
-  const origin = [by && participantName(by), dateTime(since_ms)].filter(Boolean).join(" · ");
+  const { by, since_ms, alarm, reasons = [] } = view.hold;
+  const origin = [by && participantName(by), dateTime(since_ms), ...reasons.map(reasonText)]
+    .filter(Boolean)
+    .join(" · ");
   return html`<div id="held"><${Notice} tone="danger" title=${origin}>${alarm && `${t("hold.alarm")} `}${t("hold.about")}<${HoldDelivery} view=${view} /><//></div>`;
 }
 

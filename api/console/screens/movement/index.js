@@ -27,6 +27,7 @@ import { DangerNotice, Documents, declarationPath, GoodsTable, useContent } from
 import { TruckImports } from "../clearance/trucks.js";
 import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
+import { HoldDialog } from "../lanes/hold-dialog.js";
 import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
@@ -190,7 +191,7 @@ function Warning({ view: { record } }) {
 const Outcome = ({ view: { record } }) => isFinished(record) && html`<${Papers} record=${record} />`;
 
 const Actions = ({ view, view: { record, obstacles }, caller }) => html`
-  ${caller.isOfficer && html`<${HoldButton} view=${view} />`}
+  ${caller.isOfficer && html`<${HoldButton} view=${view} /><${HoldDialog} />`}
   ${mayPass({ state: record.state, obstacles }) && html`<${Button} icon="qr-code" href=${href("pass", record.mrn)}>${t("paper.pass")}<//>`}
   <${Button} icon="printer" onClick=${() => print()}>${t("paper.this_page")}<//>
 `;

@@ -162,11 +162,12 @@ function withoutImpliedSides(payload, context) {
 }
 
 /** The verdict on findings, which an answer and a ruling both give. */
-export function Verdict({ form, optional = false, verdicts = ["confirmed", "misread"] }) {
+export function Verdict({ form, optional = false, verdicts = ["confirmed", "misread"], isOfAlarm = false }) {
+  const label = (value) => (value === "vehicle" ? "value.verdict.vehicle" : `value.${value}`);
   const options = verdicts.map((value) => ({
     value,
-    label: t(value === "vehicle" ? "value.verdict.vehicle" : `value.${value}`),
-    hint: t(`verdict.${value}.about`),
+    label: t(isOfAlarm ? `alarm.${value}` : label(value)),
+    hint: t(`${isOfAlarm ? "alarm" : "verdict"}.${value}.about`),
   }));
   return html`<${RadioField} form=${form} name="verdict" label=${t("field.verdict")} options=${options} optional=${optional} hint=${optional && t("ruling.verdict.hint")} />`;
 }

@@ -2,7 +2,7 @@
 
 import { useData } from "../../core/data.js";
 import { getAll } from "../../core/gateway.js";
-import { pair, t, word } from "../../core/i18n.js";
+import { pair, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { submit } from "../../core/outbox.js";
 import { usePost } from "../../core/post.js";
@@ -28,7 +28,7 @@ import {
 import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { fetchView } from "../records/profiles.js";
-import { findingText } from "./describe.js";
+import { findingText, isAlarmFinding, verdictText } from "./describe.js";
 import { Findings, Sides } from "./evidence.js";
 
 const MAX_TRUCKS = 20;
@@ -39,19 +39,23 @@ export const awaitingSecond = (record, caller) =>
 
 /** A second verdict in words, for a review. */
 export const agreementText = (finding, verdict) =>
-  `${t(verdict === finding.verdict ? "second.agree" : "second.disagree")} (${word("verdict", verdict)})`;
+  `${t(verdict === finding.verdict ? "second.agree" : "second.disagree")} (${verdictText(finding, verdict)})`;
 
 /** Its value is the verdict to sign. "Confirmed" alone would read as agreement, and often means the opposite. */
 export function Agreement({ finding, ...props }) {
   const options = [
-    { value: finding.verdict, label: t("second.agree"), hint: t(`verdict.${finding.verdict}.about`) },
+    {
+      value: finding.verdict,
+      label: t("second.agree"),
+      hint: t(`${isAlarmFinding(finding) ? "alarm" : "verdict"}.${finding.verdict}.about`),
+    },
     {
       value: finding.verdict === "confirmed" ? "misread" : "confirmed",
       label: t("second.disagree"),
       hint: t("second.reopens"),
     },
   ];
-  const hint = `${findingText(finding)}. ${pair(participantName(finding.answered_by), word("verdict", finding.verdict))}`;
+  const hint = `${findingText(finding)}. ${pair(participantName(finding.answered_by), verdictText(finding))}`;
   return html`<${RadioField} ...${props} label=${t("second.question")} hint=${hint} options=${options} />`;
 }
 

@@ -61,6 +61,7 @@ export const SHORT_FORMS = {
     applies: ({ properties }, { flags }) => properties.code.enum.includes("customs_hold") && !flags.includes("held"),
     fixed: () => ({ code: "customs_hold" }),
     onSign: holdAtOnce,
+    needsReason: () => true,
     fields: { reason: {}, note: {} },
   },
   seize: {

@@ -58,14 +58,38 @@ function Gate({ gate }) {
         ${readings("gate.there", there)}
         <span class="small muted">${place.filter(Boolean).join(" · ")}</span>
         ${movement && html`<${RecordLink} contract="escort" subject=${movement} />`}
-        ${isAlarm(gate) && html`<${AlarmForm} lane=${{ terminal, lane }} since_ms=${since_ms} />`}
       </div>
     </li>
   `;
 }
 
-export const Gates = ({ gates, title = t("queue.gates") }) => html`
-  <${Card} id="gates" flush title=${title} count=${gates.length}>
+export const Gates = ({ gates }) => html`
+  <${Card} id="gates" flush title=${t("queue.gates")} count=${gates.length}>
     <ul class="queue-list">${gates.map((gate) => html`<${Gate} key=${laneKey(gate)} gate=${gate} />`)}</ul>
   <//>
 `;
+
+function Alarm({ gate }) {
+  const lane = laneOf(gate);
+  // As `alert_of` in api/bridge/lane/core/alarms.py words it: the system, and then any further suspects.
+  const [source, ...others] = gate.detail.split(", ");
+  const plates = gate.there.map((reading) => reading.replace(/^vehicle /, ""));
+  const movements = [gate.movement, ...others].filter((each) => /^[0-9A-Z]{18}$/.test(each));
+  return html`
+    <section class="alarm-banner">
+      <div class="alarm-head" role="alert">
+        <${Icon} name="triangle-alert" />
+        <h2>${pair(t("alarm.name"), t("gate.lane", { lane: lane.lane }))}</h2>
+        <span>${[source, lane.terminal, age(gate.since_ms)].join(" · ")}</span>
+      </div>
+      <div class="alarm-body">
+        <strong>${gateTitle(gate)}</strong>
+        <${AlarmForm} lane=${lane} since_ms=${gate.since_ms} movements=${movements} plates=${plates} />
+      </div>
+    </section>
+  `;
+}
+
+export const Alarms = ({ gates }) =>
+  gates.length > 0 &&
+  html`<div id="alarms" class="stack" role="group" aria-label=${t("alarm.open")}>${gates.map((gate) => html`<${Alarm} key=${laneKey(gate)} gate=${gate} />`)}</div>`;

@@ -2,7 +2,7 @@
 //
 // ## Officer
 //
-// The work queue lists stopped trucks first, then trusted traders, then the oldest work. A truck that is driving, or that
+// The work queue lists alarms, stopped trucks, trusted traders, then the oldest work. A truck that is driving, or that
 // a machine is dealing with, is not in the queue: find it by its plate.
 //
 // - If the gateway or the other side is down, keep the tab open. The first 60 items still open, and what you sign is
@@ -54,12 +54,14 @@ import { kindTitle } from "../certificates/kinds.js";
 import { wayOf } from "../fleet/trips.js";
 import { CitationQueue } from "../journeys/queue.js";
 import { AlarmDialog } from "../lanes/alarm.js";
+import { HoldDialog } from "../lanes/hold-dialog.js";
+import { Holds } from "../lanes/holds.js";
 import { movementHeadline, whereabouts } from "../movement/describe.js";
 import { awaitingSecond, SecondAnswers } from "../movement/second-answers.js";
 import { useIsSigned } from "../records/parts.js";
 import { actionHref, actionsOf, contractName, offerName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
-import { Gates } from "./gates.js";
+import { Alarms, Gates, isAlarm } from "./gates.js";
 import { rememberPlace } from "./place.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
 
@@ -204,7 +206,8 @@ function useWatched(items, caller) {
   return { soon, theirs };
 }
 
-function Queue({ data: { items, counts, gates, gatesError, erasures, citations }, contract, caller }) {
+function Queue({ data: { items, counts, gates: alerts, gatesError, erasures, citations }, contract, caller }) {
+  const gates = alerts.filter((alert) => !isAlarm(alert));
   const { soon, theirs } = useWatched(items, caller);
   const tab = (name, count) => ({
     label: name ? contractName(name) : t("filter.all"),
@@ -230,6 +233,7 @@ function Queue({ data: { items, counts, gates, gatesError, erasures, citations }
   const secondAnswers = items.flatMap(({ record }) => awaitingSecond(record, caller)).length;
   const hasSide = gatesError || [gates, soon, theirs, erasures].some(({ length }) => length > 0);
   return html`
+    <${Alarms} gates=${alerts.filter(isAlarm)} />
     <${CitationQueue} citations=${citations} />
     ${secondAnswers > 1 && html`<div><${Button} id="second-answers" href=${href("answers")}>${t("second.title")} (${secondAnswers})<//></div>`}
     <${Tabs} label=${t("queue.title")} tabs=${tabs} />
@@ -249,7 +253,9 @@ function QueueScreen({ params: [contract = ""], caller }) {
   return html`
     <${Page} title=${t("queue.title")} actions=${html`<${PostPicker} /><${AlertControls} />`}>
       <${Loaded} result=${useObservable(work)}>${(data) => html`<${Queue} data=${data} contract=${contract} caller=${caller} />`}<//>
+      ${caller.isOfficer && html`<${Holds} />`}
       <${AlarmDialog} />
+      <${HoldDialog} />
     <//>
   `;
 }

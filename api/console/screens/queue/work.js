@@ -14,6 +14,8 @@ import { alertCount, stateName } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { mayErase } from "../erasures/index.js";
 import { citationAlerts, fetchCitations } from "../journeys/queue.js";
+import { HOLDS_PATH } from "../lanes/hold-text.js";
+import { isAlarmFinding } from "../movement/describe.js";
 import { cachedView, profileOf, viewPath } from "../records/profiles.js";
 import { gateTitle } from "./gates.js";
 
@@ -30,6 +32,7 @@ const STOPPED = ["held", "disputed", "overdue"];
  * @property {any[]} gates
  * @property {any[]} erasures
  * @property {any} citations
+ * @property {number} notesDue of lifted holds
  * @property {GatewayError | null} gatesError
  */
 
@@ -40,6 +43,12 @@ export const workCount = new Observable(0);
 export const hasQueue = (caller) => caller.isOfficer || caller.isRegistrar || caller.roles.includes("agency");
 export const isUrgent = ({ urgent, hold, contract, summary }) =>
   urgent || Boolean(hold) || (contract === "escort" && STOPPED.includes(summary.state));
+
+/** An alarm that needs an answer comes first, and then the trucks that are held after one. */
+function alarmRank({ hold, record }) {
+  if (record.finding_details?.some((finding) => finding.open && isAlarmFinding(finding))) return 0;
+  return hold?.alarm ? 1 : 2;
+}
 
 const revisionOf = ({ key, summary, tasks }) =>
   [
@@ -65,11 +74,13 @@ async function fetchWork(caller) {
     if (post && error.status === 400) choosePost("");
     throw error;
   };
-  const [{ work: counts }, { gates }, { erasures }, citations] = await Promise.all([
+  const [{ work: counts }, { gates }, { erasures }, citations, holds] = await Promise.all([
     get(query("v1/counts", { post })).catch(forgetPost),
     caller.isOfficer ? get(query("v1/gates", { post })).catch(noGates) : { gates: [] },
     mayErase(caller) ? getCached("v1/erasures?open=true", 5_000).catch(() => ({ erasures: [] })) : { erasures: [] },
     fetchCitations(caller),
+    // The queue's own list of holds shows a failure.
+    caller.isOfficer ? getCached(HOLDS_PATH, 5_000).catch(() => null) : null,
   ]);
   const contracts = Object.keys(counts).filter((contract) => counts[contract] > 0);
   const limit = MAX_ITEMS_PER_CONTRACT;
@@ -81,8 +92,12 @@ async function fetchWork(caller) {
   // The gateway's counts include what is left to machines, so they serve only where the list is cut short.
   for (const [at, { length }] of pages.entries()) if (length < limit) counts[contracts[at]] = length;
   const rank = (item) => (isUrgent(item) ? 0 : item.priority ? 1 : item.contract === "escort" ? 2 : 3);
-  const items = pages.flat().sort((one, other) => rank(one) - rank(other) || one.since_ms - other.since_ms);
-  return { items, counts, gates, erasures, citations, gatesError };
+  const items = pages
+    .flat()
+    .sort(
+      (one, other) => alarmRank(one) - alarmRank(other) || rank(one) - rank(other) || one.since_ms - other.since_ms,
+    );
+  return { items, counts, gates, erasures, citations, gatesError, notesDue: holds?.unrecorded.length ?? 0 };
 }
 
 /** Everything that calls for the user, each under a key that changes when it calls anew. */
@@ -152,7 +167,7 @@ class Watcher {
     this.#known = new Set(alerts.map(({ key }) => key));
     const total = Object.values(data.counts).reduce(
       (sum, count) => sum + count,
-      data.gates.length + data.erasures.length + data.citations.count,
+      data.gates.length + data.erasures.length + data.citations.count + data.notesDue,
     );
     const isLocked = session.value.phase === "locked";
     const first = fresh.find((alert) => alert.isUrgent) ?? fresh[0];

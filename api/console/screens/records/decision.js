@@ -55,7 +55,8 @@ function Fields({ design, fixed, ...context }) {
   const { properties, required = [] } = schema;
   // Where a code and a text are both optional, the ledger requires one of them.
   const reasonFields = REASON_FIELDS.filter((name) => name in properties);
-  const needsReason = reasonFields.length > 1 || reasonFields.some((name) => required.includes(name));
+  const needsReason =
+    design.needsReason?.(context) || reasonFields.length > 1 || reasonFields.some((name) => required.includes(name));
   const hasReason = reasonFields.length > 0;
   const ownReason = (props) => html`<${ReasonField} optional=${!needsReason} ...${context} ...${props} />`;
   const designed = Object.entries(design.fields ?? {}).map(([name, layout]) => {

@@ -1,5 +1,6 @@
 // Parts that the pages of all contracts use: reasons, history, and whose turn it is.
 
+import { lifterIn } from "../../../verify/alarms.js";
 import { authorities, countryOf } from "../../core/gateway.js";
 import { hasWord, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
@@ -51,10 +52,12 @@ export const declarantOf = ({ declarant }) => [t("role.declarant"), participantN
 function Statement({ statement: { id, kind, iss, block_time_ms, payload } }) {
   const texts = [payload.reason, ...(payload.reasons ?? []), payload.note].filter((each) => typeof each === "string");
   const [first, ...others] = texts;
+  const lifter = kind === "escort.note" && lifterIn(payload, payload.sha256?.hex ?? payload.sha256);
   return html`
     <li>
       <${EntryLink} id=${id}><strong>${eventName(kind)}</strong><//>
       <span class="small muted"><${Time} ms=${block_time_ms} /> · <span title=${iss}>${participantName(iss)}</span></span>
+      ${lifter && html`<span>${t("timeline.hold_lifted", { name: participantName(lifter) })}</span>`}
       <${Reason} text=${first} code=${payload.reason_code} />
       ${others.map((text) => html`<${Reason} text=${text} />`)}
     </li>

@@ -19,6 +19,7 @@ import { actionName } from "../../core/terms.js";
  * @property {(payload: any, context: any) => object} [review] by field, a reference spelled out for the review
  * @property {(props: any) => any} [About] shown in the review instead of the profile's, with the `payload` to be signed
  * @property {(context: any) => Promise<object>} [evidence] props of `About` that must be loaded before the review opens
+ * @property {(context: any) => boolean} [needsReason] even if the ledger asks for none
  * @property {(context: any) => boolean} [isComplete] whether the other fields of the schema are left out
  * @property {(payload: any, context: any) => Promise<object>} [complete] returns the payload with what had to be looked
  *   up, or throws a `FormError` for what the ledger is known to reject

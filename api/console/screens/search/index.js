@@ -19,6 +19,8 @@ import { Button, Card, Empty, html, Loaded, Page, RecordLink, Status, stateName,
 import { vehicleName } from "../../ui/map.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
+import { HoldDialog } from "../lanes/hold-dialog.js";
+import { Holds } from "../lanes/holds.js";
 
 const STEP = 50;
 const FIRMS = ["declarant", "carrier"];
@@ -85,7 +87,7 @@ const columns = () => [
   { title: t("record.changed"), type: "time", value: ({ since_ms }) => since_ms },
 ];
 
-function Search({ params: [text = ""] }) {
+function Search({ params: [text = ""], caller }) {
   const [wanted, setWanted] = useState(STEP);
   useKinds();
   const result = useData(`search/${wanted}/${text}`, { load: () => search(text, wanted) });
@@ -97,7 +99,7 @@ function Search({ params: [text = ""] }) {
         empty=${html`<${Empty} icon="search" title=${t("search.none", { text })}>${t("search.advice")}<//>`} />
     <//>
   `;
-  return html`<${Page} title=${t("search.results", { text })}><${Loaded} result=${result}>${table}<//><p class="small muted">${t("search.sealed")}</p><//>`;
+  return html`<${Page} title=${t("search.results", { text })}>${caller.isOfficer && html`<${Holds} text=${text} /><${HoldDialog} />`}<${Loaded} result=${result}>${table}<//><p class="small muted">${t("search.sealed")}</p><//>`;
 }
 
 export const screens = { search: Search };

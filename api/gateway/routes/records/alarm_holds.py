@@ -135,7 +135,7 @@ async def _release_of(gateway: Gateway, given: OrderRequest, truck: Truck) -> tu
     return trips, {"held": [], "finding": alarm_finding(alarm["source"]), "stands_in_for": systems}
 
 
-async def close_alarm(gateway: Gateway, given: OrderRequest, order: dict[str, Any]) -> dict[str, Any]:
+async def close_alarm(gateway: Gateway, given: OrderRequest, order: dict[str, Any], order_id: str) -> dict[str, Any]:
     """Hold the truck that an order names, leave the order for its lane, and return the receipt."""
     _check_request(given)
     receipt: dict[str, Any] = {"id": ""}
@@ -152,7 +152,8 @@ async def close_alarm(gateway: Gateway, given: OrderRequest, order: dict[str, An
         first, *others = [trip.plan.mrn for trip in trips] or [""]
         order = order | {"movement": first, "other_movements": others, "decided": True}
     if not given.dry_run:
-        receipt["id"] = await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, held)
+        receipt["id"] = order_id
+        await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, held, receipt)
     return receipt
 
 

@@ -89,7 +89,7 @@ class AttendedGate(Model):
 
 
 class AttendedGates(Model):
-    """The gate lanes that need a person, the longest waiting first."""
+    """The gate lanes that need a person, alarms first and then the longest waiting."""
 
     gates: list[AttendedGate]
 
@@ -186,7 +186,7 @@ async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
     require_own_role(gateway, caller, OFFICER, SYSTEM)
     gates = await read_for_lanes(gateway.attended.rows)
     gates += await read_for_lanes(gateway.lane_board.silence_alerts)
-    gates.sort(key=lambda gate: gate["since_ms"])
+    gates.sort(key=lambda gate: (gate["why"] != "alarm", gate["since_ms"]))
     return json_response({"gates": await at_post(gateway, gates, post) if post else gates}, 200, NO_STORE)
 
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import secrets
 from contextlib import suppress
 from typing import Annotated, Any, cast
 
-from fastapi import APIRouter, Path, Request
+from fastapi import APIRouter, Header, Path, Request
 from fastapi.responses import Response
 from pydantic import BaseModel
 
@@ -31,6 +33,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
+from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
@@ -132,37 +135,64 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
     description=(
         "For officers of this gateway's authority. The lane's `results` then say whether it was carried out. "
         "`close_alarm` holds the `truck` at once, at every lane of this side. It takes a `movement` as a confirmed "
-        "`truck`. `release` with a `truck` needs no lane, and lifts the holds of alarms on exactly that name."
+        "`truck`. `release` with a `truck` needs no lane, and lifts the holds of alarms on exactly that name. "
+        "With `holds` it needs none either. Give each order an `Idempotency-Key`, because a proxy may repeat it."
     ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
     responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING, "bad_identifier")},
 )
-async def order_lane(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def order_lane(
+    request: Request,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    idempotency_key: Annotated[str, Header(max_length=128, description="A random text that names this order.")] = "",
+) -> Response:
     require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
     order = given.model_dump(include={"visit", "movement", "order"}) | {"by": caller.id}
     if given.reason:
         order["reason"] = given.reason
+    if given.holds is not None:
+        if given.order != "release" or given.truck:
+            raise Problem("bad_request", "holds: expected only with release, and without a truck")
+        order["holds"] = given.holds
+    # A key that is used again for another order, or by another officer, must not swallow that order.
+    identity = json.dumps([caller.id, idempotency_key or secrets.token_hex(16), given.model_dump()])
+    order_id = hashlib.sha256(identity.encode()).hexdigest()[:16]
+    receipt = await read_for_lanes(gateway.lane_board.receipt, order_id) or await _give(gateway, given, order, order_id)
+    if given.order == "release":
+        await remember_freed_trips(gateway)
+    return json_response(receipt, 200, NO_STORE)
+
+
+async def _give(gateway: Gateway, given: models.OrderRequest, order: dict[str, Any], order_id: str) -> dict[str, Any]:
     if given.order == "close_alarm":
-        return json_response(await close_alarm(gateway, given, order), 200, NO_STORE)
+        return await close_alarm(gateway, given, order, order_id)
     if given.unexpected or given.harmless or given.dry_run or (given.truck and given.order != "release"):
         raise Problem("bad_request", "truck, unexpected, harmless and dry_run: expected only with close_alarm")
-    if given.truck:
-        return json_response(await _lift_by_name(gateway, caller, given.truck), 200, NO_STORE)
+    if given.truck or not given.terminal:
+        await _lift_without_lane(gateway, order["by"], given)
+        return {"id": ""}
     names = await _names_on_record(gateway, given.movement) if given.order == "release" and given.movement else []
-    order_id = await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names)
-    return json_response({"id": order_id}, 200, NO_STORE)
+    receipt = {"id": order_id}
+    await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names, receipt)
+    return receipt
 
 
-async def _lift_by_name(gateway: Gateway, officer: Principal, name: str) -> dict[str, Any]:
-    """Lift the holds of alarms on a name that may have no trip and be in no lane, such as a mistyped plate."""
+async def _lift_without_lane(gateway: Gateway, officer: str, given: models.OrderRequest) -> None:
+    """Lift the holds that an officer has reviewed, or those of alarms on one name, such as a mistyped plate."""
+    store = gateway.lane_board.holds
     holds = (await read_for_lanes(gateway.lane_board.hold_overview)).holds
-    of_alarms = [hold.lifting_id for hold in holds if is_alarm_hold(hold.id) and name in hold.names]
-    if not of_alarms:
-        raise Problem("not_found", f"no alarm holds {name!r:.60}")
-    await write_for_lanes(gateway.lane_board.holds.lift, of_alarms, officer.id)
-    return {"id": ""}
+    if given.holds:
+        holds = [hold for hold in holds if hold.id in given.holds]
+        if not holds and not await read_for_lanes(store.lifted_among, given.holds):
+            raise Problem("not_found", "holds: none of these is in force")
+    else:
+        holds = [hold for hold in holds if is_alarm_hold(hold.id) and given.truck in hold.names]
+        if not holds:
+            raise Problem("not_found", f"no alarm holds {given.truck!r:.60}")
+    await write_for_lanes(store.lift, [hold.lifting_id for hold in holds], officer, given.reason, holds)
 
 
 async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
@@ -191,19 +221,20 @@ async def _movement_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> Mo
         "signed incident `customs_hold` also places such a hold, and a signed `resume` lifts it, once the ledger has "
         "accepted them."
     ),
-    openapi_extra=_body(models.HoldState, {"held": True}),
+    openapi_extra=_body(models.HoldRequest, {"held": True}),
     response_model=models.HoldState,
     responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier")},
 )
 async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     record = await _movement_to_hold(gateway, caller, mrn)
-    wanted = await read_model(request, models.HoldState, MAX_ORDER_BYTES)
+    wanted = await read_model(request, models.HoldRequest, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
     if wanted.held:
-        await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id)
+        await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id, reason=wanted.reason)
     else:
         placed = holds_on((await read_for_lanes(gateway.lane_board.hold_overview)).holds, record)
-        await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id)
+        await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id, wanted.reason, placed)
+        await remember_freed_trips(gateway)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 
 

@@ -1,0 +1,145 @@
+// The review and the reason with which an officer lifts a hold, and the note that an alarm's hold needs.
+
+import { LIFTING_SHA256 } from "../../../verify/tables.js";
+import { fromHex } from "../../core/bytes.js";
+import { get } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { participantLabel } from "../../core/names.js";
+import { Observable, useObservable } from "../../core/observable.js";
+import { submit } from "../../core/outbox.js";
+import { session } from "../../core/session.js";
+import { Button, Dialog, ErrorNotice, html, Notice, Progress, Review, useAction } from "../../ui/index.js";
+import { useEffect, useState } from "../../vendor/hooks.js";
+import { HOLDS_PATH, liftingText, MAX_REASON_CHARS, namesText, Placements } from "./hold-text.js";
+import { giveOrder } from "./live.js";
+
+// A lifted hold leaves its list and its card, and the dialog must outlast that.
+const asking = new Observable(/** @type {any} */ (null));
+const close = () => asking.set(null);
+const Done = () => html`<div><${Button} variant="primary" data-close onClick=${close}>${t("close")}<//></div>`;
+
+/** Name the `holds` by their ids, or give a `movement` for all of its own. `tellLane` is for an unlisted one. */
+export const askToLift = (props) => asking.set({ title: "order.release", Body: Lifting, props });
+export const askToRecord = (task) => asking.set({ title: "holds.record", Body: Recording, props: { task } });
+/** For a hold that cannot be signed, and so has no form of its own. `place` takes the reason. */
+export const askWhyHeld = (place) => asking.set({ title: "task.hold", Body: Holding, props: { place } });
+
+/** As `lifting_note` in contracts/escort/alarms.py. */
+async function signNote(mrn, by) {
+  const payload = { kind: "reference", record: `registry/${by}`, sha256: fromHex(LIFTING_SHA256) };
+  return (await submit({ kind: "escort.note", subject: mrn, payload })).id;
+}
+
+const NoteSummary = ({ mrn, by }) => html`<p>${t("holds.note", { mrn, name: participantLabel(by) })}</p>`;
+
+/** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
+function ReasonForm({ label, action, initial = "", onSubmit, children }) {
+  const [reason, setReason] = useState(initial);
+  const { run, busy, error } = useAction(async () => onSubmit(reason.trim()));
+  return html`
+    <form class="stack" onSubmit=${(event) => event.preventDefault()}>
+      ${children}
+      <label class="field">
+        ${label}
+        <input type="text" name="hold-reason" autocomplete="off" ref=${focus} required pattern=".*\\S.*"
+          maxlength=${MAX_REASON_CHARS} value=${reason} onInput=${({ target }) => setReason(target.value)} />
+        <span class="muted small">${t("holds.reason.hint")}</span>
+      </label>
+      <${ErrorNotice} error=${error} />
+      <div class="alarm-actions">
+        <${Button} data-close onClick=${close}>${t("cancel")}<//>
+        <${Button} variant="primary" data-confirm aria-busy=${busy}
+          onClick=${({ currentTarget }) => currentTarget.form.reportValidity() && run()}>${action}<//>
+      </div>
+    </form>
+  `;
+}
+
+const focus = (input) => setTimeout(() => input?.focus());
+
+const Holding = ({ place }) =>
+  html`<${ReasonForm} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${(reason) => place(reason).then(close)} />`;
+
+/** Return every truck that these holds stop, with only those holds. A vehicle's hold may stop two trips. */
+async function trucksToFree({ holds, movement }) {
+  const { trucks } = await get(HOLDS_PATH);
+  const ofMovement = trucks.filter((truck) => movement && truck.movement === movement);
+  const ids = holds ?? ofMovement.flatMap((truck) => truck.holds.map(({ id }) => id));
+  return trucks
+    .map((truck) => ({ ...truck, holds: truck.holds.filter(({ id }) => ids.includes(id)) }))
+    .filter((truck) => truck.holds.length > 0);
+}
+
+/** The list is read once, so that a hold which is placed during the review stays. */
+function Lifting({ holds, movement, tellLane }) {
+  const { run, result: trucks, error } = useAction(() => trucksToFree({ holds, movement }));
+  useEffect(() => {
+    run();
+  }, []);
+  if (!trucks) return error ? html`<${ErrorNotice} error=${error} />` : html`<p aria-busy="true">…</p>`;
+  if (!trucks.length && !tellLane) return html`<div class="stack"><p>${t("holds.gone")}</p><${Done} /></div>`;
+  const ids = [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
+  const lift = async (reason) => {
+    if (!ids.length) return tellLane({ holds: holds ?? [], reason });
+    // The visit may have ended during the review, so this does not depend on the lane, which learns of it anyway.
+    await giveOrder({ order: "release", holds: ids, reason });
+  };
+  return html`<${LiftingReview} trucks=${trucks} lift=${lift} />`;
+}
+
+function LiftingReview({ trucks, lift }) {
+  const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
+  const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
+  const by = session.value.caller?.id;
+  const alarmed = trucks.filter((truck) => truck.holds.some(({ alarm }) => alarm));
+  const mrns = [...new Set(alarmed.map(({ movement }) => movement).filter(Boolean))];
+  if (signed)
+    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} /><${Done} /></div>`;
+  const truckFacts = (truck) => html`
+    <div>
+      <strong>${namesText(truck)}</strong> <span class="mono small">${truck.movement}</span>
+      <${Placements} row=${truck} />
+      ${truck.elsewhere && html`<p>${t("hold.elsewhere")}</p>`}
+    </div>
+  `;
+  const facts = html`
+    ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}
+    ${trucks.length ? trucks.map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
+  `;
+  // The note follows the lifting, so that it is never untrue. If it fails, the gateway keeps it as a task.
+  const liftAndSign = async () => {
+    await lift(reason);
+    const ids = [];
+    for (const mrn of mrns) ids.push(await signNote(mrn, by));
+    setSigned(ids);
+  };
+  if (isSigning)
+    return html`
+      <${Review} danger action=${t("order.release")} onSign=${liftAndSign} onBack=${() => setStep({ reason, isSigning: false })}>
+        ${facts}
+        <p><strong>${t("holds.reason")}</strong> ${reason}</p>
+        ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
+      <//>
+    `;
+  const onSubmit = (typed) => (mrns.length ? setStep({ reason: typed, isSigning: true }) : lift(typed).then(close));
+  const action = t(mrns.length ? "holds.continue" : "order.release");
+  return html`<${ReasonForm} label=${t("holds.reason")} action=${action} initial=${reason} onSubmit=${onSubmit}>${facts}<//>`;
+}
+
+function Recording({ task }) {
+  const [id, setId] = useState("");
+  if (id) return html`<div class="stack"><${Progress} ids=${[id]} /><${Done} /></div>`;
+  return html`
+    <${Review} action=${t("holds.record")} onSign=${async () => setId(await signNote(task.movement, task.by))} onBack=${close} back=${t("cancel")}>
+      <div><strong>${namesText(task)}</strong><${Placements} row=${task} /><p>${liftingText(task)}</p></div>
+      <${NoteSummary} mrn=${task.movement} by=${task.by} />
+    <//>
+  `;
+}
+
+/** Each screen on which a hold can be lifted shows this once. */
+export function HoldDialog() {
+  const asked = useObservable(asking);
+  useEffect(() => close, []);
+  return asked && html`<${Dialog} title=${t(asked.title)} onClose=${close}><${asked.Body} ...${asked.props} /><//>`;
+}

@@ -1,0 +1,102 @@
+// This side's holds: the trucks that are held, the liftings that still need their note, and past liftings.
+
+import { useData } from "../../core/data.js";
+import { dateTime } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
+import { href } from "../../core/router.js";
+import { Button, Card, ErrorNotice, html, Icon, Loaded, Notice, Page, RecordLink, Table } from "../../ui/index.js";
+import { useIsSigned } from "../records/parts.js";
+import { askToLift, askToRecord } from "./hold-dialog.js";
+import { givenReason, HOLDS_PATH, liftingText, namesText, Placements, placements } from "./hold-text.js";
+
+const POLL_MS = 3_000;
+const LIFTED_DAYS = 366;
+
+const Line = ({ row, tone, icon, action, children }) => html`
+  <li class="queue-item held-truck tone-${tone}" data-movement=${row.movement}>
+    <span class="queue-icon"><${Icon} name=${icon} /></span>
+    <div>
+      <strong>${namesText(row)}</strong>
+      ${children}
+      ${row.movement && html`<${RecordLink} contract="escort" subject=${row.movement} />`}
+    </div>
+    ${action}
+  </li>
+`;
+
+function HeldTruck({ truck }) {
+  // The truck's page leads through the findings to the signed `resume`.
+  const action = truck.on_ledger
+    ? html`<${Button} small href=${href("movement", truck.movement)}>${t("help.open")}<//>`
+    : html`<${Button} small data-lift onClick=${() => askToLift({ holds: truck.holds.map(({ id }) => id) })}>${t("order.release")}…<//>`;
+  const warning = ({ lane, state }) =>
+    html`<span class="text-danger">${t(state === "lifted" ? "hold.lifted_at_lane" : "hold.unconfirmed", { lane })}</span>`;
+  return html`
+    <${Line} row=${truck} tone="danger" icon="lock" action=${action}>
+      <${Placements} row=${truck} />
+      ${truck.lanes.filter(({ state }) => state !== "confirmed").map(warning)}
+    <//>
+  `;
+}
+
+function Unrecorded({ task }) {
+  const action = useIsSigned(task.movement)
+    ? html`<span class="muted">${t("queue.signed")}</span>`
+    : html`<${Button} small data-record onClick=${() => askToRecord(task)}>${t("holds.record")}…<//>`;
+  return html`<${Line} row=${task} tone="warning" icon="pen-line" action=${action}><span>${liftingText(task)}</span><//>`;
+}
+
+/** It shows nothing while nothing is held, unless `isAlwaysShown`. `text` is a plate, container or MRN to look for. */
+export function Holds({ text = "", isAlwaysShown = false }) {
+  const { data, error } = useData(query(HOLDS_PATH, { q: text }), { every_ms: POLL_MS });
+  // An officer of the other side has no such list here.
+  if (!data) return error?.status !== 404 && html`<${ErrorNotice} error=${error} />`;
+  const { trucks, unrecorded, complete } = data;
+  const history = html`<${Button} small variant="quiet" href=${href("lifted-holds")}>${t("holds.lifted")}<//>`;
+  const tasks = html`
+    <${Card} id="unrecorded" flush title=${t("holds.unrecorded")} count=${unrecorded.length}>
+      <ul class="queue-list">${unrecorded.map((task) => html`<${Unrecorded} key=${task.movement + task.by} task=${task} />`)}</ul>
+    <//>
+  `;
+  const held = html`
+    <${Card} id="holds" flush title=${t("holds.title")} count=${trucks.length} actions=${history}>
+      <ul class="queue-list">${trucks.map((truck) => html`<${HeldTruck} key=${truck.movement + truck.holds[0].id} truck=${truck} />`)}</ul>
+    <//>
+  `;
+  return html`
+    ${!complete && html`<${Notice} tone="warning">${t("holds.incomplete")}<//>`}
+    ${unrecorded.length > 0 && tasks}
+    ${(trucks.length > 0 || isAlwaysShown) && held}
+  `;
+}
+
+export function LiftedHolds() {
+  const heldFor = (row) =>
+    placements(row)
+      .map(({ why, origin }) => `${why} (${origin})`)
+      .join("; ");
+  const columns = [
+    { title: t("movement.vehicle"), value: namesText },
+    {
+      title: t("holds.lifted_at"),
+      type: "time",
+      value: ({ lifted_ms }) => lifted_ms,
+      cell: ({ lifted_ms }) => dateTime(lifted_ms),
+    },
+    {
+      title: t("holds.lifted_by"),
+      value: ({ by, lane }) => [participantName(by), lane && t("gate.lane", { lane })].filter(Boolean).join(" · "),
+    },
+    { title: t("field.reason"), value: ({ reason }) => givenReason(reason) },
+    { title: t("lanes.held"), value: heldFor },
+  ];
+  const table = ({ lifted }) =>
+    html`<${Card} flush><${Table} label=${t("holds.lifted")} csv="lifted-holds" columns=${columns} rows=${lifted} /><//>`;
+  return html`
+    <${Page} title=${t("holds.lifted")} back=${{ href: href("lanes"), label: t("lanes.title") }}>
+      <${Loaded} result=${useData(query(HOLDS_PATH, { lifted_days: LIFTED_DAYS }))}>${table}<//>
+    <//>
+  `;
+}

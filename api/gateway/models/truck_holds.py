@@ -1,0 +1,52 @@
+"""The list of this side's holds on trucks, and of their liftings."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from comity._api.gateway.models.records import HoldAtLane, Model
+
+
+class PlacedHold(Model):
+    id: str
+    names: list[str] = Field(description="The plates, containers and MRN that it stops.")
+    by: str
+    since_ms: int
+    alarm: bool
+    reason: str = Field(description="It may begin with a reason's code and a colon. Empty if none was given.")
+
+
+class HeldTruck(Model):
+    """A trip, or a plate or container without one. A vehicle's hold is listed with each of its open trips."""
+
+    movement: str
+    names: list[str]
+    holds: list[PlacedHold]
+    alarm: Literal["open", "confirmed", "dismissed"] | None = Field(description="The answer to its trip's alarms.")
+    on_ledger: bool = Field(description="Whether the ledger holds the trip too, until a signed `resume`.")
+    lanes: list[HoldAtLane]
+    elsewhere: bool
+
+
+class HoldLifting(Model):
+    by: str
+    lifted_ms: int
+    reason: str
+    lane: str = Field(description="The lane on whose machine it was lifted, for that lane alone; otherwise empty.")
+    holds: list[PlacedHold] = Field(description="Empty if the gateway did not know them, or did not yet keep them.")
+
+
+class UnrecordedLifting(HoldLifting):
+    """The lifting of an alarm's hold whose note an officer has yet to sign."""
+
+    movement: str
+    vehicle: str
+
+
+class TruckHoldList(Model):
+    trucks: list[HeldTruck]
+    unrecorded: list[UnrecordedLifting]
+    lifted: list[HoldLifting] = Field(description="Those of the last `lifted_days`, newest first.")
+    complete: bool = Field(description="If false, every hold is listed, but trips and `unrecorded` may be missing.")

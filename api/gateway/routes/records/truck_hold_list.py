@@ -1,0 +1,244 @@
+"""Lists this side's holds by truck, their liftings, and the liftings that the ledger does not have yet."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from typing import Annotated, Any, Final
+
+from fastapi import APIRouter, Query
+from fastapi.responses import Response
+
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.files.storage.threads import in_storage_thread, read_for_lanes
+from comity._api.gateway.models.truck_holds import TruckHoldList
+from comity._api.gateway.records.trip_filter import plates_meant
+from comity._api.gateway.routes.common import (
+    AUTHENTICATION,
+    NO_STORE,
+    CallerDep,
+    GatewayDep,
+    example,
+    json_response,
+    problems,
+    require_own_role,
+)
+from comity._api.gateway.routes.held_trucks import holds_on
+from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
+from comity._api.gateway.trucks.truck_holds import Lifting, TruckHold, holds_naming, identifiers_of
+from comity._api.gateway.upstream.current_movements import CurrentMovementSource
+from comity._api.protocol.lanes import is_alarm_hold
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.timeline import CLOSED, HELD
+from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.queries.search import fold
+
+# Officers must see the holds even if the validators give no answer.
+_LEDGER_TIMEOUT_S: Final = 5.0
+_NAMES_AT_ONCE: Final = 8
+# How far the ledger's clock may be behind the gateway's before a note must be signed again.
+_CLOCK_SKEW_S: Final = 60.0
+
+router = APIRouter(tags=["gates"])
+
+
+class TripFinder:
+    """Finds the trips that holds may concern, and asks for each name once. Its methods raise Problem."""
+
+    def __init__(self, gateway: Gateway) -> None:
+        self._gateway = gateway
+        self._source = CurrentMovementSource(gateway.pool)
+        self._found: dict[str, list[Movement]] = {}
+        self.is_complete = True
+
+    async def trips_of(self, holds: Sequence[TruckHold]) -> list[Movement]:
+        mrns = {hold.movement for hold in holds}
+        names = {name for hold in holds for name in hold.shown_names}
+        missing = sorted(names - self._found.keys())
+        for start in range(0, len(missing), _NAMES_AT_ONCE):
+            batch = missing[start : start + _NAMES_AT_ONCE]
+            found = await asyncio.gather(*(self.load([name]) if name in mrns else self._using(name) for name in batch))
+            self._found.update(zip(batch, found, strict=True))
+        return [*{trip.plan.mrn: trip for name in sorted(names) for trip in self._found[name]}.values()]
+
+    async def load(self, mrns: Iterable[str]) -> list[Movement]:
+        return await self._decode([movement_key(mrn) for mrn in mrns])
+
+    async def _using(self, name: str) -> list[Movement]:
+        spellings = {name}
+        keys: set[str] = set()
+        try:
+            if name.startswith("CN/") and name.isascii():
+                spellings.update(await plates_meant(self._gateway, name.removeprefix("CN/")))
+            for spelling in spellings:
+                matches = await self._source.find("vehicle" if "/" in name else "container", spelling, b"", 0)
+                keys.update(match.key for match in matches.found)
+        except Problem as problem:
+            if problem.code not in ("not_found", "bad_request", "bad_identifier"):  # a camera may read anything
+                raise
+        return await self._decode(sorted(key for key in keys if key.startswith(movement_key(""))))
+
+    async def _decode(self, keys: list[str]) -> list[Movement]:
+        stored = await self._gateway.pool.records(keys) if keys else {}
+        trips = self._gateway.unreadable.map(stored, decode_movement)
+        self.is_complete &= len(trips) == len(stored)
+        return [*trips.values()]
+
+
+def _hold_row(hold: TruckHold) -> dict[str, Any]:
+    return {
+        "id": hold.id,
+        "names": hold.shown_names,
+        "by": hold.by,
+        "since_ms": int(hold.at_s * 1000),
+        "alarm": is_alarm_hold(hold.id),
+        "reason": hold.reason,
+    }
+
+
+def _worst_alarm(trip: Movement) -> str | None:
+    findings = timeline_of(trip).findings
+    states = {alarm_state(finding.verdict) for finding in findings if alarm_source(finding.kind, finding.seen)}
+    return next((state for state in ("confirmed", "open", "dismissed") if state in states), None)
+
+
+def _truck_row(overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Movement | None) -> dict[str, Any]:
+    mrn = trip.plan.mrn if trip else holds[0].movement
+    names = [*(identifiers_of(trip) if trip else ()), *(name for hold in holds for name in hold.shown_names)]
+    return {
+        "movement": mrn,
+        "names": [name for name in dict.fromkeys(names) if name != mrn],
+        "holds": [_hold_row(hold) for hold in holds],
+        "alarm": _worst_alarm(trip) if trip else None,
+        "on_ledger": trip is not None and HELD in timeline_of(trip).flags,
+        **overview.describe(holds),
+    }
+
+
+def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[Movement]) -> list[dict[str, Any]]:
+    """Return a row for each held trip, and one for each other name. Alarms come first, and then the oldest."""
+    rows = []
+    listed: set[str] = set()
+    for trip in trips:
+        with gateway.unreadable.skipping(movement_key(trip.plan.mrn)):
+            if holds := holds_on(overview.holds, trip):
+                rows.append(_truck_row(overview, holds, trip))
+                listed.update(hold.lifting_id for hold in holds)
+    without_trip = defaultdict(list)
+    for hold in overview.holds:
+        if hold.lifting_id not in listed:
+            without_trip[tuple(hold.names)].append(hold)
+    rows += [_truck_row(overview, holds, None) for holds in without_trip.values()]
+    return sorted(rows, key=lambda row: (not any(hold["alarm"] for hold in row["holds"]), row["holds"][0]["since_ms"]))
+
+
+def _lifting_row(liftings: Sequence[Lifting]) -> dict[str, Any]:
+    last = liftings[-1]
+    holds = [_hold_row(lifting.hold) for lifting in liftings if lifting.hold]
+    return {"by": last.by, "lifted_ms": int(last.at_s * 1000), "reason": last.reason, "lane": last.lane, "holds": holds}
+
+
+def _lifting_rows(liftings: Iterable[Lifting]) -> list[dict[str, Any]]:
+    """Return one row for the holds that were lifted together."""
+    together = defaultdict(list)
+    for lifting in liftings:
+        together[lifting.at_s, lifting.by, lifting.reason, lifting.lane].append(lifting)
+    return [_lifting_row(together[key]) for key in sorted(together, reverse=True)]
+
+
+def _was_freed(trip: Movement, hold: TruckHold, lifted_s: float) -> bool:
+    if trip.plan.mrn in hold.names:
+        return True
+    had_ended = timeline_of(trip).phase == CLOSED and trip.since_ms <= hold.at_s * 1000
+    was_planned = trip.plan.planned_ms <= lifted_s * 1000
+    return was_planned and not had_ended and bool(holds_naming([hold], identifiers_of(trip)))
+
+
+def _has_note(trip: Movement, authority: str, lifting: Lifting, hold: TruckHold) -> bool:
+    """The note of an earlier alarm does not count, nor one that names somebody else."""
+    earliest_s = max(min(hold.at_s, lifting.at_s), lifting.at_s - _CLOCK_SKEW_S)
+    return any(
+        lifter_in(note._asdict()) == lifting.by
+        for note in timeline_of(trip).notes
+        if note.authority == authority and note.recorded_ms >= earliest_s * 1000
+    )
+
+
+async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[str, Any]]:
+    """Return the notes that are due, and end the tasks whose notes the ledger has."""
+    store = gateway.lane_board.holds
+    due = defaultdict(list)
+    for lifting in await in_storage_thread(store.unrecorded):
+        if (hold := lifting.hold) is None:
+            continue
+        if lifting.trips:
+            trips = await finder.load(lifting.trips)
+        else:
+            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lifting.at_s)]
+        trips = [trip for trip in trips if not _has_note(trip, gateway.config.authority, lifting, hold)]
+        mrns = sorted(trip.plan.mrn for trip in trips)
+        if finder.is_complete and (not mrns or mrns != lifting.trips):
+            await in_storage_thread(store.await_notes, lifting.name, mrns)
+        for trip in trips:
+            due[trip.plan.mrn, trip.vehicle, lifting.by].append(lifting)
+    return [{"movement": mrn, "vehicle": vehicle, **_lifting_row(each)} for (mrn, vehicle, _), each in due.items()]
+
+
+async def remember_freed_trips(gateway: Gateway) -> None:
+    """Store which trips a lifting has freed, before they change their plates. In an outage, the list does it later."""
+    with suppress(Problem, OSError):
+        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
+            await _unrecorded_rows(gateway, TripFinder(gateway))
+
+
+def _matches(row: dict[str, Any], text: str) -> bool:
+    names = [row.get("movement", ""), *row.get("names", ()), *(name for hold in row["holds"] for name in hold["names"])]
+    return any(fold(text) in fold(name) for name in names)
+
+
+@router.get(
+    "/v1/lanes/holds",
+    operation_id="listTruckHolds",
+    summary="The trucks that this side holds, and the holds that it has lifted",
+    description=(
+        "For officers of this gateway's authority. It says who placed each hold, when and why, and includes plates "
+        "without a trip. It also answers without the ledger. To lift holds, give their ids to the order `release`."
+    ),
+    response_model=TruckHoldList,
+    responses={
+        200: example({"trucks": [], "unrecorded": [], "lifted": [], "complete": True}),
+        **problems(
+            "bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable", "validators_unreachable"
+        ),
+    },
+)
+async def list_truck_holds(
+    gateway: GatewayDep,
+    caller: CallerDep,
+    q: Annotated[str, Query(max_length=200, description="A plate, container or MRN, or a part of one.")] = "",
+    lifted_days: Annotated[int, Query(ge=0, le=366, description="Also list the liftings of so many days.")] = 0,
+) -> Response:
+    require_own_role(gateway, caller, OFFICER)
+    overview = await read_for_lanes(gateway.lane_board.hold_overview)
+    liftings = await in_storage_thread(gateway.lane_board.holds.liftings, lifted_days * 86_400) if lifted_days else []
+    finder = TripFinder(gateway)
+    trips = []
+    unrecorded = []
+    try:
+        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
+            trips = await finder.trips_of(overview.holds)
+            unrecorded = await _unrecorded_rows(gateway, finder)
+    except (Problem, OSError):
+        finder.is_complete = False
+    lists = {
+        "trucks": _truck_rows(gateway, overview, trips),
+        "unrecorded": unrecorded,
+        "lifted": _lifting_rows(liftings),
+    }
+    found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
+    return json_response({**found, "complete": finder.is_complete}, 200, NO_STORE)

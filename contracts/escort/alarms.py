@@ -1,0 +1,47 @@
+"""How an alarm, and the lifting of its hold, appear on a movement's record. No rule of the contract depends on this.
+
+### The note of a lifted hold
+
+A hold is not on the ledger, so an officer records the lifting of an alarm's hold with a note on the trip. Its kind is
+`reference`, and its `record` is the officer or the lane that lifted the hold. Its `sha256` is that of the sentence
+`Customs have lifted the hold that an alarm had placed on this truck.` It has no text and no result, so it gives no
+remark in the verdict. The audit lists it under the corrections by officers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from hashlib import sha256
+from typing import Any, Final
+
+ALARM_PREFIX: Final = "alarm of "
+LIFTING_SHA256: Final = sha256(b"Customs have lifted the hold that an alarm had placed on this truck.").digest()
+_REGISTRY: Final = "registry/"
+
+
+def alarm_source(kind: str, seen: object) -> str:
+    """Return the system whose alarm a finding reports, or an empty text for any other finding."""
+    if kind == "reported" and isinstance(seen, str) and seen.startswith(ALARM_PREFIX):
+        return seen.removeprefix(ALARM_PREFIX)
+    return ""
+
+
+def alarm_state(verdict: str | None) -> str:
+    """Return what an answer says of an alarm. A dismissed one may have been false, harmless or another truck's."""
+    return {"confirmed": "confirmed", "misread": "dismissed"}.get(verdict or "", "open")
+
+
+def alarm_state_of(kind: str, seen: object, verdict: str | None) -> str | None:
+    """Return the state of a finding's alarm, or None if it reports none."""
+    return alarm_state(verdict) if alarm_source(kind, seen) else None
+
+
+def lifting_note(lifted_by: str) -> dict[str, Any]:
+    return {"kind": "reference", "record": _REGISTRY + lifted_by, "sha256": LIFTING_SHA256}
+
+
+def lifter_in(note: Mapping[Any, Any]) -> str:
+    """Return who has lifted an alarm's hold according to a note's fields, or an empty text for any other note."""
+    lifted_by = str(note.get("record", "")).removeprefix(_REGISTRY)
+    is_lifting = all(note.get(name) == value for name, value in lifting_note(lifted_by).items())
+    return lifted_by if is_lifting and not note.get("ledger") else ""

@@ -1,0 +1,129 @@
+"""Words this side's holds, and lifts them after a review."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity._api.protocol.lanes import MAX_REASON_CHARS
+from comity._contracts.escort.alarms import lifting_note
+from comity._nodes.cli.text import local_time, printable_line
+
+if TYPE_CHECKING:
+    from comity._api.client.http import Client
+    from comity._nodes.cli.session import Session
+
+Row = Mapping[str, Any]
+NO_REASON = "no reason was given"
+INCOMPLETE = "the ledger has not answered in full, so trips and unsigned notes may be missing from the list of holds"
+_SIGN_LATER = "sign it with `comity movement holds --sign-notes`"
+
+
+def fetch_truck_holds(client: Client, text: str = "") -> Row | None:
+    """Return the list, or None if the caller is not this gateway's officer, or its release has no such list."""
+    from comity._api.client.errors import NotFound
+
+    try:
+        return client._truck_holds({"q": text or None})
+    except NotFound:
+        return None
+
+
+def names_text(row: Row) -> str:
+    names = row.get("names") or [name for hold in row["holds"] for name in hold["names"]]
+    return " ".join(filter(None, dict.fromkeys((row.get("movement"), *names)))) or "unidentified"
+
+
+def placements_text(row: Row) -> str:
+    """Say why, by whom and since when. An alarm places several holds at once, which read the same."""
+    texts = []
+    for hold in row["holds"]:
+        alarm = f"alarm {row['alarm']}" if row.get("alarm") in ("confirmed", "dismissed") else "alarm"
+        why = ": ".join(filter(None, (hold["alarm"] and alarm, hold["reason"]))) or NO_REASON
+        texts.append(f"{why} ({hold['by']}, {local_time(hold['since_ms'])})")
+    return "; ".join(dict.fromkeys(texts))
+
+
+def held_text(truck: Row) -> str:
+    return printable_line(f"{names_text(truck)} is held: {placements_text(truck)}")
+
+
+def _unrecorded_text(task: Row) -> str:
+    lifting = f"{task['by']} lifted an alarm's hold at {local_time(task['lifted_ms'])} ({task['reason'] or NO_REASON})"
+    return printable_line(f"{task['movement']}: {lifting}, and the ledger has no note of it")
+
+
+def task_lines(listed: Row) -> list[str]:
+    lines = [f"{_unrecorded_text(task)}: {_SIGN_LATER}" for task in listed["unrecorded"]]
+    return lines if listed["complete"] else [*lines, INCOMPLETE]
+
+
+def hold_warnings(client: Client, text: str = "") -> list[str]:
+    """Return what an officer must know beside the ledger's records."""
+    from comity._api.client.errors import ProblemError
+
+    try:
+        listed = fetch_truck_holds(client, text)
+    except ProblemError as error:
+        return [f"the holds on trucks are not available: {error}"]
+    return [*map(held_text, listed["trucks"]), *task_lines(listed)] if listed else []
+
+
+def _is_interactive() -> bool:
+    return sys.stdin.isatty() and sys.stderr.isatty()
+
+
+def reviewed_reason(lines: Iterable[str], reason: str) -> str:
+    """Show what will be lifted. A person must give a reason and confirm, but released scripts cannot."""
+    for line in lines:
+        click.echo(printable_line(line), err=True)
+    while _is_interactive() and not reason.strip():
+        reason = click.prompt("Why may the truck go?", prompt_suffix=" ", err=True)
+    reason = reason.strip().encode(errors="replace").decode()
+    if len(reason) > MAX_REASON_CHARS:
+        raise click.UsageError(f"reason: expected at most {MAX_REASON_CHARS} characters, got {len(reason)}")
+    if _is_interactive():
+        click.confirm("Lift the hold?", abort=True, err=True)
+    elif not reason:
+        click.echo("warning: the lifting is recorded without a reason", err=True)
+    return reason
+
+
+def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> None:
+    """Lift exactly the holds that are shown, and sign the note for each trip that an alarm had held."""
+    from comity._api.client.exchange import ClientError
+
+    holds = [hold for truck in trucks for hold in truck["holds"]]
+    has_alarm = any(hold["alarm"] for hold in holds)
+    lines = [held_text(truck) for truck in trucks]
+    if has_alarm and any(truck["movement"] for truck in trucks):
+        lines.append("you also sign a note of the lifting, which does not have your reason")
+    ids = sorted({hold["id"] for hold in holds})
+    session.client._order_lane({"order": "release", "holds": ids, "reason": reviewed_reason(lines, reason)})
+    if not has_alarm:
+        return
+    try:
+        listed = session.client._truck_holds({})
+        for task in listed["unrecorded"]:
+            if task["by"] == session.participant and any(hold["id"] in ids for hold in task["holds"]):
+                _sign_note(session, task)
+        failure = "" if listed["complete"] else "the ledger does not answer"
+    except ClientError as error:
+        failure = str(error)
+    if failure:
+        click.echo(f"warning: the hold is lifted, but its note is not recorded ({failure}): {_SIGN_LATER}", err=True)
+
+
+def sign_notes(session: Session, tasks: Iterable[Row]) -> None:
+    for task in tasks:
+        click.echo(_unrecorded_text(task), err=True)
+        if not _is_interactive() or click.confirm("Sign the note?", err=True):
+            _sign_note(session, task)
+
+
+def _sign_note(session: Session, task: Row) -> None:
+    receipt = session.sign("escort.note", task["movement"], lifting_note(task["by"]))
+    click.echo(f"{task['movement']}: the lifting is recorded (entry {receipt.index})", err=True)

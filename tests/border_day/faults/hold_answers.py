@@ -1,0 +1,37 @@
+"""Compares what a gateway tells officers of holds with the holds that it sends to its lanes."""
+
+from tests.border_day.faults.simulation import Violation
+
+
+def _require(what, told, true):
+    if told != true:
+        raise Violation(f"{what} disagrees with the holds", f"expected {true}, got {told}")
+
+
+def check_hold_answers(site, mrns):
+    ask = site.gateway.ask
+    enforced = site.gateway.gateway.lane_board.holds.all()
+    names = site.held_names()
+    views = [site.ledger.view(mrn) for mrn in mrns]
+    held = {
+        view["mrn"]
+        for view in views
+        if view["mrn"] in names
+        or (view["phase"] != "closed" and names & {view["vehicle"], view["trailer"], *view["containers"]})
+    }
+    trucks = ask("lanes/holds")["trucks"]
+    _require("the list", {hold["id"] for truck in trucks for hold in truck["holds"]}, {hold.id for hold in enforced})
+    _require("the list of trips", {truck["movement"] for truck in trucks} - {""}, held)
+    _require("the filter", {trip["mrn"] for trip in ask("trips?verdicts=false")["trips"] if trip.get("held")}, held)
+    _require("a truck's page", set(filter(site.gateway.is_held, mrns)), held)
+    for row in ask("work?contract=escort")["work"]:
+        _require("the queue", "hold" in row, row["subject"] in held)
+    for name in sorted(names)[:1]:
+        _require("the search", bool(ask(f"lanes/holds?q={name}")["trucks"]), True)
+
+
+def check_cards(site):
+    for lane in site.lanes:
+        for card in lane.reporter.status()["trucks"]:
+            if card["why"] == "stopped":
+                _require("a card", True, card["held"])

@@ -1,0 +1,197 @@
+"""Every hold is listed, every lifting is kept, and that of an alarm's hold is a task until the ledger has its note."""
+
+import json
+from unittest import mock
+
+import pytest
+
+from comity._api.documents.assessment_text import remark_text
+from comity._api.gateway.routes.records.truck_hold_list import TripFinder
+from comity._api.protocol.problems import Problem
+from comity._contracts.audit.notices import NoticingWorkingSet
+from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.escort.summary.movement import summarise
+from comity._nodes.cli import truck_hold_review
+from comity._nodes.cli.archives.attention import describe
+from tests.api.gateway.local_post_support import local_post
+from tests.api.lane_status_support import status_of
+from tests.border_day.gateway_site import GATEWAY, gateway_site
+from tests.border_day.single_trucks import PLATE, trip
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE
+from tests.figures.ledger_support import ChainedBorder
+
+STRANGER = "KZ/905TRK16"
+
+
+@pytest.fixture
+def site(tmp_path):
+    with gateway_site(tmp_path) as site:
+        yield site
+
+
+def hold_for_alarm(site, plate):
+    site.wait(1)
+    site.raise_alarm(plate)
+    site.wait(1, 6)
+    site.command(
+        "close-alarm", *site.open_alarms(), *GATEWAY, "--truck", plate, "--unexpected", "--reason", "Cs-137", status=0
+    )
+    site.wait(1)
+
+
+@pytest.fixture
+def mrn(site):
+    """A trip that is held after a confirmed alarm."""
+    mrn = trip(site.ledger, "started")
+    hold_for_alarm(site, PLATE)
+    site.answer_findings(mrn)
+    return mrn
+
+
+def listed(site):
+    return site.gateway.ask("lanes/holds?lifted_days=1")
+
+
+def movement(site, *words, status=0, **options):
+    return site.comity("movement", *words, *GATEWAY, status=status, **options)
+
+
+def test_the_commands_show_a_held_truck_and_advise_no_step(site, mrn):
+    hold_for_alarm(site, STRANGER)
+    trip(site.ledger, "started", vehicle="KZ/123XYZ02", trailer="KZ/99ZZZ02")
+    holds = movement(site, "holds").stdout
+    assert f"alarm confirmed: Cs-137 ({KZ}, " in holds
+    assert STRANGER in holds
+    assert PLATE not in movement(site, "holds", "905 trk").stdout
+    held = json.loads(movement(site, "list", "--state", "held", "--json").stdout)["movements"]
+    assert [each["mrn"] for each in held] == [mrn]
+    shown = movement(site, "show", mrn, "--summary").stdout
+    assert "nothing until an officer lifts the hold" in shown
+    assert "movement offer" not in shown
+    assert "reported" not in shown
+    assert f"{STRANGER} is held" in site.comity("queue", *GATEWAY, status=0).stderr
+
+
+@pytest.mark.parametrize("who", [CN, STEPPE, GATE])
+def test_only_this_sides_officers_see_the_list_and_the_reasons(site, mrn, who):
+    assert site.gateway.request("GET", "lanes/holds", who).status_code == 404
+    assert "Cs-137" not in site.gateway.request("GET", f"view/escort/{mrn}", who).text
+
+
+def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_note(site, mrn, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    declined = movement(site, "resume", mrn, input="Source removed\nn\n", status=1)
+    assert "Cs-137" in declined.stderr
+    assert site.gateway.is_held(mrn)
+    movement(site, "resume", mrn, input=" \nSource removed\ny\n")
+    (lifting,) = listed(site)["lifted"]
+    (note,) = site.ledger.view(mrn)["notes"]
+    assert lifting["by"] == KZ
+    assert lifting["reason"] == "Source removed"
+    assert note["note"] is None
+    assert listed(site)["trucks"] == []
+    assert listed(site)["unrecorded"] == []
+
+
+@pytest.mark.parametrize("version", [9, 10])
+def test_the_note_changes_no_remark_and_the_audit_names_who_lifted_and_who_signed(version):
+    with local_post(border=ChainedBorder(version)) as post:
+        mrn = post.border.trip(post.border.declare(), "planned")
+        before = summarise(post.border.movement(mrn)).remarks
+        note = post.submit(post.sign("note", mrn, **lifting_note(GATE)))
+        assert summarise(post.border.movement(mrn)).remarks == before
+        (notice,) = NoticingWorkingSet(post.border.state).take_notices(note, post.border.now_ms)
+    assert describe("en", notice, None) == f"the hold of an alarm was lifted ({GATE}); signed by {KZ}"
+
+
+def test_a_hold_that_is_placed_during_the_review_stays(site, mrn):
+    reviewed = [hold["id"] for hold in listed(site)["trucks"][0]["holds"]]
+    site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": "Tip-off"})
+    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "holds": reviewed, "reason": "Clean"})
+    assert [hold["reason"] for hold in listed(site)["trucks"][0]["holds"]] == ["Tip-off"]
+
+
+def test_a_released_programs_lifting_is_a_task_that_only_its_own_note_ends(site, mrn):
+    site.ledger.do("note", KZ, mrn, lifting_note(KZ))
+    site.wait(120)
+    site.gateway.set_hold(mrn, False)
+    site.ledger.do("note", CN, mrn, lifting_note(KZ))
+    site.ledger.do("note", KZ, mrn, lifting_note(GATE))
+    site.ledger.do("note", KZ, mrn, {"kind": "reference", "record": f"registry/{KZ}"})
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+    movement(site, "holds", "--sign-notes")
+    assert listed(site)["unrecorded"] == []
+
+
+def test_holds_are_listed_and_lifted_without_the_ledger_and_the_note_is_due_afterwards(site, mrn):
+    with mock.patch.object(TripFinder, "trips_of", side_effect=Problem("validators_unreachable")):
+        assert not listed(site)["complete"]
+        lifting = site.command("lift", PLATE, *GATEWAY, "--reason", "Clean", status=0)
+    assert "its note is not recorded" in lifting.stderr
+    assert PLATE not in site.held_names()
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_lifting_on_a_lanes_machine_is_recorded_once_and_frees_no_other_lane(site, mrn):
+    site.first.link.is_down = True
+    site.command("lift", PLATE, site.first.file, "--reason", "Source removed", status=0)
+    site.first.link.is_down = False
+    site.wait()
+    (task,) = listed(site)["unrecorded"]
+    assert task["by"] == site.first.who
+    assert task["reason"].startswith("Source removed (user ")
+    assert PLATE in site.held_names()
+    movement(site, "holds", "--sign-notes")
+    site.wait()
+    assert listed(site)["unrecorded"] == []
+    assert len(listed(site)["lifted"]) == 1
+
+
+def test_a_lifting_at_a_released_lane_is_a_task_too(site, mrn):
+    ids = [hold["id"] for hold in listed(site)["trucks"][0]["holds"]]
+    site.gateway.report(status_of(mrn) | {"holds": ids, "lifted_holds": ids})
+    assert [task["by"] for task in listed(site)["unrecorded"]] == [GATE]
+
+
+@pytest.mark.parametrize("is_planned_while_held", [True, False])
+def test_a_plates_hold_needs_a_note_only_on_a_trip_that_it_has_stopped(site, is_planned_while_held):
+    hold_for_alarm(site, PLATE)
+    stopped = [trip(site.ledger, "sealed")] if is_planned_while_held else []
+    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "truck": PLATE})
+    trip(site.ledger, "planned")
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == stopped
+
+
+def test_a_truck_that_has_backed_out_is_not_called_held_after_the_lifting(site, mrn):
+    site.drive_in(site.second, mrn)
+    site.opens(site.second)
+    site.press(site.second, "aside")
+    site.wait(1)
+    site.second.leave()
+    site.wait()
+    assert [card["why"] for card in site.second.reporter.status()["trucks"]] == ["stopped"]
+    site.gateway.set_hold(mrn, False)
+    site.wait()
+    assert [card["why"] for card in site.second.reporter.status()["trucks"]] == ["hold_lifted"]
+    assert "stopped" not in [alert["why"] for alert in site.gateway.ask("gates")["gates"]]
+
+
+@pytest.mark.parametrize(("verdict", "words"), [("confirmed", "alarm confirmed"), ("misread", "alarm dismissed")])
+def test_a_remark_says_only_what_is_known_of_an_alarm(site, verdict, words):
+    mrn = trip(site.ledger, "started")
+    hold_for_alarm(site, PLATE)
+    site.answer_findings(mrn, verdict)
+    text = " ".join(map(remark_text, summarise(site.ledger.movement(mrn)).remarks))
+    assert words in text
+    assert "misread" not in text
+    assert "reported difference" not in text
+
+
+def test_an_order_is_given_once_for_each_key_and_content():
+    with local_post() as post:
+        status = status_of(post.border.trip(post.border.declare(), "at_border"))
+        post.report(status)
+        visit = {"terminal": GATE, "lane": status["lane"], "visit": status["trucks"][0]["visit"]}
+        for key, order in (("1", "aside"), ("1", "aside"), ("2", "aside"), ("1", "read_again")):
+            post.ask("lanes/orders", method="POST", idempotency_key=key, json=visit | {"order": order})
+        assert sorted(order["order"] for order in post.report(status)["orders"]) == ["aside", "aside", "read_again"]
