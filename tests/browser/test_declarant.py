@@ -13,9 +13,10 @@ from playwright.sync_api import expect
 
 from tests.api.documents.formats.profile_support import NEXT_WHEAT, chinese_import
 from tests.api.documents.formats.support import wheat
-from tests.browser.console_support import downloaded, go, sign, speak, upload
+from tests.browser.console_support import confirm, downloaded, go, sign, speak, upload
 from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import record_of
+from tests.waiting import wait_until
 
 DECLARANT = "kz/urzhar-meat"
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
@@ -142,6 +143,47 @@ def test_the_descriptions_of_a_wco_file_are_sealed_without_that_file_and_in_a_co
     for ucr in ("KZ-WCO-DETACHED", "KZ-WCO-COPY"):
         assert opened(corridor, ucr)["goods"][0]["description"]
         assert record_of(corridor, "declarations", ucr)["content"]["goods"][0]["description"] is None
+
+
+AS_SAVED_BY_0_10 = """async () => {
+  const { read, readKeys, write } = await import("./core/store.js");
+  for (const key of await readKeys("drafts")) {
+    const { sealsAll, ...values } = await read("drafts", key);
+    if (values.subject === "KZ-WCO-OLD-DRAFT") return write("drafts", key, values).then(() => sealsAll);
+  }
+}"""
+
+
+def test_a_wco_draft_of_an_earlier_release_publishes_no_description(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "wheat.xml", (EXAMPLES / "wheat.xml").read_bytes())
+    page.get_by_role("button", name="Do not attach").click()
+    page.fill("[name=subject]", "KZ-WCO-OLD-DRAFT")
+    go(page, "#/declarations")
+    wait_until(lambda: page.evaluate(AS_SAVED_BY_0_10))
+    go(page, "#/lodge")
+    sign(page)
+    assert record_of(corridor, "declarations", "KZ-WCO-OLD-DRAFT")["content"]["goods"][0]["description"] is None
+
+
+def test_the_review_names_the_sealed_fields_and_a_declarant_can_add_the_descriptions(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    fill_in_the_parties(page)
+    upload(page, "#import", "pine.csv", b"HS code;Description;Gross weight, kg\n440711;Pine boards;1000\n")
+    expect(page.locator(".goods .table-foot")).to_contain_text("Items: 1")
+    page.get_by_role("button", name="Do not attach").click()
+    page.fill("[name=subject]", "KZ-SEALED-BY-CHOICE")
+    page.click("[data-review]")
+    expect(page.locator("#open-descriptions")).to_be_visible()
+    expect(page.locator("#sealed-fields")).to_contain_text("Consignor")
+    expect(page.locator("#sealed-fields")).not_to_contain_text("Description")
+    page.click("[data-back]")
+    page.check("[name=seal_texts]")
+    page.click("[data-review]")
+    expect(page.locator("#sealed-fields")).to_contain_text("Description")
+    expect(page.locator("#open-descriptions")).to_have_count(0)
+    confirm(page)
+    assert record_of(corridor, "declarations", "KZ-SEALED-BY-CHOICE")["content"]["goods"][0]["description"] is None
 
 
 def test_an_error_on_a_later_page_of_a_long_workbook_is_found(corridor, computers):

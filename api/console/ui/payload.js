@@ -1,5 +1,5 @@
 // Shows any payload or record in the user's language, with units, and without knowing its contract. No field is left
-// out, so a review that is made with it hides nothing.
+// out, so a review that is made with it has everything that is signed.
 
 import { hex } from "../core/bytes.js";
 import { date, decimal, fileSize, mass, money, number, zonedDateTime } from "../core/format.js";
@@ -100,11 +100,17 @@ const DOCUMENT_CODES = {
   271: "packing_list",
   "02015": "cmr",
   730: "cmr",
+  315: "contract",
+  851: "phytosanitary",
+  853: "veterinary",
+  861: "origin",
 };
 
 /** @param {string} kind of a document that a declaration cites: a name, or a national code, which stays visible */
 export function documentKindName(kind) {
-  if (Object.hasOwn(DOCUMENT_CODES, kind)) return `${t(`document.code.${DOCUMENT_CODES[kind]}`)} (${kind})`;
+  // The EU writes N before a code of UN/EDIFACT.
+  const code = kind.replace(/^N(?=\d{3}$)/, "");
+  if (Object.hasOwn(DOCUMENT_CODES, code)) return `${t(`document.code.${DOCUMENT_CODES[code]}`)} (${kind})`;
   const name = kind.toLowerCase().replace(/ certificate$|^certificate of /, "");
   const key = `document.code.${name.replaceAll(" ", "_")}`;
   return hasWord(key) ? t(key) : kind;
@@ -160,6 +166,18 @@ function Bytes({ name, digits }) {
   return digits.length > 64 ? html`<span class="mono muted small">${digits}</span>` : start;
 }
 
+/**
+ * What only one country's format has. It is folded away, since few readers need it.
+ * @param {{ fields: { name: string, text?: string }[] }} props
+ */
+function NationalFields({ fields }) {
+  const items = fields.map(({ name, text }) => {
+    const key = `national.${name.replace(":", ".")}`;
+    return [hasWord(key) ? `${t(key)} (${name})` : name, text || "—"];
+  });
+  return html`<details class="national-fields"><summary>${t("national.show", { n: fields.length })}</summary><${Facts} items=${items} /></details>`;
+}
+
 /** @param {{ name: string, value: unknown, parent?: string }} props */
 export function Value({ name, value, parent }) {
   if (value === null || value === undefined) return "—";
@@ -167,6 +185,7 @@ export function Value({ name, value, parent }) {
   if (value instanceof Uint8Array) return html`<${Bytes} name=${name} digits=${hex(value)} />`;
   if (Array.isArray(value)) {
     if (!value.length) return t("none");
+    if (name === "national_fields") return html`<${NationalFields} fields=${value} />`;
     /** @param {unknown} each */
     const item = (each) => html`<li><${Value} name=${name} value=${each} parent=${parent} /></li>`;
     return html`<ul class="values">${value.map(item)}</ul>`;

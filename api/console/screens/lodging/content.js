@@ -127,12 +127,17 @@ export function withoutFile(values, isReadAgain = false) {
     subject,
     content: { ...content, goods: [{}], documents: content.documents?.filter(isTyped) },
     fromFile: { before: {}, read: {}, documents },
+    sealsAll: mustSealTexts(values),
     original: undefined,
     summed: undefined,
     cleared: undefined,
     remarks: [],
   };
 }
+
+/** Whether the form has had a WCO file's texts. A draft of 0.10.0 does not say so, but names any other format. */
+export const mustSealTexts = ({ sealsAll, remarks, content }) =>
+  sealsAll ?? (Boolean(remarks) && (content.original?.format ?? "wco") === "wco");
 
 /** A copy is another declaration: files are sealed for one declaration only, and goods are cited only once. */
 export function copyOf({ attachments: _attachments, original: _original, ...content }) {
@@ -186,7 +191,7 @@ export function imported(values, report, file, keepsSubject) {
     currency: currencyOf(merged),
     original: file,
     // The file can be detached, but its descriptions must still be sealed.
-    sealsAll: report.seal_all || values.sealsAll,
+    sealsAll: report.seal_all || mustSealTexts(values),
     fromFile: {
       before: { subject: values.subject, content: head },
       read: { subject, content: { ...headOf({ content: merged }), gross_mass_g: merged.gross_mass_g } },

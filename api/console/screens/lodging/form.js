@@ -45,6 +45,7 @@ import {
   DOCUMENT_KINDS,
   followingTotals,
   imported,
+  mustSealTexts,
   newReference,
   withCurrency,
   withoutFile,
@@ -259,8 +260,9 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
   const carriers = [...new Set(earlier?.map(({ carrier }) => carrier).filter(Boolean))];
   const remembered = useMemo(() => rememberedGoods(earlier ?? []), [earlier]);
   const goodsForm = useMemo(() => withFollowingTotals(form), [form]);
+  const mustSeal = sealsAll || mustSealTexts(form.values);
   const build = (values) =>
-    sealedStatement(kind, head(values), { ...values, sealsAll: values.sealsAll || sealsAll }, refuse);
+    sealedStatement(kind, head(values), { ...values, sealsAll: mustSeal || values.seal_texts }, refuse);
   const signed = (value) => {
     setSigned(value);
     onSigned?.(value);
@@ -292,6 +294,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
         <${Totals} form=${form} field=${field} />
         <${Terms} form=${form} field=${field} />
         <${Documents} form=${form} field=${field} canSeal=${canSeal} />
+        ${canSeal && !mustSeal && html`<${CheckboxField} form=${form} name="seal_texts" label=${t("lodge.seal_texts")} hint=${t(before ? "lodge.seal_texts.earlier" : "lodge.seal_texts.hint")} />`}
         ${!canSeal && html`<${CheckboxField} form=${form} name="leave_open" label=${t("lodge.leave_open")} hint=${t("lodge.leave_open.hint")} />`}
       <//>
     </div>

@@ -6,6 +6,7 @@ import { CoverageCard } from "../certificates/coverage.js";
 import { Changes } from "../clearance/changes.js";
 import { WholeContent } from "../clearance/content.js";
 import { Concerns } from "../clearance/figures.js";
+import { SealedFields } from "./sealed-fields.js";
 
 function remarkText(remark) {
   // Drafts of release 0.3.0 have only the English text.
@@ -29,7 +30,7 @@ export function DeclarationReview({ statement: { content, sealed, coverage, warn
   const findings = new Set(warnings?.map(findingOf));
   const others = remarks?.filter((each) => !findings.has(findingOf(each.message)));
   return html`
-    ${sealed.length ? html`<${Notice} icon="lock">${t("lodge.sealed")}<//>` : html`<${Notice} tone="warning">${t("lodge.open")}<//>`}
+    <${SealedFields} content=${content} sealed=${sealed} />
     <${Remarks} remarks=${others} />
     ${before ? html`<${Changes} changes=${{ before, after: content, checked }} />` : html`<${Concerns} content=${content} checked=${checked} />`}
     ${coverage?.kinds.length > 0 && html`<${CoverageCard} data=${coverage} />`}
