@@ -8,17 +8,16 @@ import pytest
 from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
 from comity._api.protocol.problems import Problem
-from comity._contracts.audit.notices import NoticingWorkingSet
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.summary.movement import summarise
 from comity._nodes.cli import truck_hold_review
-from comity._nodes.cli.archives.attention import describe
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import PLATE, trip
+from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE
-from tests.figures.ledger_support import ChainedBorder
+from tests.figures.ledger_support import POLICY, ChainedBorder
 
 STRANGER = "KZ/905TRK16"
 
@@ -94,14 +93,16 @@ def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_no
 
 
 @pytest.mark.parametrize("version", [9, 10])
-def test_the_note_changes_no_remark_and_the_audit_names_who_lifted_and_who_signed(version):
+def test_the_note_changes_no_remark_and_the_audit_names_who_lifted_and_who_signed(version, tmp_path):
     with local_post(border=ChainedBorder(version)) as post:
         mrn = post.border.trip(post.border.declare(), "planned")
         before = summarise(post.border.movement(mrn)).remarks
-        note = post.submit(post.sign("note", mrn, **lifting_note(GATE)))
+        post.submit(post.sign("note", mrn, **lifting_note(GATE)))
         assert summarise(post.border.movement(mrn)).remarks == before
-        (notice,) = NoticingWorkingSet(post.border.state).take_notices(note, post.border.now_ms)
-    assert describe("en", notice, None) == f"the hold of an alarm was lifted ({GATE}); signed by {KZ}"
+        post.border.export_for_audit(tmp_path / "archive")
+    (tmp_path / "a.policy").write_bytes(POLICY)
+    audit = run_command("audit", tmp_path / "archive", "--policy", tmp_path / "a.policy")
+    assert f"{mrn}: the hold of an alarm was lifted ({GATE}); signed by {KZ}" in audit.output
 
 
 def test_a_hold_that_is_placed_during_the_review_stays(site, mrn):

@@ -42,7 +42,7 @@ class Gateway:
 
     def resume(self, mrn, age_s=0):
         signed_ms = self.gate.ledger.now_ms - age_s * 1000
-        statement = SimpleNamespace(kind="escort.resume", sub=mrn, iat_s=signed_ms // 1000, iss=KZ)
+        statement = SimpleNamespace(kind="escort.resume", sub=mrn, iat_s=signed_ms // 1000, iss=KZ, payload={})
         answer = SimpleNamespace(index=50, block_time_ms=signed_ms)
         SignedTruckHolds("kz-kgd", self.board, None, None, None)._apply(
             statement, answer, self.gate.ledger.movement(mrn)

@@ -13,6 +13,10 @@ from tests.browser.lanes_support import TARE_G, at_the_border, entered
 from tests.waiting import wait_until
 
 COUNT_CLICKS = "() => addEventListener('pointerdown', () => (window.clicks = (window.clicks ?? 0) + 1), true)"
+LIFT_AS_A_RELEASED_PROGRAM = """async (mrn) => {
+  const { get } = await import("./core/gateway.js");
+  await get(`v1/movements/${mrn}/hold`, { method: "PUT", json: { held: false } });
+}"""
 
 
 @contextmanager
@@ -101,3 +105,18 @@ def test_the_truck_of_a_real_alarm_stays_after_its_finding_is_confirmed_until_th
     expect(page.locator("#history")).to_contain_text("hold of an alarm lifted by")
     expect(page.locator("main")).not_to_contain_text("reported difference", ignore_case=True)
     assert "Source removed" not in str(corridor.record(trip))
+
+
+def test_a_lifting_without_its_note_stays_in_the_queue_until_an_officer_signs_it(corridor, computers, tmp_path):
+    trip = at_the_border(corridor, "KZ/613NTE18")
+    page = computers.enter(corridor)
+    with alarm_at_lane(corridor, tmp_path, trip, 3, "optional"):
+        dialog = name_the_truck(page, "613NTE18", "Hold the truck")
+        dialog.get_by_role("button", name="Close the alarm").click()
+        expect(dialog).to_contain_text("KZ 613NTE18 is held")
+    page.evaluate(LIFT_AS_A_RELEASED_PROGRAM, trip.mrn)
+    go(page, "#/decide")
+    page.click(f"#unrecorded [data-movement='{trip.mrn}'] [data-record]")
+    page.click("[data-sign]")
+    expect(page.locator(".progress")).to_have_attribute("data-state", "final")
+    expect(page.locator("#unrecorded")).to_have_count(0)

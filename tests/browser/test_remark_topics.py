@@ -8,6 +8,7 @@ import pytest
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.certificate import parse_certificate
 from tests.api.access.wheat_support import AGENCY, WheatPost
+from tests.api.documents.certificates.alarm_support import certificate_with_alarms
 from tests.api.documents.certificates.form_support import NamedPost
 from tests.api.documents.certificates.witness_support import WitnessedPost
 from tests.browser.cases import Case
@@ -56,6 +57,11 @@ def bad_news_after_the_delivery():
 def shortage_that_awaits_a_second_officer():
     post = NamedPost()
     return post.certificate(dismissed_shortage(post))
+
+
+@shows("finding", "dismissal")
+def alarms_and_a_lifted_hold():
+    return certificate_with_alarms()
 
 
 @shows("sole_dismissal")

@@ -432,10 +432,13 @@ class CarriedGoods(Record):
 
 
 class AdverseFact(Record):
+    """If it is the finding of an alarm, `alarm` is `open`, `confirmed` or `dismissed`."""
+
     topic: str
     value: str
     severity: str
     subject: str | None
+    alarm: str | None
 
 
 class WitnessedFact(Record):
@@ -1623,6 +1626,7 @@ class Ending(Record):
 class WorstFact(Record):
     topic: str
     value: str
+    alarm: str | None
 
 
 class VerdictReason(Record):

@@ -396,11 +396,13 @@ export interface CarriedGoods {
   masses_g: Record<string, number>;
 }
 
+/** If it is the finding of an alarm, `alarm` is `open`, `confirmed` or `dismissed`. */
 export interface AdverseFact {
   topic: string;
   value: string;
   severity: string;
   subject: string | null;
+  alarm: string | null;
 }
 
 /** Who saw the `mass`, or a `vehicle`, `trailer`, `container` or `seal`. `witness` is `both`, `departure` or `destination` for customs, or else `trade`, `nobody` or `not_shown`. */
@@ -1420,6 +1422,7 @@ export interface Ending {
 export interface WorstFact {
   topic: string;
   value: string;
+  alarm?: string | null;
 }
 
 /** A remark, as `comity verify --json` prints it. An integer in `expected` or `seen` is a mass in grams. */

@@ -136,7 +136,7 @@ export function withoutFile(values, isReadAgain = false) {
 }
 
 /** Whether the form has had a WCO file's texts. A draft of 0.10.0 does not say so, but names any other format. */
-export const mustSealTexts = ({ sealsAll, remarks, content }) =>
+export const mustSealTexts = (/** @type {any} */ { sealsAll, remarks, content }) =>
   sealsAll ?? (Boolean(remarks) && (content.original?.format ?? "wco") === "wco");
 
 /** A copy is another declaration: files are sealed for one declaration only, and goods are cited only once. */

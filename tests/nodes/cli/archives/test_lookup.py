@@ -21,6 +21,11 @@ FOUND = [
 ]
 
 
+@pytest.fixture(autouse=True)
+def no_truck_is_held(monkeypatch):
+    monkeypatch.setattr("comity._nodes.cli.archives.lookup.hold_warnings", lambda *_: [])
+
+
 class Gateway:
     def find(self, identifier: str, **_: Any) -> Iterator[dict[str, Any]]:
         return iter(FOUND)
