@@ -68,13 +68,14 @@ def test_every_contract_of_a_new_network_takes_notes(p):
     assert [each["kind"] for each in notes_of(governed, "governance", "kz-kgd/narrow")] == ["legal"]
 
 
-def test_one_side_cannot_push_out_the_notes_of_the_other(p):
+def test_one_side_cannot_push_out_the_notes_of_the_other(p, escort):
     u = p.declare()
     p.do("declaration.note", CN, u, {"kind": "laboratory", "result": "findings"})
     for _ in range(70):
         p.do("declaration.note", KZ, u, {"kind": "remark"})
     notes = notes_of(p, "declaration", u)
-    assert (len(notes), notes[0]["kind"]) == (64, "laboratory")
+    assert notes[0]["kind"] == "laboratory"
+    assert len(notes) == (64 if escort < 10 else 63)  # `declaration` 6 keeps harmless notes from filling the list
 
 
 def test_a_decision_on_a_declaration_gives_a_code_words_or_both(p):
