@@ -133,6 +133,7 @@ TRIPS = {
         [(CN, f"unload --no-as-declared --finding wet {SEEN}", "unloaded"), (CN, DISCHARGE, "discharged")],
         "no",
     ),
+    "drives on loaded": Trip("handed_over", [(CN, "release-loaded --seal S1,intact", "discharged")]),
     "transit": Trip("handed_over", [(CN, f"forward --onward MN,T-1 {SEEN}", "discharged")]),
     "sent back": Trip(
         "handed_over",
