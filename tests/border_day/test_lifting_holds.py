@@ -16,6 +16,7 @@ from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import PLATE, trip
 from tests.commands import run_command
+from tests.contracts.crossings import RealLedger
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE
 from tests.figures.ledger_support import POLICY, ChainedBorder
 
@@ -99,7 +100,8 @@ def test_the_note_changes_no_remark_and_the_audit_names_who_lifted_and_who_signe
         before = summarise(post.border.movement(mrn)).remarks
         post.submit(post.sign("note", mrn, **lifting_note(GATE)))
         assert summarise(post.border.movement(mrn)).remarks == before
-        post.border.export_for_audit(tmp_path / "archive")
+        post.border.time_ms = post.border.now_ms
+        RealLedger.export_for_audit(post.border, tmp_path / "archive")
     (tmp_path / "a.policy").write_bytes(POLICY)
     audit = run_command("audit", tmp_path / "archive", "--policy", tmp_path / "a.policy")
     assert f"{mrn}: the hold of an alarm was lifted ({GATE}); signed by {KZ}" in audit.output
@@ -196,3 +198,15 @@ def test_an_order_is_given_once_for_each_key_and_content():
         for key, order in (("1", "aside"), ("1", "aside"), ("2", "aside"), ("1", "read_again")):
             post.ask("lanes/orders", method="POST", idempotency_key=key, json=visit | {"order": order})
         assert sorted(order["order"] for order in post.report(status)["orders"]) == ["aside", "aside", "read_again"]
+
+
+def test_a_repeated_order_gets_its_first_receipt_after_the_lane_has_closed_the_alarm(site):
+    trip(site.ledger, "started")
+    site.raise_alarm(PLATE)
+    site.wait(1, 6)
+    alarm = {"terminal": site.first.who, "lane": site.first.lane.rules.name, "visit": site.open_alarms()[0]}
+    order = alarm | {"order": "close_alarm", "truck": PLATE, "harmless": True, "reason": "Tiles"}
+    first = site.gateway.ask("lanes/orders", method="POST", idempotency_key="1", json=order)
+    site.wait()
+    assert site.open_alarms() == []
+    assert site.gateway.ask("lanes/orders", method="POST", idempotency_key="1", json=order) == first

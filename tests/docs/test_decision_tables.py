@@ -211,8 +211,12 @@ def test_the_tables_have_every_command_of_an_officer_and_a_carrier():
         for name, each in group.commands.items()
         if not each.hidden
     }
-    # A declarant asks for the withdrawal, and the officer's guide names the history above its tables.
-    assert offered - tabled == {("declaration", "request-invalidation"), ("declaration", "history")}
+    # A declarant asks for the withdrawal, and the officer's guide names the history and the holds outside its tables.
+    assert offered - tabled == {
+        ("declaration", "request-invalidation"),
+        ("declaration", "history"),
+        ("movement", "holds"),
+    }
 
 
 @pytest.mark.parametrize("guide", ["officer", "carrier"])

@@ -118,8 +118,6 @@ class ChainedBorder(Border):
         self.height += 1
 
     note, export = RealLedger.note, RealLedger.export
-    export_for_audit = RealLedger.export_for_audit
-    time_ms = property(lambda self: self.now_ms)
 
     def entries(self):
         return list(self.chain.entries(0, self.chain.size))

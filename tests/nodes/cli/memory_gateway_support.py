@@ -78,6 +78,9 @@ class Gateway:
     def _enrolment_requests(self):
         return self.requests
 
+    def _truck_holds(self, _query):
+        return {"trucks": [], "unrecorded": [], "complete": True}
+
     def run(self, who, line):
         return run_command(
             *shlex.split(line), "--gateway=http://gateway", "--as", who, "--key", self.key, "--ledger", "ab" * 32

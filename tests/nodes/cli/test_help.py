@@ -89,7 +89,7 @@ def test_bash_accepts_the_completion_script():
 
 
 def test_every_decision_has_a_dry_run():
-    questions = {"list", "show", "history", "requests", "certificate", "compare"}
+    questions = {"list", "show", "history", "holds", "requests", "certificate", "compare"}
     for path, command in commands():
         group, _, name = path.partition(" ")
         if group in ("movement", "declaration", "participant", "inbound") and name:
