@@ -7,7 +7,7 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import PHONE, accessibility_faults, go, overflows, sign, speak
+from tests.browser.console_support import PHONE, accessibility_faults, give_reason, go, overflows, sign, speak
 from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, bakhty_lane, drive_in, entered
 from tests.waiting import PATIENCE_S, wait_until
@@ -100,6 +100,7 @@ def test_a_hold_from_the_trucks_page_binds_this_side_until_it_is_lifted(corridor
     go(page, f"#/movement/{trip.mrn}")
     for label, notices, state in (("Hold the truck", 1, "held"), ("Lift the hold", 0, "at_border")):
         page.locator("a#hold", has_text=label).click()
+        give_reason(page, "inspection")
         sign(page)
         go(page, f"#/movement/{trip.mrn}")
         expect(page.locator("#held")).to_have_count(notices)
