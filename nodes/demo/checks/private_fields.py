@@ -19,7 +19,7 @@ from comity._api.documents.attachments.sealing import proven_envelope_keys, seal
 from comity._contracts.declaration.commitments import Opening
 from comity._contracts.proofs.disclosure import Disclosure, parse_disclosure
 from comity._ledger.cbor import Value
-from comity._nodes.demo.authoring.story import ScriptStep, Story
+from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
 from comity._nodes.demo.checks.archive import _run_together, run_comity
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.network import RunningNetwork
@@ -90,6 +90,8 @@ def _concealed(run: DemoRun, running: RunningNetwork, story: Story) -> Story:
         if doing.kind == LODGE:
             doing = _concealed_step(run, running, doing)
             lodged = cast(Mapping[str, Any], doing.payload["content"])
+        elif doing.kind == "declaration.request_amendment" and doing.outcome == ACCEPTED:
+            doing = _concealed_step(run, running, doing)
         elif doing.kind in BY_CUSTOMS and "content" in doing.payload:
             doing = _still_concealed(doing, lodged)
         elif doing.kind == "declaration.attach":
