@@ -137,6 +137,11 @@ DAYS = {
         new_carrier,
     ),
     "requests for trips": ([], trip_request),
+    # Each costs more than the last, so the sample is taken in the middle of the day.
+    "an agency's certificates with one last day": (
+        [certificate(SAMPLE_STATEMENTS + each) for each in range(5_000)],
+        certificate,
+    ),
 }
 
 
@@ -146,6 +151,7 @@ def day_row(title):
     with new_executor() as executor:
         executor.accept([executor.sign(*each) for each in preparation])
         executor.finish_indexes()
+        earlier_rebuild_s = executor.rebuild_s()
         budgets = Budgets(tuning, SystemClock(), executor.chain.state.get)
         statements = [executor.sign(*step(number)) for number in range(SAMPLE_STATEMENTS)]
         charged_bytes = 0
@@ -157,7 +163,12 @@ def day_row(title):
             executor.finish_indexes()
         took_s = time.process_time() - began_s
         samples = min(tuning.budget_statements / SAMPLE_STATEMENTS, tuning.budget_bytes / charged_bytes)
-        figures = (SAMPLE_STATEMENTS, executor.written_bytes / 1e6, took_s, executor.rebuild_s())
+        figures = (
+            SAMPLE_STATEMENTS,
+            executor.written_bytes / 1e6,
+            took_s,
+            max(0, executor.rebuild_s() - earlier_rebuild_s),
+        )
     return f"| {title} | {' | '.join(f'{samples * each:,.0f}' for each in figures)} |"
 
 

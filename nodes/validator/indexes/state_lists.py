@@ -258,11 +258,13 @@ class StateLists:
         unmarked = [] if only_work else finished
         left_over = self._list(list(records), {WAITING + key.encode(): None for key in unmarked}, only_work=only_work)
         self._waiting_work.update(unfinished)
-        for key in finished:
-            self._waiting_work.pop(key, None)
-        for key in unmarked:
-            del self._waiting[key]
+        self._waiting_work.update(dict.fromkeys(finished, _AFTER_ALL_DEPENDENTS))
+        # A reader in another thread must never find nothing deferred while a record is left over.
         self._defer(left_over)
+        for key in set(finished).difference(left_over):
+            del self._waiting_work[key]
+        for key in set(unmarked).difference(left_over):
+            del self._waiting[key]
 
     def _defer(self, keys: Iterable[str]) -> None:
         """Defer the records that a slice had no room for. Their dependents have had their turn."""

@@ -13,8 +13,8 @@ A statement's bytes include a tenth of its search rows. For a participant that i
 also include a tenth of the record that it rewrites.
 
 An issuer's official documents that have yet to expire may together take 24 times `budget_bytes`, whatever its role.
-Beyond that, `document.issue` and `document.renew` are rejected as `state_limit_reached`. This sum survives a restart,
-but is too low while the lists are rebuilt.
+Beyond that, a new document, and the renewal of an expired one, are rejected as `state_limit_reached`. This sum survives
+a restart, but is too low while the lists are rebuilt.
 
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
 replayed statements. A validator counts the statements from all gateways, but limits only those from its own. So set
@@ -30,6 +30,7 @@ import structlog
 
 from comity._contracts.kernel.machine import ESEAL, OFFICER, REGISTRAR, SYSTEM, TERMINAL, TRUCK
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.registry.record import decode_participant, participant_key
 from comity._ledger.statement import Statement
 from comity._nodes.config import Tuning
@@ -42,7 +43,6 @@ REFILL_MS = 86_400_000
 _DERIVED_BYTES_PER_BYTE = 10
 # By default, a block in which all of one issuer's documents expire then fits into a validator's memory.
 _EXPIRING_BUDGETS = 24
-_SETS_EXPIRY = frozenset({"document.issue", "document.renew"})
 _ROLES_CACHED_MS = 60_000
 _LOG_INTERVAL_MS = 60_000
 _MIN_WAIT_MS = 1_000
@@ -97,18 +97,29 @@ class Budgets:
         return len(statement.raw) + derived_bytes // _DERIVED_BYTES_PER_BYTE
 
     def expiry_rejection(self, statement: Statement) -> Rejected | None:
-        """Return the rejection of a document whose signer has too many in force.
+        """Return the rejection of a document whose issuer has too many in force.
 
         A request to wait would hold up all that its sender has queued behind it, perhaps for months.
         """
         limit_bytes = _EXPIRING_BUDGETS * self._tuning.budget_bytes
-        if statement.kind not in _SETS_EXPIRY or self._expiring_bytes(statement.iss) < limit_bytes:
+        issuer = self._issuer_of_new_expiry(statement)
+        if issuer is None or self._expiring_bytes(issuer) < limit_bytes:
             return None
         return Rejected(
             Outcome.STATE_LIMIT_REACHED,
-            f"the documents of {statement.iss} that have yet to expire have reached {limit_bytes} bytes: withdraw "
-            "those that are used up, or ask the authority for a larger budget",
+            f"its issuer's documents that have yet to expire have reached {limit_bytes} bytes: wait until some expire, "
+            "or ask the authority for a larger budget",
         )
+
+    def _issuer_of_new_expiry(self, statement: Statement) -> str | None:
+        """Return the issuer to whose expiring documents a statement would add one, or None."""
+        if statement.kind == "document.issue":
+            return statement.iss
+        raw = self._get(OfficialDocument.key(statement.sub)) if statement.kind == "document.renew" else None
+        if raw is None:
+            return None
+        document: OfficialDocument = OfficialDocument.decode(raw)
+        return document.issuer if document.due_s is None else None
 
     def charge(self, participant: str, size_bytes: int, at_ms: int) -> None:
         """Charge a statement that was accepted in a block of this time."""

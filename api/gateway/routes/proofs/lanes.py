@@ -21,7 +21,7 @@ from comity._api.gateway.routes.subjects import ParticipantInPath
 from comity._api.gateway.upstream.recent import RecentMovementSource
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.escort.record import Movement, decode_movement
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.proofs.expected_trucks import (
     EXPECTED_STATES,
@@ -87,6 +87,7 @@ async def _movements(
     Lanes ask often, so no views are built.
     """
     facets = ((ALL,), states)
+    unlisted: dict[str, bytes] = {}
     try:
         reply = await gateway.pool.listed(MOVEMENTS, facets, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
     except Problem as problem:
@@ -100,9 +101,12 @@ async def _movements(
     else:
         raws = {row.key: row.value for row in reply.records}
         following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
-    decoded = gateway.unreadable.map(raws, decode_movement)
-    found = {key: record for key, record in decoded.items() if record.state in states}
-    return found, [key for key in raws if key not in decoded], following
+        # A movement that the validator cannot decode is in no list.
+        if not after and (keys := [key for key in reply.set_aside.keys if key.startswith(movement_key(""))]):
+            unlisted = await gateway.pool.records(keys)
+    decoded = gateway.unreadable.map(raws | unlisted, decode_movement)
+    found = {key: record for key, record in decoded.items() if key in raws and record.state in states}
+    return found, [key for key in raws | unlisted if key not in decoded], following
 
 
 def _filters(gateway: Gateway, caller: Principal, what: str) -> str:

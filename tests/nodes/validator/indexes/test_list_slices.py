@@ -74,6 +74,19 @@ def test_a_full_slice_defers_the_other_records(border, monkeypatch, limit, way):
     assert rows(border.store) == expected
 
 
+def test_no_reader_gets_a_page_while_a_full_slice_defers_its_rest(border, monkeypatch):
+    monkeypatch.setattr(slices, "SLICE_BYTES", 1)
+    defer = border.lists._defer
+
+    def read_and_defer(keys):
+        with pytest.raises(state_lists.RecordsDeferred):
+            border.lists.trade("2026-01", "2026-12")
+        defer(keys)
+
+    monkeypatch.setattr(border.lists, "_defer", read_and_defer)
+    assert border.lists.list_waiting()
+
+
 def as_of_last_version(border):
     finish(border.lists)
     border.store.write({AT: cbor.encode([state_lists.VERSION - 1, border.chain.size, None])})

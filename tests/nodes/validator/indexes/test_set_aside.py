@@ -354,3 +354,17 @@ def test_the_look_up_of_a_rebuild_names_a_trip_that_fails_and_keeps_it_among_the
         assert [each.key for each in index.find("vehicle", "KZ/222BBB02")] == [f"escort/{other}"]
         assert [each.key for each in index.find("mrn", "")] == [f"escort/{odd}", f"escort/{other}"]
     assert index.set_aside.parts == {f"escort/{odd}": ("search",)}
+
+
+async def test_lanes_stop_a_truck_that_neither_the_validator_nor_the_gateway_can_decode(monkeypatch):
+    border = ChainedBorder(NEWEST_ESCORT)
+    mrn = border.trip(border.declare(), "started")
+    stored = border.state.get(f"escort/{mrn}")
+    plant(monkeypatch, state_lists, "cached_record", lambda raw: raw == stored)
+    plant(monkeypatch, lanes, "decode_movement", lambda raw: raw == stored)
+    with expected(PlantedError):
+        play(border)
+        async with gateway_of(border) as ask:
+            (truck,) = (await ask("lanes/trucks", who=GATE))["trucks"]
+    assert truck["mrn"] == mrn
+    assert truck["stopped"]

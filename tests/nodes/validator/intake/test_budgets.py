@@ -152,11 +152,11 @@ def test_an_issuer_at_its_limit_can_do_all_but_let_more_documents_expire():
         return limits.expiry_rejection(replace(border.last_statement, **{"iss": PLANTS} | fields)) is not None
 
     first = border.certificate(30, "1")
-    border.certificate(30, "2")
+    second = border.certificate(30, "2")
     assert not is_rejected(kind="document.issue")
     border.certificate(30, "3")
     assert is_rejected(kind="document.issue")
-    assert is_rejected(kind="document.renew")
+    assert not is_rejected(kind="document.renew")
     assert not is_rejected(kind="document.withdraw")
     assert not is_rejected(kind="escort.start")
     assert not is_rejected(kind="document.issue", iss=SYSTEM)
@@ -165,3 +165,6 @@ def test_an_issuer_at_its_limit_can_do_all_but_let_more_documents_expire():
     border.pass_time(400 * 86_400)
     assert not is_rejected(kind="document.issue")
     assert expiring_bytes(border.store, PLANTS) == 0
+    for number in "456":
+        border.certificate(30, number)
+    assert is_rejected(kind="document.renew", iss=SYSTEM, sub=second)
