@@ -25,7 +25,7 @@ The record stores the mark in place of the first item's `extension`, and a mark 
 [read the procedure from the file](docs/reference/national-formats.md#the-procedure-of-an-r055).
 
 Each `amend_import` must state the procedure again, unless it is a release. It can correct the figures of an approved
-refusal, but not its procedure.
+refusal, but not its procedure. `control_import` cannot reopen one either, so record a later examination in a `note`.
 """
 
 from __future__ import annotations

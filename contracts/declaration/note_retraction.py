@@ -48,7 +48,7 @@ RETRACT_NOTE = Schema(
 
 
 def _is_retractable(note: Note) -> bool:
-    return note.result == "findings" and note.status != RETRACTED and not EXCESS_NOTE.fullmatch(note.text)
+    return note.result == "findings" and note.status != RETRACTED
 
 
 def first_signatures(notes: Notes, statement: bytes) -> list[Note]:

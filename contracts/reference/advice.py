@@ -278,8 +278,14 @@ ADVICE: dict[Outcome, Advice] = {
         "of the first item's `extension`.",
     ),
     O.REFUSAL_ALREADY_APPROVED: Advice(
-        "Customs have approved that these goods are destroyed, abandoned or sent back. No amendment changes that.",
-        "If that was a mistake, send `cancel_import` with `refused` false, and declare the import again.",
+        "Customs have approved that these goods are destroyed, abandoned or sent back. No amendment or "
+        "examination changes that.",
+        "If that was a mistake, send `cancel_import` with `refused` false, and declare the import again. "
+        "Record a later examination in a `note`.",
+    ),
+    O.NOTE_TEXT_RESERVED: Advice(
+        "The note has the exact text by which the contract reports an excess, so verifiers would take it for that one.",
+        "Say it in other words.",
     ),
     O.FREED_TRUCKS_DIFFER: Advice(
         "The list would end the refusal of a truck that `frees` does not name, or a truck is in both lists.",
@@ -509,7 +515,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Add `in_place_of` and `reason`. A truck or a gate that reports for itself leaves both out.",
     ),
     O.OFFICER_NEEDED: Advice(
-        "A system may let a late movement continue, but may not end it.", "Let an officer of the same side decide."
+        "A system or a terminal cannot decide this, such as ending a late movement or settling an officer's note.",
+        "Let an officer of the same side decide.",
     ),
     O.DECLARATION_NOT_ON_MOVEMENT: Advice(
         "The statement names a declaration that is not on this movement.", "Take the UCR from the movement's record."

@@ -10,6 +10,7 @@ from tests.contracts.today import NEWEST_ESCORT
 
 CONTRACTS = ["escort", "declaration"]
 AWAITED = {"kind": "laboratory", "pending": True}
+EXCESS = "version 1 declares 5 g less than has left or is under way"
 
 
 @pytest.fixture
@@ -123,3 +124,13 @@ def test_harmless_notes_on_a_declaration_push_out_nothing_that_a_retraction_need
     truck.note({"kind": "laboratory", "result": "satisfactory", "settles": awaited})
     assert in_order(post, truck.mrn) == "yes"
     assert [each.kind for each in truck.notes()].count("retraction") == 4
+
+
+def test_findings_on_a_declaration_cannot_pose_as_the_contracts_note(post):
+    assert post.say("declaration.note", KZ_SYSTEM, post.declare(), FINDINGS | {"note": EXCESS}) == "note_text_reserved"
+
+
+def test_no_text_keeps_a_lanes_note_from_being_retracted(post):
+    truck = NotedTruck(post, "escort").retract()
+    truck.retract(truck.note(FINDINGS | {"note": EXCESS}, GATE))
+    assert in_order(post, truck.mrn) == "yes"

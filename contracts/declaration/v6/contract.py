@@ -39,6 +39,8 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
     "declare_import": (masses_are_possible, procedures.procedure_fits_figures),
     "amend_import": (masses_are_possible, procedures.procedure_fits_figures, procedures.procedure_changes_expressly),
     "assign_import": (refusals.freed_trucks_are_listed,),
+    "control_import": (procedures.refusal_is_not_approved,),
+    "note": (notes.text_is_not_reserved,),
 }
 _FOLLOW_UPS: dict[str, tuple[FollowUp, ...]] = {
     "request_amendment": (sealed_groups.remember_sealed_kinds,),

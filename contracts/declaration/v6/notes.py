@@ -11,9 +11,18 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.kernel.machine import Context
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, Note, add_note
+from comity._contracts.kernel.outcome import Outcome
+
+
+# Released verifiers know the contract's note only by its text, and disregard it once the excess has ended.
+@refuses(Outcome.NOTE_TEXT_RESERVED)
+def text_is_not_reserved(ctx: Context) -> Outcome | None:
+    """The text is not the one by which the contract reports an excess."""
+    return Outcome.NOTE_TEXT_RESERVED if EXCESS_NOTE.fullmatch(ctx.payload.get("note", "")) else None
 
 
 def _harmless(notes: tuple[Note, ...]) -> list[Note]:

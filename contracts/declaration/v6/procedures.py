@@ -46,6 +46,13 @@ def procedure_changes_expressly(ctx: Context) -> Outcome | None:
     return None
 
 
+# An import under control does not show its earlier approval, so no other guard would protect the refusal.
+@refuses(Outcome.REFUSAL_ALREADY_APPROVED)
+def refusal_is_not_approved(ctx: Context) -> Outcome | None:
+    """The import is not an approved destruction, abandonment or return."""
+    return Outcome.REFUSAL_ALREADY_APPROVED if marks.is_approved(v3._current(ctx), marks.REFUSING) else None
+
+
 def with_marked_figures(rule: Callable[[Context], _Result]) -> Callable[[Context], _Result]:
     """Let a guard or an effect of version 5 see the figures as they will be stored."""
 

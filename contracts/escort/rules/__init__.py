@@ -47,6 +47,7 @@ enough to follow an ordinary crossing.
 
 4. Differences
     - `reports`: sightings, positions and notes
+    - `notes`: who settles a note, and how many are kept
     - `readings`: compares a reading with the record
     - `identity`: plates, containers and seals
     - `findings`: opens findings and breaches

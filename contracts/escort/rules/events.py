@@ -42,6 +42,7 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_enough, goods_lines_are_few_enough
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
+from comity._contracts.escort.rules.notes import sender_may_settle_note
 from comity._contracts.escort.rules.result_checks import (
     ResultCheck,
     goods_may_start,
@@ -444,7 +445,11 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         name="note",
         phases=_ALL,
         senders=_ANY_CUSTOMS,
-        guards=(guards.note_refers_to_what_exists, *only_if(is_general, guards.recovery_can_begin)),
+        guards=(
+            guards.note_refers_to_what_exists,
+            *only_if(is_general, guards.recovery_can_begin),
+            *only_if(rules.protects_notes, sender_may_settle_note),
+        ),
         change=reports.note,
     )
     if rules.retracts_notes:

@@ -21,6 +21,7 @@ from comity._contracts.escort.rules.attendance import note_for_figures, note_sta
 from comity._contracts.escort.rules.destination import record_discrepancy, recover
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import open_finding
+from comity._contracts.escort.rules.notes import change_notes
 from comity._contracts.escort.rules.outage import is_overtaken, note_arrival, note_kept_back
 from comity._contracts.escort.rules.readings import append_reading, record_non_custodian_reading, record_reading
 from comity._contracts.escort.special_cases import RECOVERY_NOTE
@@ -122,13 +123,13 @@ def _check_found_at_home(ctx: Context, draft: MovementDraft) -> None:
 
 
 def note(ctx: Context, draft: MovementDraft) -> None:
-    draft.timeline.notes = add_note(ctx, draft.timeline.notes)
+    change_notes(ctx, draft, add_note)
     if ctx.payload["kind"] == RECOVERY_NOTE:
         recover(ctx, draft)
 
 
 def retract_note(ctx: Context, draft: MovementDraft) -> None:
-    draft.timeline.notes = sign_retraction(ctx, draft.timeline.notes)
+    change_notes(ctx, draft, sign_retraction)
 
 
 def position(ctx: Context) -> Movement:

@@ -160,6 +160,8 @@ class Rules:
     lists_every_outcome: bool = False
     # Two officers can retract a mistaken note with findings (`contracts.declaration.note_retraction`).
     retracts_notes: bool = False
+    # A lane or a system cannot settle an officer's inquiry, or push out a note unnoticed (`notes`).
+    protects_notes: bool = False
     # A trip can end with its released goods still on the truck (`destination`).
     releases_loaded_trucks: bool = False
 
@@ -248,6 +250,7 @@ VERSION_10 = replace(
     discounts_withdrawn_signers=True,
     limits_goods_lines=True,
     retracts_notes=True,
+    protects_notes=True,
     releases_loaded_trucks=True,
 )
 _NEWEST_FIRST = (VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)

@@ -109,3 +109,28 @@ def test_the_contract_itself_rejects_an_impossible_mass():
     correction = {"content": lot.post.content(30, item=huge), "reason": "weighed"}
     assert lot.say("declare", 1, figures=figures(**huge)) == "declaration_limit_reached"
     assert lot.post.say("declaration.correct", "kz-kgd/system", lot.ucr, correction) == "goods_mass_exceeds_gross_mass"
+
+
+def test_an_examination_does_not_let_a_system_free_a_truck_unawares():
+    lot = lot_of(2)
+    lot.declare(1, "release", tonnes=60, mark="RFSL")
+    lot.assign(1, 0, 1)
+    outcome = lot.say("control", 1, CN_SYSTEM)
+    lot.say("assign", 1, CN_SYSTEM, movements=lot.trucks[:1])
+    assert "yes" not in lot.verdicts()
+    assert outcome == "refusal_already_approved"
+
+
+def test_an_examination_does_not_turn_a_destruction_into_a_release():
+    lot = lot_of()
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    lot.say("control", 1, CN_SYSTEM)
+    lot.say("amend", 1, CN_SYSTEM, figures=figures(), procedure="release")
+    lot.say("release", 1, CN_SYSTEM)
+    assert lot.verdicts() == ["no"]
+
+
+def test_a_refusal_can_be_examined_before_its_approval():
+    lot = lot_of()
+    lot.declare(1, tonnes=30, mark="RFSL")
+    assert lot.say("control", 1) == "accepted"
