@@ -58,7 +58,8 @@ def test_a_unit_runs_a_node_where_the_commands_put_it(kind: str, network: Networ
 
 def test_a_validator_that_needs_an_operator_is_not_restarted() -> None:
     (never,) = values(unit("validator"), "RestartPreventExitStatus")
-    assert {int(each) for each in never.split()} == {EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_HALTED, EXIT_REMOVED}
+    statuses = (EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_HALTED, EXIT_REMOVED)
+    assert set(never.split()) == {*map(str, statuses), "SIGBUS"}
 
 
 def test_the_page_names_the_places_of_the_units() -> None:

@@ -127,6 +127,7 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
+    others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted")
     names |= {f"attention.what.{name}" for name in others}
     names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}
     names |= {f"comparison.{name}" for name in ("usual", "too_few_trips", "too_few_carriers")}

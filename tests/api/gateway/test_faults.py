@@ -10,6 +10,7 @@ from typing import Any
 
 import httpx
 import pytest
+import structlog
 from structlog.testing import capture_logs
 
 import comity
@@ -100,6 +101,8 @@ async def test_an_internal_error_on_one_streamed_statement_is_logged_and_the_res
 
     monkeypatch.setattr(gateway, "require", require)
     monkeypatch.setattr(gateway, "submit", lambda _, raw, __: taken.append(raw))
+    # A logger that an earlier test has used keeps that test's output.
+    monkeypatch.setattr("comity._api.gateway.server.grpc_service.log", structlog.get_logger())
     session = SubmitSession(gateway, 100)
     with capture_logs() as logged:
         await session.take(wire.SubmitRequest(statements=raws))
