@@ -250,10 +250,11 @@ ADVICE: dict[Outcome, Advice] = {
         "Search for the number: you find the declaration that has it.",
     ),
     O.SEALED_FIELD_OPENED: Advice(
-        "The content shows a field that the declarant has hidden. The ledger would keep it readable for ever.",
+        "The statement opens or drops a sealed field. The ledger would keep an open one readable for ever.",
         "To keep the sealed fields as they are, copy `commitments` and `envelope_sha256` from the declaration's "
         "present content. To change a sealed field, seal the new content with `comity envelope seal`. A declarant "
-        "who wants to publish it names its group in `reveals`.",
+        "who wants to publish it names its group in `reveals`. For an import, copy nothing from the export: seal its "
+        "own values with `comity inbound record`, or leave them out.",
     ),
     O.NOTHING_CHANGES: Advice(
         "The declaration already has what the statement says, or a later receipt of the national system.",
@@ -710,7 +711,8 @@ ADVICE: dict[Outcome, Advice] = {
         (outcome for outcome in O if outcome.name.endswith("_NOTE_NOT_RETRACTABLE")),
         Advice(
             "The record has no such note with findings by your side, or it is retracted, or the contract wrote it.",
-            "Take the statement from the record's `notes`. End a pending note with a `note` that `settles` it.",
+            "Take the statement from the record's `notes`. If the other side wrote it, ask its officers. "
+            "End a pending note with a `note` that `settles` it.",
         ),
     ),
     **dict.fromkeys(

@@ -2140,7 +2140,8 @@ class DeclarationStatements(Statements[R]):
         idempotency_key: str | None = None,
     ) -> R:
         """The partner approves the `procedure` of an import declaration, whether that is a release, storage or a
-        destruction.
+        destruction. If an approved refusal concerns a whole load, end it with `cancel_import` and `refused`
+        true.
 
         - `number`: the partner's number of the import declaration
         - `guarantee`: true if released against a guarantee

@@ -1757,7 +1757,7 @@ export interface DeclarationControlImportPayload {
   note?: string;
 }
 
-/** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. */
+/** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. If an approved refusal concerns a whole load, end it with `cancel_import` and `refused` true. */
 export interface DeclarationReleaseImportPayload {
   /** the partner's number of the import declaration */
   number: string;
@@ -1891,7 +1891,7 @@ export interface DeclarationStatements<R> {
   amendImport(payload: DeclarationAmendImportPayload, options?: Abortable): Promise<R>;
   /** The partner orders a control of the documents or goods of an import declaration. */
   controlImport(payload: DeclarationControlImportPayload, options?: Abortable): Promise<R>;
-  /** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. */
+  /** The partner approves the `procedure` of an import declaration, whether that is a release, storage or a destruction. If an approved refusal concerns a whole load, end it with `cancel_import` and `refused` true. */
   releaseImport(payload: DeclarationReleaseImportPayload, options?: Abortable): Promise<R>;
   /** The partner closes an import declaration. */
   clearImport(payload: DeclarationClearImportPayload, options?: Abortable): Promise<R>;

@@ -39,9 +39,10 @@ If the present version cannot be read, as when you sign without a gateway, the n
 sealed. So does any content that is read from WCO XML. If a declaration seals a description, a specification or a
 reference to a document, so does its copy in the console, and an import that cites its certificate.
 
-You choose for yourself with `comity import --open`, `leave_open` or `comity envelope seal --hide`. A handle's methods
-and `comity sign` sign their content as given, and so does a connector if that content is already sealed. To publish
-what was sealed, an amendment also needs `reveals`, which `comity import --open` adds if it can reach a gateway.
+You choose for yourself with `comity import --open`, `comity envelope seal --hide`, or `leave_open` in `POST
+/v1/seal/declaration`. A handle's methods and `comity sign` sign their content as given, and so does a connector if that
+content is already sealed. To publish what was sealed, an amendment also needs `reveals`, which `comity import --open`
+adds if it can reach a gateway.
 """
 
 from __future__ import annotations

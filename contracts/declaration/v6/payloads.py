@@ -54,7 +54,8 @@ _MEANINGS = {
     "amend_import": "The partner adds or replaces all figures of an import declaration. Unless the import asks for a "
     "release, state its `procedure` again.",
     "release_import": "The partner approves the `procedure` of an import declaration, whether that is a release, "
-    "storage or a destruction.",
+    "storage or a destruction. If an approved refusal concerns a whole load, end it with `cancel_import` and "
+    "`refused` true.",
     "cancel_import": "The partner cancels an import declaration, and says with `refused` whether it refuses the goods. "
     "If the export has several trucks, name the refused ones with `assign_import`.",
 }
