@@ -17,7 +17,6 @@ HoldDelivery = Literal["confirmed", "waiting", "silent", "lifted"]
 # The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.
 CUSTOMS_HOLD: Final = "customs_hold"
 _ALARM_HOLD: Final = "alarm-"
-# of each kind, in one visit
 # Marks a name as a camera's reading of a plate, which may be partial or wrong. All other names are compared exactly,
 # except that a Chinese plate may be typed without its Chinese characters.
 READING: Final = "read:"

@@ -19,15 +19,16 @@ if TYPE_CHECKING:
 Row = Mapping[str, Any]
 NO_REASON = "no reason was given"
 INCOMPLETE = "the ledger has not answered in full, so trips and unsigned notes may be missing from the list of holds"
+NO_LIST = "only this gateway's own officers can list its holds, and it must run release 0.12.0 or later"
 _SIGN_LATER = "sign it with `comity movement holds --sign-notes`"
 
 
-def fetch_truck_holds(client: Client, text: str = "") -> Row | None:
+def fetch_truck_holds(client: Client, text: str = "", lifted_days: int | None = None) -> Row | None:
     """Return the list, or None if the caller is not this gateway's officer, or its release has no such list."""
     from comity._api.client.errors import NotFound
 
     try:
-        return client._truck_holds({"q": text or None})
+        return client._truck_holds({"q": text or None, "lifted_days": lifted_days})
     except NotFound:
         return None
 
@@ -90,6 +91,21 @@ def reviewed_reason(lines: Iterable[str], reason: str) -> str:
     elif not reason:
         click.echo("warning: the lifting is recorded without a reason", err=True)
     return reason
+
+
+def confirm_unlisted(name: str) -> None:
+    """Review a lifting at a gateway that gives no list of holds."""
+    warning = "a gateway before 0.12.0 keeps no reason for a lifting, and asks for no note"
+    click.echo(printable_line(f"warning: the holds on {name} cannot be shown: {warning}"), err=True)
+    if _is_interactive():
+        click.confirm("Lift the hold?", abort=True, err=True)
+
+
+def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
+    """Return every truck that the holds of a trip stop, with only those holds. A vehicle's hold may stop two trips."""
+    ids = {hold["id"] for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]}
+    narrowed = [{**truck, "holds": [hold for hold in truck["holds"] if hold["id"] in ids]} for truck in trucks]
+    return [truck for truck in narrowed if truck["holds"]]
 
 
 def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> None:

@@ -5,8 +5,12 @@ from unittest import mock
 
 import pytest
 
+from comity._api.client.http import Client
 from comity._api.documents.assessment_text import remark_text
+from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
+from comity._api.gateway.upstream.current_movements import CurrentMovementSource
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.summary.movement import summarise
@@ -17,7 +21,7 @@ from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import PLATE, trip
 from tests.commands import run_command
 from tests.contracts.crossings import RealLedger
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
 from tests.figures.ledger_support import POLICY, ChainedBorder
 
 STRANGER = "KZ/905TRK16"
@@ -210,3 +214,102 @@ def test_a_repeated_order_gets_its_first_receipt_after_the_lane_has_closed_the_a
     site.wait()
     assert site.open_alarms() == []
     assert site.gateway.ask("lanes/orders", method="POST", idempotency_key="1", json=order) == first
+
+
+def test_a_programs_note_ends_no_task(site, mrn):
+    site.gateway.set_hold(mrn, False)
+    site.ledger.do("note", KZ_SYSTEM, mrn, lifting_note(KZ))
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_lane_keeps_an_alarms_hold_whose_lifting_the_gateway_has_not_recorded(site, monkeypatch):
+    monkeypatch.setattr(alarm_holds, "_ROOM_FOR_LANES", 0)
+    mrn = trip(site.ledger, "started")
+    lane = site.first
+    site.raise_alarm(PLATE)
+    site.wait(1, 6)
+    site.command(
+        "close-alarm", *site.open_alarms(), lane.file, "--truck", PLATE, "--unexpected", "--reason", "Cs-137", status=0
+    )
+    site.wait()
+    site.answer_findings(mrn, "misread")
+    site.drive_in(lane, mrn)
+    assert not site.opens(lane)
+    (card,) = lane.reporter.status()["trucks"]
+    visit = {"terminal": lane.who, "lane": lane.lane.rules.name, "visit": card["visit"]}
+    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release", "holds": []})
+    assert not site.opens(lane)
+    site.press(lane, "release")
+    assert site.opens(lane)
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_an_alarms_hold_that_the_gateway_cannot_describe_is_not_lifted(site, mrn):
+    status = status_of(mrn) | {"holds": ["alarm-1"]}
+    status["trucks"][0] |= {"held": True, "holds": ["alarm-1"]}
+    site.gateway.report(status)
+    visit = {"terminal": GATE, "lane": status["lane"], "visit": status["trucks"][0]["visit"]}
+    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release"})
+    assert site.gateway.report(status)["lifted"] == []
+
+
+@pytest.mark.parametrize("order", ["hold", "release"])
+def test_a_terminal_is_not_told_why_a_truck_is_held_or_freed(site, mrn, order):
+    status = status_of(mrn)
+    site.gateway.report(status)
+    visit = {"terminal": GATE, "lane": status["lane"], "visit": status["trucks"][0]["visit"]}
+    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": order, "reason": "Tip-off"})
+    assert "Tip-off" not in json.dumps(site.gateway.report(status))
+
+
+def test_a_lifting_that_does_not_fit_into_a_lanes_report_is_a_task_too(site, mrn):
+    ids = [hold["id"] for hold in listed(site)["trucks"][0]["holds"]]
+    newer = [
+        {"id": f"{n}", "names": [STRANGER], "by": KZ, "since_ms": 1, "entry": 0} for n in range(MAX_LOCAL_LIFTINGS)
+    ]
+    site.gateway.report(status_of(mrn) | {"holds": ids, "lifted_holds": ids, "local_liftings": newer})
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_change_of_tractor_ends_no_task(site):
+    hold_for_alarm(site, PLATE)
+    mrn = trip(site.ledger, "started")
+    site.command("lift", PLATE, site.first.file, "--reason", "Clean", status=0)
+    site.wait()
+    site.ledger.do("amend", KZ, mrn, {"vehicle": STRANGER, **WHY})
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+@pytest.mark.parametrize("error", [ValueError("unreadable"), Problem("index_incomplete"), TimeoutError()])
+def test_one_failed_look_up_hides_no_other_trip_and_no_task(site, mrn, error, monkeypatch):
+    site.gateway.ask("lanes/orders", method="POST", json={"order": "release", "truck": PLATE})
+    hold_for_alarm(site, STRANGER)
+    find = CurrentMovementSource.find
+
+    async def failing(source, kind, name, *others):
+        if name == STRANGER:
+            raise error
+        return await find(source, kind, name, *others)
+
+    monkeypatch.setattr(CurrentMovementSource, "find", failing)
+    answer = listed(site)
+    assert not answer["complete"]
+    assert [truck["names"][0] for truck in answer["trucks"]] == [PLATE, STRANGER]
+    assert [task["movement"] for task in answer["unrecorded"]] == [mrn]
+
+
+def test_the_review_shows_every_trip_that_the_lifting_frees(site, mrn, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    following = trip(site.ledger, "planned")
+    assert following in movement(site, "resume", mrn, input="Clean\nn\n", status=1).stderr
+
+
+def test_a_lifting_is_also_reviewed_at_a_gateway_without_the_list(site, mrn, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    monkeypatch.setattr(Client, "_truck_holds", lambda client, _: client._run(client._driver.queried("/v1/none", {})))
+    assert "keeps no reason" in movement(site, "resume", mrn, input="n\n", status=1).stderr
+    assert "keeps no reason" in site.comity("bridge", "lift", PLATE, *GATEWAY, input="n\n", status=1).stderr
+    assert PLATE in site.held_names()
+    assert "0.12.0" in movement(site, "holds", status=1).stderr
+    movement(site, "resume", mrn, input="y\n")
+    assert not site.gateway.is_held(mrn)

@@ -167,7 +167,7 @@ class OrderRequest(BaseModel):
     truck: Text = Field("", description="The plate or MRN to hold with `close_alarm`, or to free with `release`.")
     unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
     harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
-    reason: ReasonText = Field("", description="For the list of holds, and the lane's log.")
+    reason: ReasonText = Field("", description="For the list of holds. Lanes log it, except with `hold` and `release`.")
     holds: list[Name] | None = Field(
         None, max_length=MAX_HOLDS, description="With `release`: lift only the holds with these ids."
     )

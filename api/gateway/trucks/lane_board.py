@@ -26,12 +26,14 @@ from contextlib import suppress
 from hashlib import sha256
 from typing import Any, Final
 
+import structlog
+
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
 from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
 from comity._api.gateway.trucks.truck_holds import TruckHold, TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
-from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS, MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.lane_steps import LANE_STEPS
 
@@ -43,6 +45,8 @@ _PHOTOS: Final = NoticeRules("lane_photo", 3600.0, MAX_PHOTOS, MAX_PHOTOS_PER_LA
 _ORIGINS: Final = NoticeRules("lane_origin", 366 * 86_400.0, 10 * MAX_LANES, MAX_LANES, "too many lanes were named")
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
 _RECEIPTS: Final = NoticeRules("lane_receipt", 600.0, 100_000, 2_000, "too many orders were given to this lane")
+
+log = structlog.get_logger("comity.api.gateway.trucks.lane_board")
 
 
 def _key(terminal: str, lane: str) -> str:
@@ -88,8 +92,10 @@ class LaneBoard:
         # The holds are read after the orders, so that no lane closes an alarm before it has the hold.
         orders = [each for each in self._notices.all(_ORDERS, now_s) if each.sender == key]
         holds = self.holds.all()
-        with suppress(Problem):  # a lane must get its holds, and reports its liftings again
+        try:
             self._record_local_liftings(report, holds)
+        except Problem as problem:  # a lane must get its holds, and reports its liftings again
+            log.error("hold_not_updated", terminal=terminal, error=str(problem))
         return {
             "holds": [
                 {
@@ -112,8 +118,10 @@ class LaneBoard:
     def _record_local_liftings(self, report: Notice, holds: Sequence[TruckHold]) -> None:
         own = {hold.id: hold for hold in holds}
         liftings = report.content.get("local_liftings")
-        if liftings is None:  # a lane before 0.12.0 says only which of this gateway's holds it ignores
-            liftings = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
+        # A lane before 0.12.0, or one whose list is full, still says which of this gateway's holds it ignores.
+        if liftings is None or len(liftings) >= MAX_LOCAL_LIFTINGS:
+            ignored = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
+            liftings = [*(liftings or ()), *ignored]
         for lifting in liftings:
             hold = own.get(lifting["id"]) or TruckHold.of_report(lifting)
             self.holds.record_lifted_at_lane(report, hold, lifting["reason"])
@@ -219,6 +227,8 @@ class LaneBoard:
                 self.holds.place_for_alarm(name, names, order["by"], order.get("reason", ""))
             elif truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
                 self._change_holds(name, order, truck, names)
+            if order["order"] in ("hold", "release"):  # the lane may be a warehouse's, and the reason is for customs
+                order = {field: value for field, value in order.items() if field != "reason"}
             self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
         return name
 
@@ -244,7 +254,8 @@ class LaneBoard:
             shown += [hold for hold in holds if not hold.movement and not is_alarm_hold(hold.id)]
             known = {hold.id for hold in holds}
             hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and hold in shown]
-            hold_ids += [hold_id for hold_id in listed if hold_id not in known]
+            # Without its names, the lifting of an alarm's hold could not become a task.
+            hold_ids += [hold_id for hold_id in listed if hold_id not in known and not is_alarm_hold(hold_id)]
             self.holds.lift(hold_ids, order["by"], order.get("reason", ""), holds)
 
     def _lanes_showing(self, name: str) -> list[dict[str, Any]]:

@@ -16,7 +16,7 @@ the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 
 The gateway keeps each lifting for a year, with its officer and its reason, and shows it only to this side's officers.
 A lane reports what was lifted on its machine once it reaches a gateway. The lifting of an alarm's hold on a trip stays
-a task, however old it is, until the trip has [its note](#the-note-of-a-lifted-hold).
+a task, however old it is, until an officer signs [its note](#the-note-of-a-lifted-hold).
 """
 
 from __future__ import annotations
@@ -115,6 +115,13 @@ def names_of(record: Movement) -> list[str]:
 def identifiers_of(record: Movement) -> list[str]:
     """Return a trip's MRN, plates and containers. A hold on any of them stops it."""
     return [name for name in (*names_of(record), timeline_of(record).trailer, *record.plan.containers) if name]
+
+
+def plates_since(trip: Movement, since_ms: int) -> set[str]:
+    """Return every plate that a trip has had since then, because its tractor or trailer may have been changed."""
+    timeline = timeline_of(trip)
+    changes = (change for each in timeline.amendments if each.recorded_ms >= since_ms for change in each.changes)
+    return {trip.vehicle, timeline.trailer, *(old for field, old, _ in changes if field in ("vehicle", "trailer"))}
 
 
 def stopping_names(record: Movement) -> list[str]:

@@ -16,7 +16,13 @@ from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, user_na
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import open_session
-from comity._nodes.cli.truck_hold_review import NO_REASON, fetch_truck_holds, lift_after_review, reviewed_reason
+from comity._nodes.cli.truck_hold_review import (
+    NO_REASON,
+    confirm_unlisted,
+    fetch_truck_holds,
+    lift_after_review,
+    reviewed_reason,
+)
 from comity._nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
@@ -159,6 +165,7 @@ def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: K
         elif listed:
             stop(f"no alarm holds {name}; `comity movement holds` lists the holds", EXIT_FAILED)
         else:
+            confirm_unlisted(name)
             session.client._order_lane({"order": "release", "truck": name})
     click.echo(f"no alarm holds {name} any more")
 

@@ -13,7 +13,14 @@ from comity._contracts.escort.timeline import HELD
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.session import Session
 from comity._nodes.cli.text import printable_line
-from comity._nodes.cli.truck_hold_review import fetch_truck_holds, held_text, lift_after_review, reviewed_reason
+from comity._nodes.cli.truck_hold_review import (
+    confirm_unlisted,
+    fetch_truck_holds,
+    held_text,
+    lift_after_review,
+    reviewed_reason,
+    trucks_freed_with,
+)
 
 _POLL_S = 0.5
 
@@ -84,9 +91,10 @@ def _place(session: Session, mrn: str, reason: str) -> None:
 def _lift(session: Session, mrn: str, reason: str) -> None:
     listed = fetch_truck_holds(session.client)
     if listed is None:
+        confirm_unlisted(mrn)
         session.client._set_truck_hold(mrn, held=False)
         return
-    if trucks := [truck for truck in listed["trucks"] if truck["movement"] == mrn]:
+    if trucks := trucks_freed_with(listed["trucks"], mrn):
         lift_after_review(session, trucks, reason)
     if session.client._view("escort", mrn, 0).get("hold"):
         raise click.ClickException(f"{mrn} has a hold that you have not reviewed: see `comity movement holds`")

@@ -12,9 +12,8 @@ from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
 from comity._api.protocol.lanes import READING as READING
 
 _T = TypeVar("_T")
-MAX_IDENTIFIERS: Final = (
-    64  # `uncertain`: the barrier's answer was lost. `interrupted`: the lane stopped during its command.
-)
+MAX_IDENTIFIERS: Final = 64  # of each kind, in one visit
+# `uncertain`: the barrier's answer was lost. `interrupted`: the lane stopped during its command.
 Outcome = Literal["opened", "uncertain", "interrupted", "diverted"]
 
 

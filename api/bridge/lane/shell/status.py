@@ -89,10 +89,10 @@ def _alarm_status(lane: LaneContext, alarm: Alarm) -> dict[str, Any]:
     return {"since_ms": alarm.heard_ms, "source": alarm.source[:_TEXT_CHARS], "required": is_required}
 
 
-def _order_of(sent: Mapping[str, Any]) -> OfficersOrder:
+def _order_of(sent: Mapping[str, Any], lifted: Sequence[str] = ()) -> OfficersOrder:
     about = (sent[name] for name in ("id", "order", "visit", "movement", "by"))
     closing = tuple(sent.get("other_movements", ())), sent.get("decided", False), sent.get("reason", "")
-    return OfficersOrder._make((*about, *closing))
+    return OfficersOrder._make((*about, *closing, tuple(lifted)))
 
 
 def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
@@ -210,7 +210,7 @@ class StatusReporter:
         if answer.get("replaced"):
             self._lane.apply(Signal.REPLACED)
         for each in answer["orders"]:
-            self._lane.order(_order_of(each))
+            self._lane.order(_order_of(each, answer.get("lifted", ())))
         # These come last, because a hold may be newer than an order to release.
         holds = {
             hold["id"]: Hold(tuple(hold["names"]), hold["by"], hold.get("since_ms", 0), hold.get("entry", 0))

@@ -20,7 +20,7 @@ from comity._api.gateway.models.lanes import LaneClosure, OrderRequest, Reported
 from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.trucks.truck_holds import identifiers_of
+from comity._api.gateway.trucks.truck_holds import identifiers_of, plates_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id
 from comity._api.protocol.problems import Problem
@@ -55,18 +55,11 @@ class Truck(NamedTuple):
         return [*dict.fromkeys((self.plate, *(name for trip in self.trips for name in identifiers_of(trip))))]
 
 
-def _plates_since(trip: Movement, since_ms: int) -> set[str]:
-    """Return every plate that a trip has had since an alarm, because its tractor may be changed before the closure."""
-    timeline = timeline_of(trip)
-    changes = (change for each in timeline.amendments if each.recorded_ms >= since_ms for change in each.changes)
-    return {trip.vehicle, timeline.trailer, *(old for field, old, _ in changes if field in ("vehicle", "trailer"))}
-
-
 async def _open_trips(gateway: Gateway, plate: str, since_ms: int) -> list[Movement]:
     source = CurrentMovementSource(gateway.pool)
     matches = await source.find("vehicle", plate, b"", 0)
     trips = map(decode_movement, (await source.records(match.key for match in matches.found)).values())
-    return [trip for trip in trips if not has_ended(trip.state) and plate in _plates_since(trip, since_ms)]
+    return [trip for trip in trips if not has_ended(trip.state) and plate in plates_since(trip, since_ms)]
 
 
 async def _truck_with_mrn(gateway: Gateway, mrn: str, since_ms: int) -> Truck:

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from typing import Annotated, Any, Final
 
+import structlog
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
@@ -27,7 +28,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import Lifting, TruckHold, holds_naming, identifiers_of
+from comity._api.gateway.trucks.truck_holds import Lifting, TruckHold, holds_naming, identifiers_of, plates_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -44,11 +45,12 @@ _NAMES_AT_ONCE: Final = 8
 # How far the ledger's clock may be behind the gateway's before a note must be signed again.
 _CLOCK_SKEW_S: Final = 60.0
 
+log = structlog.get_logger("comity.api.gateway.truck_hold_list")
 router = APIRouter(tags=["gates"])
 
 
 class TripFinder:
-    """Finds the trips that holds may concern, and asks for each name once. Its methods raise Problem."""
+    """Finds the trips that holds may concern, and asks for each name once. `load` raises Problem."""
 
     def __init__(self, gateway: Gateway) -> None:
         self._gateway = gateway
@@ -62,9 +64,21 @@ class TripFinder:
         missing = sorted(names - self._found.keys())
         for start in range(0, len(missing), _NAMES_AT_ONCE):
             batch = missing[start : start + _NAMES_AT_ONCE]
-            found = await asyncio.gather(*(self.load([name]) if name in mrns else self._using(name) for name in batch))
-            self._found.update(zip(batch, found, strict=True))
-        return [*{trip.plan.mrn: trip for name in sorted(names) for trip in self._found[name]}.values()]
+            await asyncio.gather(*(self._look_up(name, is_mrn=name in mrns) for name in batch))
+        return self.found_for(holds)
+
+    def found_for(self, holds: Sequence[TruckHold]) -> list[Movement]:
+        """Return the trips that have been found so far."""
+        names = sorted({name for hold in holds for name in hold.shown_names})
+        return [*{trip.plan.mrn: trip for name in names for trip in self._found.get(name, ())}.values()]
+
+    async def _look_up(self, name: str, *, is_mrn: bool) -> None:
+        try:
+            self._found[name] = await (self.load([name]) if is_mrn else self._using(name))
+        except Exception as error:  # one unreadable record must not hide the other trucks
+            self.is_complete = False
+            if not isinstance(error, Problem | OSError):
+                log.exception("held_trip_not_read")
 
     async def load(self, mrns: Iterable[str]) -> list[Movement]:
         return await self._decode([movement_key(mrn) for mrn in mrns])
@@ -151,22 +165,26 @@ def _lifting_rows(liftings: Iterable[Lifting]) -> list[dict[str, Any]]:
     return [_lifting_row(together[key]) for key in sorted(together, reverse=True)]
 
 
-def _was_freed(trip: Movement, hold: TruckHold, lifted_s: float) -> bool:
+def _was_freed(trip: Movement, hold: TruckHold, lifting: Lifting) -> bool:
     if trip.plan.mrn in hold.names:
         return True
     had_ended = timeline_of(trip).phase == CLOSED and trip.since_ms <= hold.at_s * 1000
-    was_planned = trip.plan.planned_ms <= lifted_s * 1000
-    return was_planned and not had_ended and bool(holds_naming([hold], identifiers_of(trip)))
+    was_planned = trip.plan.planned_ms <= lifting.at_s * 1000
+    # A lane's lifting has the time of its report, which may come long after the truck has left.
+    earliest_s = hold.at_s if lifting.lane else lifting.at_s
+    names = [*identifiers_of(trip), *filter(None, plates_since(trip, int(earliest_s * 1000)))]
+    return was_planned and not had_ended and bool(holds_naming([hold], names))
 
 
-def _has_note(trip: Movement, authority: str, lifting: Lifting, hold: TruckHold) -> bool:
-    """The note of an earlier alarm does not count, nor one that names somebody else."""
+async def _has_note(gateway: Gateway, trip: Movement, lifting: Lifting, hold: TruckHold) -> bool:
+    """The note of an earlier alarm does not count, nor a program's, nor one that names somebody else."""
     earliest_s = max(min(hold.at_s, lifting.at_s), lifting.at_s - _CLOCK_SKEW_S)
-    return any(
-        lifter_in(note._asdict()) == lifting.by
-        for note in timeline_of(trip).notes
-        if note.authority == authority and note.recorded_ms >= earliest_s * 1000
-    )
+    for note in timeline_of(trip).notes:
+        is_own_and_new = note.authority == gateway.config.authority and note.recorded_ms >= earliest_s * 1000
+        names_lifter = lifter_in(note._asdict()) == lifting.by
+        if is_own_and_new and names_lifter and OFFICER in await gateway.access.roles_of(note.by):
+            return True
+    return False
 
 
 async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[str, Any]]:
@@ -179,8 +197,8 @@ async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[st
         if lifting.trips:
             trips = await finder.load(lifting.trips)
         else:
-            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lifting.at_s)]
-        trips = [trip for trip in trips if not _has_note(trip, gateway.config.authority, lifting, hold)]
+            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lifting)]
+        trips = [trip for trip in trips if not await _has_note(gateway, trip, lifting, hold)]
         mrns = sorted(trip.plan.mrn for trip in trips)
         if finder.is_complete and (not mrns or mrns != lifting.trips):
             await in_storage_thread(store.await_notes, lifting.name, mrns)
@@ -227,16 +245,16 @@ async def list_truck_holds(
     overview = await read_for_lanes(gateway.lane_board.hold_overview)
     liftings = await in_storage_thread(gateway.lane_board.holds.liftings, lifted_days * 86_400) if lifted_days else []
     finder = TripFinder(gateway)
-    trips = []
     unrecorded = []
     try:
         async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            trips = await finder.trips_of(overview.holds)
+            # Holds are listed even without their trips, so the tasks get the time first.
             unrecorded = await _unrecorded_rows(gateway, finder)
+            await finder.trips_of(overview.holds)
     except (Problem, OSError):
         finder.is_complete = False
     lists = {
-        "trucks": _truck_rows(gateway, overview, trips),
+        "trucks": _truck_rows(gateway, overview, finder.found_for(overview.holds)),
         "unrecorded": unrecorded,
         "lifted": _lifting_rows(liftings),
     }
