@@ -1,4 +1,4 @@
-"""Compares what a gateway tells officers of holds with the holds that it sends to its lanes."""
+"""Compares what a gateway tells officers of holds with the holds that it sends to its lanes, or they report."""
 
 from tests.border_day.faults.simulation import Violation
 
@@ -10,8 +10,9 @@ def _require(what, told, true):
 
 def check_hold_answers(site, mrns):
     ask = site.gateway.ask
-    enforced = site.gateway.gateway.lane_board.holds.all()
-    names = site.held_names()
+    board = site.gateway.gateway.lane_board
+    enforced = [*board.holds.all(), *board.hold_overview().others]
+    names = {name for hold in enforced for name in hold.names}
     views = [site.ledger.view(mrn) for mrn in mrns]
     held = {
         view["mrn"]
