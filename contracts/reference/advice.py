@@ -901,8 +901,9 @@ ADVICE: dict[Outcome, Advice] = {
         "Notify the authority: its validators need a newer release. Keep what you signed and send it again after that.",
     ),
     O.STATE_LIMIT_REACHED: Advice(
-        "A record would become larger than the ledger's state can hold. Nothing has changed.",
-        "Send less data, or continue with a new declaration or movement: this record is full.",
+        "A record would become larger than the ledger's state can hold, or an issuer has too many documents in force. "
+        "Nothing has changed.",
+        "If the record is full, send less data, or continue with a new one. An issuer asks for a larger budget.",
     ),
     O.EXECUTION_FAILED: Advice(
         "The contract could not compute a result, so nothing has changed. The operators have been alerted.",

@@ -6,8 +6,8 @@ of a contract, they could be adjusted only with both authorities' approval.
 ## Budgets
 
 Each participant has a daily budget of accepted statements and bytes, whose size depends on its roles. A budget may be
-spent all at once. It refills evenly within a day, and is full after a restart. Beyond it, statements get 429 with
-`Retry-After`.
+spent all at once. It refills evenly within a day, and a restart forgets what earlier blocks have spent, unless it
+executes them again. Beyond the budget, statements get 429 with `Retry-After`.
 
 A statement's bytes include a tenth of its search rows. For a participant that is neither customs nor a device, they
 also include a tenth of the record that it rewrites.
@@ -23,6 +23,7 @@ equal budgets on both sides.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -150,9 +151,10 @@ class Budgets:
     def describe(self, participant: str) -> str:
         """Return the reason of a refusal, for the participant."""
         statements, size_bytes = self._limits(participant)
+        wait_s = math.ceil(self.wait_ms(participant) / 1000)
         return (
             f"{participant} has spent its budget of {statements} statements or {size_bytes} bytes a day, search rows "
-            "included: send it again later, or ask the authority for a larger budget"
+            f"included: send it again in {wait_s} s, or ask the authority for a larger budget"
         )
 
     def reserve(self, participant: str, size_bytes: int) -> None:

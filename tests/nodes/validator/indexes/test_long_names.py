@@ -13,7 +13,7 @@ from comity._nodes.validator.intake.statement_cost import search_bytes
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import AGRO
 from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder, _key
+from tests.figures.ledger_support import ChainedBorder, _key, gateway_of
 
 # Each of these characters is folded into four.
 EXPANDING = "\N{SQUARE CORPORATION}"
@@ -126,3 +126,12 @@ def test_a_budget_is_charged_for_no_fewer_search_rows_than_are_written(name):
     before_bytes = interface.batch_bytes(rows(border))
     (statement,) = lodge_in_one_block(border, [name])
     assert 0 < interface.batch_bytes(rows(border)) - before_bytes <= search_bytes(statement)
+
+
+async def test_a_name_is_found_if_more_of_it_is_pasted_than_the_index_has():
+    border = ChainedBorder(NEWEST_ESCORT)
+    name = "Soft milling wheat of the third class, in bulk, harvested in the Abai region last autumn"
+    lodge_in_one_block(border, [name])
+    async with gateway_of(border) as ask:
+        answer = await ask("lookup", q=name)
+    assert [each["subject"] for each in answer["found"]] == [c.make_ucr(1)]
