@@ -76,6 +76,7 @@ SUBJECTS: dict[str, str] = {
     "reports of gates": "api.gateway.trucks.gate_alerts api.gateway.routes.records.gates",
     "photo and telemetry": "api.documents.attachments.kinds contracts.escort.telemetry:MAX_TELEMETRY_BYTES",
     "attached document": "api.documents.attachments.documents",
+    "recall": "api.documents.attachments.recall_list",
     "envelope": "api.documents.attachments.envelope",
     "attachments in transfer": "api.gateway.files.service api.gateway.files.upload_parts",
     "erasures and legal holds": "api.documents.attachments.erasure api.documents.attachments.holds"

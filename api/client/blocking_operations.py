@@ -303,6 +303,9 @@ class Operations:
         content = json.dumps(order).encode()
         return self._run(self._driver._post_once("/v1/lanes/orders", content, secrets.token_hex(16)))
 
+    def _query(self, path: str, query: Mapping[str, object]) -> dict[str, Any]:
+        return self._run(self._driver.queried(path, query))
+
     def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
         return self._run(self._driver.queried("/v1/lanes/holds", query))
 

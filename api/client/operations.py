@@ -303,6 +303,9 @@ class AsyncOperations:
         content = json.dumps(order).encode()
         return await self._run(self._driver._post_once("/v1/lanes/orders", content, secrets.token_hex(16)))
 
+    async def _query(self, path: str, query: Mapping[str, object]) -> dict[str, Any]:
+        return await self._run(self._driver.queried(path, query))
+
     async def _truck_holds(self, query: Mapping[str, object]) -> dict[str, Any]:
         return await self._run(self._driver.queried("/v1/lanes/holds", query))
 

@@ -168,6 +168,7 @@ class _Batch:
             if outcome is not Outcome.ACCEPTED:
                 raise Untrue("not_executed", f"entry {index}: this release gives {outcome.fact}; upgrade Comity")
             source = _rows.Source(index, statement.id, record.time_ms)
+            self._rows["statements"].append(_rows.of_statement(statement, source))
             self._note(execution.take_changed(), statement, execution.participant(statement.iss), source)
         self._apply(execution.changes)
 

@@ -162,6 +162,12 @@ def of_goods(facts: Row, content: Mapping[str, Any]) -> Iterator[Row]:
         }
 
 
+def of_statement(statement: Statement, source: Source) -> Row:
+    contract, _, event = statement.kind.partition(".")
+    signature = {"signer": statement.iss, "kid": statement.kid.hex()}
+    return {"contract": contract, "event": event, "subject": statement.sub, **signature, **source.columns()}
+
+
 def of_decision(statement: Statement, authority: str, state: str, version: int | None, source: Source) -> Row:
     contract, _, event = statement.kind.partition(".")
     payload: Any = statement.payload

@@ -16,10 +16,10 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 10
+LAYOUT = 11
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9)
-ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings")
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10)
+ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings", "statements")
 # The table that names what the others lack.
 SET_ASIDE = "set_aside"
 # The columns of `loads` that have the account of the goods.
@@ -126,6 +126,13 @@ TABLES = {
             "lodged_at",
             "flow month home partner declarations declared_g recognised recognised_g contested_g compared_g "
             "imported_g lodged_at transit_g",
+        ),
+        _table(
+            "statements",
+            "a statement of any signer, with the id of its key",
+            "entry",
+            "recorded_at",
+            "contract event subject signer kid",
         ),
         _table(
             "decisions",

@@ -7,6 +7,7 @@ The report also lists the movements with an adverse fact, such as a loss or a br
 before the exceptional events. They are ordered by severity, then by the mass that is lost, seized, destroyed or
 missing, then by load. In JSON, `movements` lists up to 1,000 of them, `verdicts` counts the trips by verdict, and
 `awaiting_second_source` has every MRN for which an officer's answer still needs somebody else's support.
+`recalled` has every MRN that is still open in a recall.
 
 The audit of a period reviews each movement whose record changed in it, or that is still overdue. It also reviews the
 movements of each declaration and document that became adverse in it. So if a permit is withdrawn a month after its
@@ -32,6 +33,7 @@ from comity._contracts.escort.summary.movement import PLACES, MovementSummary, s
 from comity._contracts.escort.summary.remark import Severity, verdict_of
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import JOURNEY, LATE, PLANNED
+from comity._contracts.kernel.recall_notes import is_recalled
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY
 from comity._ledger.audit.review import Review, TroubledMovement
@@ -118,6 +120,7 @@ def _review(
     closing_g = Counter[str]()
     verdicts = Counter[str]()
     unconfirmed = []
+    recalled = []
 
     def troubled() -> Iterator[TroubledMovement]:
         for record in map(decode_movement, records):
@@ -128,6 +131,8 @@ def _review(
             verdicts[verdict_of(summary.remarks)] += 1
             if any(remark.topic == "dismissal" for remark in summary.remarks):
                 unconfirmed.append(record.plan.mrn)
+            if is_recalled(timeline_of(record).notes):
+                recalled.append(record.plan.mrn)
             closing_g.update(_loaded_g(summary))
             if adverse := summary.adverse:
                 yield TroubledMovement(record.plan.mrn, summary.vehicle, adverse[0].severity, summary.masses_g, adverse)
@@ -136,7 +141,7 @@ def _review(
     closing_g.subtract(opening_g)
     balance_g = {place: closing_g[place] for place in PLACES if closing_g[place] and place != PLANNED}
     counts = dict(sorted(verdicts.items(), reverse=True))
-    return Review(balance_g, verdicts["no"], worst, counts, sorted(unconfirmed))
+    return Review(balance_g, verdicts["no"], worst, counts, sorted(unconfirmed), sorted(recalled))
 
 
 def _loaded_g(summary: MovementSummary) -> dict[str, int]:

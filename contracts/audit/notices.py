@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, cast
 
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
+from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
@@ -84,6 +85,8 @@ class NoticingWorkingSet(WorkingSet):
             notices += _of_retraction(self, statement)
         elif statement is not None and statement.kind == "escort.note" and (lifter := lifter_in(statement.payload)):
             notices.append(Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,)))
+        if statement is not None and statement.kind in RECALL_KINDS:
+            notices += recall_notices(self, statement)
         if statement is not None and statement.kind in NOTICED_KINDS:
             notices += _of_statement(statement)
         elif statement is not None and statement.kind == RESOLVE:  # it may end a dispute without a timeline

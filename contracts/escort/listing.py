@@ -17,10 +17,12 @@ from comity._contracts.escort.summary.next_steps import LIFT_STOP, SECOND_ANSWER
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.escort.views import movement_pending
 from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import authorities
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.notes import note_tasks, notes_of
 from comity._contracts.kernel.plain_view import task_of
+from comity._contracts.kernel.recall_notes import notes_with_own_task, recall_tasks, recalls_in
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
 from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
@@ -49,7 +51,7 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
             yield task
     yield from retraction_tasks(timeline_of(record).notes, working)
     if timeline_of(record).phase in (ENDED, CLOSED):
-        yield from note_tasks(timeline_of(record).notes)
+        yield from note_tasks(notes_with_own_task(timeline_of(record).notes))
 
 
 def explain_withdrawal(withdrawal: Withdrawal, working: WorkingSet) -> str:
@@ -95,6 +97,13 @@ def _scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
         yield Task("note", record.authority, (OFFICER,), "other scales have outvoted this one repeatedly: check it")
 
 
+def _participant_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
+    notes = notes_of(record.notes)
+    if recalls_in(notes):
+        yield from recall_tasks(notes, authorities(working))
+    yield from _scale_tasks(record, working)
+
+
 LISTING = Listing(_summary, _tasks, ignores=("position", "position_count", "batch_count", "late_reports", "flagged"))
 # For the versions in which a second scale can outvote the first.
-LISTING_WITH_SCALES = replace(LISTING, adds_tasks={"registry": _scale_tasks})
+LISTING_WITH_SCALES = replace(LISTING, adds_tasks={"registry": _participant_tasks})

@@ -5,6 +5,8 @@ The result depends on the statement alone, which may be one that no contract has
 
 from __future__ import annotations
 
+from comity._contracts.kernel.recall_notes import opens_recall
+
 _HASH_BYTES = 32
 
 
@@ -20,7 +22,7 @@ def document_references(kind: str, payload: object) -> tuple[bytes, ...]:
 
 
 def attachment_references(kind: str, payload: object) -> dict[bytes, str]:
-    """Map each hash that a statement names to the kind of file: telemetry, envelope, goods, photo or document."""
+    """Map each hash that a statement names to the name of its kind of file, such as `photo`."""
     if not isinstance(payload, dict):
         return {}
     found: dict[bytes, str] = {}
@@ -29,6 +31,8 @@ def attachment_references(kind: str, payload: object) -> dict[bytes, str]:
         places = ((payload.get("batch"), "sha256", "telemetry"),)
     elif kind.startswith("escort."):
         places = ((payload, "sha256" if kind == "escort.control" else "photo_sha256", "photo"),)
+    elif opens_recall(kind, payload):
+        places = ((payload, "sha256", "recall"),)
     elif kind.startswith(("declaration.", "document.")):
         found = dict.fromkeys(document_references(kind, payload), "document")
         # The figures of an import declaration are sealed in the same way as a content.

@@ -18,6 +18,7 @@ them. Declarations, movements and participants have lists with further facets; a
     trade          month, heading, home, partner, whether recognised   by time of lodging
     shares         post, flow, as `trade`; also the importer's headings by time of lodging
     trips          viewer (carrier, receiver, declarants)              by time of planning
+    recalled       as `trips`, while a recall's note is pending        by time of planning
     crossings      authority of departure                              by time of handover
     citations      the goods of another ledger that are cited, or `open`  by UCR
 """
@@ -38,6 +39,7 @@ from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, active_terminal_authorities, movement_parties
 from comity._contracts.kernel.machine import Contract
+from comity._contracts.kernel.recall_notes import is_recalled
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.endings import has_ended
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, trade_lines
@@ -57,6 +59,7 @@ TRADE = "trade"
 _SHARES = "shares"
 TRIPS = "trips"
 CROSSINGS = "crossings"
+RECALLED = "recalled"
 _CITATIONS = "citations"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
@@ -70,11 +73,12 @@ FACETS: dict[str, tuple[str, ...]] = {
     TRADE: ("month", "heading", "home", "partner", "recognised"),
     _SHARES: ("post", "flow", "month", "heading", "home", "partner", "recognised"),
     TRIPS: ("viewer",),
+    RECALLED: ("viewer",),
     _CITATIONS: ("cited",),
     CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, _AT_POST, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS})
+NUMBERED = frozenset({DECLARATIONS, _AT_POST, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS, RECALLED})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
@@ -161,8 +165,11 @@ def _movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]
 
 def _dated_movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
     plan = record.plan
+    awaits_result = is_recalled(timeline_of(record).notes)
     for viewer in filter(None, (ALL, plan.carrier, plan.receiver, *map(declarant_of, record.came_with()))):
         yield Row(TRIPS, (viewer,), _number(plan.planned_ms))
+        if awaits_result:
+            yield Row(RECALLED, (viewer,), _number(plan.planned_ms))
     if (crossed_ms := crossed_at_ms(plan, timeline_of(record))) is not None:
         yield Row(CROSSINGS, (plan.departure,), _number(crossed_ms))
 

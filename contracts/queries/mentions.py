@@ -30,6 +30,7 @@ from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.schema import Schema, Type
 from comity._contracts.queries.attachment_references import attachment_references
 from comity._contracts.queries.fingerprints import FINGERPRINT, lodged_fingerprint
+from comity._contracts.queries.reliance_rows import RELIANCE_KINDS
 from comity._contracts.queries.search import TEXT
 from comity._contracts.queries.work import LISTINGS
 
@@ -51,7 +52,7 @@ SUBJECT, NAME = "subject", "name"
 NAME_CHARS = 64
 # Each word of a name costs a row of the index, which is written with the block.
 MAX_NAMES_PER_STATEMENT = 20
-LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT, FINGERPRINT)
+LOOKUP_KINDS = (*MENTIONED.values(), BATCH, SUBJECT, NAME, TEXT, FINGERPRINT, *RELIANCE_KINDS)
 NOT_COVERED = ("registry", "governance")
 
 Mention = tuple[str, str]  # kind of identifier, its text

@@ -13,6 +13,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | `rulings` | joint rulings, with their result, mass and signers |
 | `corrections` | bad news about the goods that one officer dismissed or corrected, and each second answer |
 | `withdrawals` | withdrawn recognitions, official documents and tares, retracted notes, and struck-out legal bases |
+| `recalls` | recalls and their crossings, each still open or with the entry that settled it, and who gave each result |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
 | `weather` | trucks on which a difference in mass was put down to declared snow or slush |
@@ -46,6 +47,7 @@ class Category(StrEnum):
     RULINGS = "rulings"
     CORRECTIONS = "corrections"
     WITHDRAWALS = "withdrawals"
+    RECALLS = "recalls"
     AUTHORITY_KEYS = "authority_keys"
     PARTICIPANT_KEYS = "participant_keys"
     WEATHER = "weather"
@@ -56,8 +58,10 @@ class Category(StrEnum):
 
 _ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
 # Release 0.5.0 saved none of these, 0.6.0 one and 0.7.0 two. The corrections of 0.6.0 lack the dismissed findings.
-_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE)
-_STORED = sorted(Category, key=lambda category: category in _ADDED)
+_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE, Category.RECALLS)
+_STORED = sorted(Category, key=lambda category: (category in _ADDED, category is Category.RECALLS))
+# The notices of a recall that a later one settles.
+AWAITING_RESULT = ("recall_opened", "crossing_recalled")
 
 
 class Notice(NamedTuple):
@@ -131,7 +135,7 @@ class Attention:
         rows: Any = cbor.decode(data, max_bytes=len(data), max_items=len(data))
         try:
             attention.lacks_corrections = len(rows) <= _STORED.index(Category.WEATHER)
-            attention.lacks_appointments = len(rows) < len(_STORED)
+            attention.lacks_appointments = len(rows) <= _STORED.index(Category.ATTESTATIONS)
             stored = _STORED[: max(len(rows), len(_STORED) - len(_ADDED))]
             for category, (count, notices) in zip(stored, rows, strict=True):
                 attention.counts[category] += count
@@ -142,10 +146,23 @@ class Attention:
 
     def listed(self, category: Category) -> Iterator[tuple[Notice, int | None]]:
         """Yield the notices, newest first. A breach comes with the entry of the listed ruling that lifted it."""
+        if category is Category.RECALLS:
+            yield from self._listed_recalls()
+            return
         lifting = [each for each in self.newest[Category.RULINGS] if each.lifts_breaches]
         for notice in reversed(self.newest[category]):
             later = (each.entry for each in lifting if each.subject == notice.subject and each.entry > notice.entry)
             yield notice, next(later, None) if category is Category.BREACHES else None
+
+    def _listed_recalls(self) -> Iterator[tuple[Notice, int | None]]:
+        """A recall, or a recalled crossing, comes with the entry that settled it."""
+        settled: dict[tuple[str, str], int] = {}
+        for notice in reversed(self.newest[Category.RECALLS]):
+            if notice.what in AWAITING_RESULT:
+                yield notice, settled.get((notice.subject, notice.about))
+            else:
+                settled[notice.subject, notice.about] = notice.entry
+                yield notice, None
 
     def as_dict(self) -> dict[str, object]:
         return {
@@ -173,4 +190,6 @@ def _as_dict(notice: Notice, lifted_by_entry: int | None) -> dict[str, object]:
         shown["difference_g"] = notice.goods_g
     if notice.category is Category.BREACHES:
         shown["lifted_by_entry"] = lifted_by_entry
+    if notice.what in AWAITING_RESULT:
+        shown["settled_by_entry"] = lifted_by_entry
     return shown

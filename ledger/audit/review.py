@@ -25,6 +25,7 @@ class Review:
     worst: list[TroubledMovement]
     verdicts: dict[str, int] = field(default_factory=dict)  # the number of movements by their answer to "in order?"
     awaiting_second_source: list[str] = field(default_factory=list)  # MRNs
+    recalled: list[str] = field(default_factory=list)  # the MRNs that a recall has not settled yet
 
 
 class Reviewer(Protocol):

@@ -75,6 +75,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "profile": CommandEntry("declarations.profile:profile", "Make an importer's profile, which completes drafts."),
         "proof": CommandEntry("participant:proof", "Fetch the proof of a statement."),
         "queue": CommandEntry("questions.lists:queue", "Show what waits for you."),
+        "recall": CommandEntry("statements.recalls:recall", "Recall what a scale, a key or an officer has signed."),
         "sign": CommandEntry("participant:sign", "Sign a statement."),
         "status": CommandEntry("participant:status", "Show the state of the network."),
         "status-proof": CommandEntry(

@@ -49,6 +49,9 @@ def task_text(described: Mapping[str, Any], task: Mapping[str, Any], *, is_whole
     is_own_side = hold and (task.get("mine") or task.get("by") == hold["authority"])
     if is_own_side and task["event"].split()[0].rstrip(",") in _STEPS_STOPPED_BY_HOLD:
         return "nothing until an officer lifts the hold, with `comity movement resume`"
+    if described["contract"] == "registry" and task.get("reason", "").startswith("recall "):
+        recall, _, advice = task["reason"].removeprefix("recall ").partition(": ")
+        return f"`comity recall show {recall}`, and {advice}"
     names, contract = verbs(described, task["event"]), described["contract"]
     if is_whole:
         names = [f"`comity {_command(contract, each)}`" for each in names]

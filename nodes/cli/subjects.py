@@ -62,11 +62,16 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
     """Return the movement of an MRN or of a whole plate.
 
     A decision needs the vehicle's only open trip. A question prefers an open trip, and a certificate an ended one.
+    These two also take the plate of a trailer or of a replaced tractor.
     """
     if not is_plate(typed):
         return canonical_identifier(parse_mrn, typed, "MRN")
-    trips = [each for each in islice(client.find(typed), MAX_TRIPS_COMPARED) if _has_plate(each, typed)]
-    vehicles = sorted({each["identifiers"]["vehicle"] for each in trips})
+    found = list(islice(client.find(typed), MAX_TRIPS_COMPARED))
+    trips = [each for each in found if _has_plate(each, typed)]
+    others = [] if purpose == "decision" else _with_other_plate(client, found, typed)
+    tractors = {each["identifiers"]["vehicle"] for each in trips}
+    vehicles = sorted(tractors.union(each["found_by"]["identifier"] for each in others))
+    trips += others
     if not trips:
         unknown = f"{typed!r:.60} is neither an MRN nor the plate of a movement that you may see"
         stop(f"{unknown}; `comity find` also searches for parts, containers and seals", EXIT_USAGE)
@@ -93,6 +98,17 @@ def _has_plate(found: dict[str, Any], typed: str) -> bool:
     """The search also finds parts of plates and former vehicles, and neither names a truck for certain."""
     vehicle = found["identifiers"]["vehicle"] if found["contract"] == "escort" else ""
     return plain_key(typed) in map(plain_key, plate_spellings(vehicle))
+
+
+def _with_other_plate(client: Client, found: list[dict[str, Any]], typed: str) -> list[dict[str, Any]]:
+    """Return the trips on which it was the trailer or a replaced tractor, and not merely a camera's misreading."""
+    mentioning = (each for each in found if (each["contract"], each["found_by"]["kind"]) == ("escort", "vehicle"))
+    candidates = [each for each in mentioning if not _has_plate(each, typed)]
+    if not candidates:
+        return []
+    listed = client._query("/v1/trips", {"vehicle": typed, "limit": MAX_TRIPS_COMPARED})["trips"]
+    plates = {trip["mrn"]: trip.get("plates", ()) for trip in listed}
+    return [each for each in candidates if each["found_by"]["identifier"] in plates.get(each["subject"], ())]
 
 
 def _trip_text(found: dict[str, Any]) -> str:

@@ -7,6 +7,7 @@ are taken from the console's own table. A test fails if one of its routes has no
 from __future__ import annotations
 
 import datetime
+import hashlib
 import re
 import sys
 import tempfile
@@ -17,8 +18,12 @@ from typing import Any
 
 from playwright.sync_api import Page, Route, expect
 
+from comity._api.client.http import Client, TokenSigner
 from comity._api.documents.attachments.documents import Document
+from comity._api.documents.attachments.kinds import RECALL_LIST
+from comity._api.documents.attachments.recall_list import RecallList
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.kernel.recall_notes import citing_note, opening_note
 from comity._contracts.reference.json_schema import payload_schema
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.browser import scenes
@@ -83,7 +88,31 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
         "account": "#/account",
         "renewal": "#/renewal",
         "help": "#/help",
-        **_plain("equipment", "tares", "answers", "weather", "lanes"),
+        **_plain("equipment", "tares", "answers", "weather", "lanes", "lifted-holds"),
+        **recall_screens(corridor),
+    }
+
+
+def recall_screens(corridor: Corridor) -> dict[str, str]:
+    """Make a recall that was interrupted after the first of its two crossings."""
+    first, second = corridor.offered(), corridor.offered()
+    scale = corridor.record(first)["readings"][-1]["by"]
+    officer = f"{KZ}/officer"
+    reviewed = RecallList(scale, "", 0, int(time.time() * 1000), [first.mrn, second.mrn], [], False).encode()
+    url = corridor.running.console(KZ).partition("/console")[0]
+    with Client(url) as anonymous:
+        signer = TokenSigner(corridor.running.keys[officer], participant=officer, origin=anonymous.status()["origin"])
+    with Client(url, signer=signer) as client:
+        client.put_attachment(RECALL_LIST.media_type, reviewed)
+    opening = opening_note("It read low", hashlib.sha256(reviewed).digest())
+    recall = corridor.do(corridor.running.traffic.say(officer, KZ, "registry.note", scale, opening))
+    scenes.say(corridor, officer, "escort.note", first.mrn, citing_note(recall, pending=True))
+    return {
+        "recalled-scale": address("participant", scale),
+        "reliance": address("reliance", scale),
+        "recall": address("recall", recall),
+        "add-to-recall": address("add-to-recall", recall),
+        "note-on-recalled": address("sign", "escort.note", first.mrn),
     }
 
 

@@ -40,6 +40,7 @@ NOT_ASKED = {
         *("/v1/declarations/{ucr}/documents", "/v1/declarations/{ucr}/content", "/v1/documents/{id}/files"),
     ),
     "validators sign the answer, so the reader of passes builds its facts itself": ("/v1/movements/{mrn}/pass",),
+    "it needs a recall, which `test_one_error_costs_one_record` makes": ("/v1/recalls",),
     "the response never ends": ("/v1/events",),
 }
 _DAYS = "from=2026-12-01&to=2026-12-31"
@@ -47,6 +48,7 @@ _MONTHS = "from=2026-12&to=2027-01"
 # The queries with which a route is asked, if not with none.
 _QUERIES = {
     "/v1/declarations/{ucr}/draft": ("format=cn-decmessage", "format=eaeu-r055"),
+    "/v1/reliance": (f"signer={GATE}", f"signer={KZ}", f"signer={CN}"),
     "/v1/verdicts": ("mrn={mrn}",),
     "/v1/work": ("", "needs_me=true"),
     "/v1/trips": ("verdicts=true",),

@@ -18,6 +18,7 @@ from comity._api.connect.routine import clerk
 from comity._api.gateway.cache.reports import ReportCache
 from comity._api.gateway.records.trips import BoardRows, board_row
 from comity._contracts.corridors.in_force import pilot_corridor
+from comity._contracts.kernel.recall_notes import citing_note, opening_note
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.validator.indexes import log_index
 from tests.api.conftest import bearer
@@ -43,6 +44,9 @@ LISTS = {
     ],
     "/v1/fleet": [(KZ, "started", ""), (AGRO, "started", "")],
     "/v1/fleet/obstacles": [(KZ, "started", "")],
+    "/v1/fleet/recalled": [(STEPPE, "handed_over", "")],
+    "/v1/reliance": [(KZ, "handed_over", f"signer={GATE}"), (KZ, "handed_over", f"signer={AGRO}")],
+    "/v1/recalls/{id}": [(KZ, "handed_over", "")],
     "/v1/trips": [(STEPPE, "started", ""), (AGRO, "started", "ucr={lot}")],
     "/v1/verdicts": [(AGRO, "started", "mrn={bad}&mrn={good}")],
     "/v1/certificates": [(KZ, "started", "index=true")],
@@ -64,6 +68,7 @@ LISTS = {
 WITHOUT_SUBJECTS = ("/v1/counts", "/v1/statistics/now", "/v1/statistics/vehicles", "/v1/fleet/obstacles")
 OTHER_ROUTES = {
     "it has its own test below": ["/v1/lanes/plates"],
+    "it lists the gateway's own holds, even without their records": ["/v1/lanes/holds"],
     "they show settings": [
         "/v1/envelope-keys",
         "/v1/document-kinds",
@@ -98,7 +103,11 @@ def world():
             ]
         )
         pairs["proposals"].append(f"governance/kz-kgd/{number}")
-    return SimpleNamespace(border=border, lot=lot, pairs=pairs)
+    border.do("registry.note", KZ, FAR, opening_note("it read low", bytes(32)))
+    recall = border.last_statement.id_hex
+    for key in pairs["handed_over"]:
+        border.do("note", KZ, subject_of(key), citing_note(recall, pending=True))
+    return SimpleNamespace(border=border, lot=lot, pairs=pairs, recall=recall)
 
 
 def subject_of(key):
@@ -144,7 +153,7 @@ async def answers_with_each_error(ask, planter, who, url):
 
 def test_no_list_route_and_no_routine_step_is_missing_here():
     routes = {route for route in asked_routes() if not any(each in route for each in OF_ONE_RECORD)}
-    assert routes == set(LISTS).union(*OTHER_ROUTES.values())
+    assert routes | {"/v1/recalls/{id}"} == set(LISTS).union(*OTHER_ROUTES.values())
     assert set(DUE_FOR) == set(ROUTINE_STEPS)
 
 
@@ -157,7 +166,9 @@ async def test_a_list_names_the_record_that_fails_and_shows_the_others(
     key = world.pairs[pair][0]
     bad, good = map(subject_of, world.pairs[pair])
     post = world.border.movement(subject_of(world.pairs["started"][0])).plan.exit_post.partition("@")[0]
-    url = f"{route}?{query}".format(contract=key.partition("/")[0], lot=world.lot, bad=bad, good=good, post=post)
+    url = f"{route}?{query}".format(
+        contract=key.partition("/")[0], lot=world.lot, bad=bad, good=good, post=post, id=world.recall
+    )
     async with gateway_with_planter(world, pair, monkeypatch, other_ledgers=(tmp_path / "trust",)) as (ask, planter):
         answers = await answers_with_each_error(ask, planter, who, url)
     for function, answer in answers.items():

@@ -7,6 +7,7 @@ import math
 import re
 from collections.abc import Mapping, Sequence
 
+from comity._contracts.queries.day_range import DayRange, day_range
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import MAX_SUBJECT_CHARS
 
@@ -51,3 +52,12 @@ def period_query(first: object, last: object, utc_offset_min: int | None) -> dic
     if utc_offset_min is None and offset is not None:  # a gateway from before release 0.10.0 reads only this one
         utc_offset_min = offset // datetime.timedelta(minutes=1)
     return {"from": first, "to": last, "utc_offset_min": utc_offset_min}
+
+
+def parse_days(first: object, last: object, utc_offset_min: int | None) -> DayRange:
+    """Return the days between two dates, midnights or ISO texts. Raises Misuse."""
+    try:
+        start, end = (None if day is None else datetime.datetime.fromisoformat(str(day)) for day in (first, last))
+    except ValueError as error:
+        raise Misuse(f"first and last: expected days such as 2027-01-02, got {first!r:.40} and {last!r:.40}") from error
+    return day_range(start, end, utc_offset_min)

@@ -24,9 +24,10 @@ from comity._api.client.errors import (
 from comity._api.client.exchange import Paginator, Retry
 from comity._api.client.http import Client
 from comity._api.client.planning import open_trip_warning
+from comity._api.client.recalls import RecallProcedure, fetch_reliance
 from comity._api.client.responses import Event, Receipt
 from comity._api.client.sdk import plans, records, statements
-from comity._api.client.sdk.arguments import check_filters, check_positive, is_selected, period_query
+from comity._api.client.sdk.arguments import check_filters, check_positive, is_selected, parse_days, period_query
 from comity._api.client.sdk.blocking_handles import (
     DeclarationHandle,
     DocumentHandle,
@@ -35,7 +36,7 @@ from comity._api.client.sdk.blocking_handles import (
     ProposalHandle,
     TripHandle,
 )
-from comity._api.client.sdk.client_adapter import ClientAdapter
+from comity._api.client.sdk.client_adapter import ClientAdapter, LongTaskAdapter
 from comity._api.client.sdk.delivery import Attempts, Delivery, Settings
 from comity._api.client.sdk.fields import (
     ASSIGN_IMPORT,
@@ -573,6 +574,49 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
     def work(self, *, contract: str | None = None) -> Iterator[records.Work]:
         """Iterate over the records that wait for you, in the order in which to serve them."""
         return self._list("/v1/work", "work", records.Work, contract=contract)
+
+    def reliance(
+        self, signer: str, *, kid: str = "", first: Day = None, last: Day = None, utc_offset_min: int | None = None
+    ) -> dict[str, Any]:
+        """Return the `crossings` that relied on what a participant, or one of its keys, signed on these days.
+
+        It is for customs and auditors. The days are as for `movements`. If `incomplete` is true, a record is set aside.
+        """
+        days = parse_days(first, last, utc_offset_min)
+        return self._long_task(lambda client: fetch_reliance(client, signer, kid, days.from_ms, days.until_ms))
+
+    def start_recall(
+        self, reliance: Mapping[str, Any], *, reason: str, mrns: Sequence[str] | None = None, hold: bool = False
+    ) -> dict[str, Any]:
+        """Recall crossings from a result of `reliance`, and return what `recall` does. Repeating the call is safe.
+
+        Without `mrns`, it takes those that the other side has not confirmed. `hold` also holds the trucks under way.
+        A recall's notes bypass the outbox, and `timeout_s` applies to each request.
+        """
+        return self._recalling(lambda procedure: procedure.start(reliance, reason, mrns, hold))
+
+    def recall(self, recall_id: str) -> dict[str, Any]:
+        """Return a recall: its `id`, whether it is `open`, its `crossings`, and those that are still `unsigned`."""
+        return self._recalling(lambda procedure: procedure.status(recall_id))
+
+    def resume_recall(self, recall_id: str, *, add: Sequence[str] = ()) -> dict[str, Any]:
+        """Sign the notes that a recall of your side still lacks, and recall the crossings in `add` too."""
+        return self._recalling(lambda procedure: procedure.resume(recall_id, add))
+
+    def settle_recall(self, recall_id: str, mrns: Sequence[str], *, findings: str | None = None) -> dict[str, Any]:
+        """Clear crossings, or record the `findings` of exactly one. The last result closes the recall."""
+        return self._recalling(lambda procedure: procedure.settle(recall_id, mrns, findings))
+
+    def acknowledge_recall(self, recall_id: str) -> dict[str, Any]:
+        """Take the other side's recall off your side's queue."""
+        return self._recalling(lambda procedure: procedure.acknowledge(recall_id))
+
+    def _recalling(self, step: Callable[[RecallProcedure], T]) -> T:
+        sign = self._identity.sign
+        return self._long_task(lambda client: step(RecallProcedure(client, self.participant, sign)))
+
+    def _long_task(self, work: Callable[[Any], T]) -> T:
+        return Runtime.blocking(lambda run: work(LongTaskAdapter(self._delivery, math.inf, run)))
 
     def _figures(
         self, name: str, first: Day, last: Day, utc_offset_min: int | None = None, **filters: object

@@ -72,3 +72,10 @@ def record_if_any(client: Client, contract: str, subject: str) -> dict[str, Any]
         if not is_from_gateway(error):  # a proxy's 404 says nothing about the ledger
             raise
         return None
+
+
+class LongTaskAdapter(ClientAdapter):
+    """For work of any length: each request has the connection's whole timeout."""
+
+    def _ask(self, request: Callable[[Any], Any]) -> Any:
+        return self._run(self._delivery.read(request, None))

@@ -1667,6 +1667,8 @@ class Trip(Record):
     border has `obstacles`, and the kind of the first as its `trouble`. `held` says that this side holds it,
     whatever its state on the ledger. `verdict` also covers its declarations, imports and documents. Only
     `GET /v1/trips` gives it.
+
+    - `plates`: Its tractors and trailers, including those that were exchanged.
     """
 
     mrn: str
@@ -1679,6 +1681,7 @@ class Trip(Record):
     verdict: TripVerdict | None
     obstacles: list[dict[str, Any]] | None
     vehicle: str
+    plates: list[str] | None
     truck: str
     carrier: str
     departure: str

@@ -1463,6 +1463,8 @@ export interface Trip {
   verdict?: TripVerdict | null;
   obstacles?: Array<Record<string, any>> | null;
   vehicle: string;
+  /** Its tractors and trailers, including those that were exchanged. */
+  plates?: Array<string>;
   truck: string;
   carrier: string;
   departure: string;

@@ -12,6 +12,7 @@ import * as lanes from "./lanes/index.js";
 import * as lodging from "./lodging/index.js";
 import * as movement from "./movement/index.js";
 import * as queue from "./queue/index.js";
+import * as recalls from "./recalls/index.js";
 import * as records from "./records/index.js";
 import * as registrar from "./registrar/index.js";
 import * as reports from "./reports/index.js";
@@ -31,6 +32,7 @@ export const FOLDERS = [
   lodging,
   movement,
   queue,
+  recalls,
   records,
   registrar,
   reports,

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from comity._api.documents.attachments.documents import MAX_SEALED_DOCUMENT_BYTES, check_sealed_document
 from comity._api.documents.attachments.envelope import MAX_ENVELOPE_BYTES, parse_envelope
+from comity._api.documents.attachments.recall_list import MAX_RECALL_LIST_BYTES, parse_recall_list
 from comity._contracts.declaration.goods_list import MAX_GOODS_LIST_BYTES, parse_goods_list
 from comity._contracts.escort.telemetry import MAX_TELEMETRY_BYTES, parse_telemetry
 from comity._contracts.queries.attachment_references import attachment_references
@@ -73,7 +74,14 @@ DOCUMENT = AttachmentKind(
     check_sealed_document,
     frozenset({"agency", "declarant", "customs.officer", "customs.system"}),
 )
-KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS, DOCUMENT)}
+RECALL_LIST = AttachmentKind(
+    "recall",
+    "application/comity.recall.v1",
+    MAX_RECALL_LIST_BYTES,
+    parse_recall_list,
+    frozenset({"customs.officer", "customs.system"}),
+)
+KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS, DOCUMENT, RECALL_LIST)}
 KIND_OF_MEDIA_TYPE = {kind.media_type: kind for kind in KINDS.values()}
 # What devices upload, and may therefore upload in parts.
 RESUMABLE_MEDIA_TYPES = (TELEMETRY.media_type, PHOTO.media_type)

@@ -24,7 +24,7 @@ CREATE INDEX IF NOT EXISTS wanted_due ON wanted (priority, due_ms);
 _INSERT = "INSERT INTO wanted VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)"
 # An officer needs the declaration before the truck's track. A file that a reader is waiting for comes before all.
 _REQUESTED = 0
-_PRIORITIES = {"envelope": 1, "goods": 1, "document": 2, "photo": 3, "telemetry": 4}
+_PRIORITIES = {"envelope": 1, "goods": 1, "document": 2, "recall": 2, "photo": 3, "telemetry": 4}
 # Readers who keep asking cause at most one attempt in this time.
 _MIN_INTERVAL_MS = 2_000
 

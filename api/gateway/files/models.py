@@ -13,7 +13,7 @@ class AttachmentResult(Model):
     """The result of an upload: the attachment is on the gateway's disk."""
 
     sha256: Hex32
-    kind: Literal["telemetry", "envelope", "photo", "goods", "document"]
+    kind: Literal["telemetry", "envelope", "photo", "goods", "document", "recall"]
     size_bytes: int
     new: bool = Field(description="The gateway did not have it before.")
 
@@ -22,7 +22,7 @@ class AttachmentAbout(Model):
     """The metadata and state of a present or deleted attachment."""
 
     sha256: Hex32
-    kind: Literal["telemetry", "envelope", "photo", "goods", "document"] | None = Field(
+    kind: Literal["telemetry", "envelope", "photo", "goods", "document", "recall"] | None = Field(
         description="null if this gateway does not have the complete file, and no statement names its kind."
     )
     state: Literal["kept", "damaged", "deleted", "absent"]

@@ -24,7 +24,14 @@ from typing import Any, cast
 
 from comity._api.documents.attachments.documents import DECLARANT, parse_document_header
 from comity._api.documents.attachments.envelope import RecipientBox, parse_envelope
-from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, AttachmentKind, references_of
+from comity._api.documents.attachments.kinds import (
+    DOCUMENT,
+    ENVELOPE,
+    RECALL_LIST,
+    TELEMETRY,
+    AttachmentKind,
+    references_of,
+)
 from comity._api.gateway.access.access import AccessControl, Principal
 from comity._api.gateway.files.copying import AttachmentCopier
 from comity._api.gateway.files.legal_holds import LegalHolds
@@ -308,7 +315,7 @@ class AttachmentService:
             return None
         if kind is DOCUMENT:
             return kind if await self._is_declarant(principal, statement.sub) else None
-        return kind if kind is not ENVELOPE or principal.id == statement.iss else None
+        return kind if kind not in (ENVELOPE, RECALL_LIST) or principal.id == statement.iss else None
 
     async def _is_declarant(self, principal: Principal, ucr: str) -> bool:
         key = declaration_key(ucr)
@@ -318,7 +325,7 @@ class AttachmentService:
     async def _may_read(self, principal: Principal, entry: AttachmentInfo, statement_id: bytes | None) -> bool:
         if principal.sees_all or (principal.id == entry.by and not principal.has_key_newer_than(1000 * entry.stored_s)):
             return True
-        if entry.kind is ENVELOPE or statement_id is None:
+        if entry.kind in (ENVELOPE, RECALL_LIST) or statement_id is None:
             return False
         statement = await self._visible_statement(principal, statement_id)
         if entry.sha256 not in references_of(statement.kind, statement.payload):

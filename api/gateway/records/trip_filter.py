@@ -15,10 +15,9 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
-from comity._api.gateway.records.trips import planned_within, visible_movements
+from comity._api.gateway.records.trips import planned_within, vehicles_of, visible_movements
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import MAX_TEXT_CHARS
@@ -142,17 +141,9 @@ async def _selected(
     raws = await gateway.pool.records(keys) if keys else {}
 
     def is_wanted(movement: Movement) -> bool:
-        has_vehicle = not wanted.vehicle or not _vehicles_of(movement).isdisjoint(plates)
+        has_vehicle = not wanted.vehicle or not vehicles_of(movement).isdisjoint(plates)
         has_goods = not wanted.ucr or wanted.ucr in movement.came_with()
         return has_vehicle and has_goods and wanted.period.includes(movement.plan.planned_ms)
 
     matches = gateway.unreadable.map(await visible_movements(gateway, caller, raws), is_wanted)
     return {key: wire.ListedRecord(key=key, value=raws[key]) for key, is_match in matches.items() if is_match}
-
-
-def _vehicles_of(movement: Movement) -> set[str]:
-    """Return the vehicles that made a trip. The index also has plates that a camera misread, or a clerk mistyped."""
-    timeline = timeline_of(movement)
-    exchanges = (each for each in timeline.amendments if each.reason_code != "data_error")
-    former = (old for each in exchanges for field, old, _ in each.changes if field in ("vehicle", "trailer"))
-    return {movement.vehicle, timeline.trailer, *former}

@@ -43,6 +43,11 @@ def note_missing_records(keys: Iterable[str], unnamed: int = 0) -> None:
         missing.unnamed = max(missing.unnamed, unnamed)
 
 
+def may_lack_records() -> bool:
+    missing = _MISSING.get()
+    return missing is not None and bool(missing.keys or missing.unnamed)
+
+
 @dataclass(frozen=True, slots=True)
 class SharedResult(Generic[_T]):
     """A result that a cache gives to several requests, with the records that it may lack."""

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from comity._contracts.queries import search
 from comity._contracts.queries.archive_index import rows as table
 from comity._contracts.queries.archive_index.rows import LAST, NUMBER_BYTES, checked_texts, number, texts
 from comity._contracts.queries.mentions import search_terms
+from comity._contracts.queries.reliance_rows import reliance_rows
 from comity._ledger.archive.checked_store import CheckedStore
 from comity._ledger.statement import Statement
 
@@ -28,6 +29,14 @@ def add_terms(store: CheckedStore, statement: Statement, entry: int) -> None:
             store.put(table.TERMS + name, b"")
             for fragment in search.fragments(*term):
                 store.put(table.FRAGMENTS + search.fragment_key(fragment, *term), b"")
+
+
+def add_reliance(
+    store: CheckedStore, statement: Statement, entry: int, time_ms: int, state: Callable[[str], bytes | None]
+) -> None:
+    terms = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
+    for kind, text, order, found, value in reliance_rows(statement, terms, time_ms, entry, state):
+        store.put(table.MENTIONS + checked_texts(kind, text) + number(order) + found.encode(), number(value))
 
 
 def matches(store: CheckedStore, kind: str, text: str, after: bytes) -> Iterator[Match]:

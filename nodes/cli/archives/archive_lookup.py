@@ -15,10 +15,13 @@ from typing import Any, NamedTuple
 
 from comity._api.gateway.access.viewers import Principal, Viewers
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
+from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.protocol.problems import Problem
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.catalogue import read_record
+from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries.archive_index.set_aside import SEARCH_TERMS
+from comity._contracts.queries.reliance import END_OF_TIME_MS, merge_crossings
 from comity._contracts.views import declaration_view
 from comity._ledger.audit.state import SpillingCache
 from comity._nodes.cli.archives.index import IndexedArchive
@@ -73,6 +76,31 @@ class ArchiveLookup:
             page = asyncio.run(look_up(_ArchiveSource(self), _UnrestrictedAccess(), _READER, questions, at, page_items))
             yield from page.found
             at = page.next
+
+    def _reliance(self, signer: str, kid: str, from_ms: int | None, until_ms: int | None) -> dict[str, Any]:
+        """Return the crossings that relied on a signer, as a gateway's client does."""
+        query = RelianceQuery(signer, kid.lower(), from_ms or 0, until_ms or END_OF_TIME_MS)
+        unreadable = []
+
+        @contextmanager
+        def skipping(key: str) -> Iterator[None]:
+            try:
+                yield
+            except Exception as error:
+                if is_machine_error(error):
+                    raise
+                unreadable.append(key)
+
+        rows = []
+        after: bytes | None = b""
+        while after is not None:
+            try:
+                page, after = asyncio.run(reliance_page(_ArchiveSource(self), query, after, skipping))
+            except Problem as problem:
+                stop(problem.detail, EXIT_USAGE)
+            rows += page
+        is_incomplete = bool(self.name_missing() or unreadable)
+        return {**query._asdict(), "crossings": merge_crossings(rows), "incomplete": is_incomplete}
 
     def name_missing(self) -> dict[str, list[str]]:
         """Warn of each record that a search may miss. Return the member that names them in JSON, if any."""

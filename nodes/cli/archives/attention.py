@@ -13,7 +13,7 @@ from comity._api.messages.formatting import mass, word
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.table import TOPICS
-from comity._ledger.audit.attention import Attention, Category, Notice
+from comity._ledger.audit.attention import AWAITING_RESULT, Attention, Category, Notice
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import SHORT, time_text
@@ -44,7 +44,10 @@ def describe(language: str, notice: Notice, lifted_by_entry: int | None) -> str:
         parts = [_say(language, f"what.{notice.what}")]
     if notice.about:
         parts[0] += f" ({notice.about})"
-    if lifted_by_entry is not None:
+    if notice.what in AWAITING_RESULT:
+        is_open = lifted_by_entry is None
+        parts.append(_say(language, "still_open") if is_open else _say(language, "settled", entry=lifted_by_entry))
+    elif lifted_by_entry is not None:
         parts.append(_say(language, "lifted", entry=lifted_by_entry))
     if notice.goods_g is not None:
         amount = mass(notice.goods_g, language).replace("\u00a0", " ")
@@ -127,6 +130,8 @@ def text_lines(attention: Attention, audited_before: int, review: Review | None 
         yield f"  movements in order: {counts}"
     if review and review.awaiting_second_source:
         yield f"    {_say('en', 'unconfirmed')}: {len(review.awaiting_second_source)}"
+    if review and review.recalled:
+        yield f"    {_say('en', 'recalled')}: {len(review.recalled)}"
     if not attention.has_trouble and not (review and review.count):
         yield "  needs attention: no breach, ruling, withdrawal or replaced key, and no adverse fact or correction"
     else:

@@ -26,12 +26,14 @@ from comity._nodes.cli.connection import gateway_option, open_client, signer_opt
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state
 from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity._api.client.http import Client
+    from comity._contracts.queries.day_range import DayRange
     from comity._nodes.cli.archives.archive_lookup import ArchiveLookup
 
 # A copy of the list in api.gateway.records.lookup, which the light install cannot import. A test compares the two.
@@ -68,6 +70,11 @@ MAX_RESULTS = 100_000
     type=click.Path(path_type=Path, file_okay=False),
     help="Write the crossing certificate of each movement found to this folder. A changed one gets a new name: MRN-2.",
 )
+@click.option(
+    "--relied-on", is_flag=True, help="List all crossings that relied on what this participant signed on those days."
+)
+@click.option("--kid", default="", metavar="HEX", help="With --relied-on: only this key of the participant.")
+@click.option("--csv", "as_csv", is_flag=True, help="With --relied-on: print the list as CSV.")
 @click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def find(
     identifier: str,
@@ -85,6 +92,9 @@ def find(
     index_folder: Path | None = None,
     no_index: bool = False,
     allow_partial: bool = False,
+    relied_on: bool = False,
+    kid: str = "",
+    as_csv: bool = False,
 ) -> None:
     """Find the declarations and movements that IDENTIFIER belongs to, newest first.
 
@@ -102,7 +112,13 @@ def find(
     error; 3 the gateway or a file is unavailable, or the archive ends before a past period does.
     """
     days = chosen_days(first, last)
+    if (kid or as_csv) and not relied_on:
+        raise click.UsageError("--kid and --csv need --relied-on")
+    if relied_on and (kind or out or (as_csv and as_json)):
+        raise click.UsageError("--relied-on takes neither --kind nor --out, and only one of --csv and --json")
     with _open_source(gateway, participant_id, key, archive, policy_path, index_folder, no_index) as source:
+        if relied_on:
+            raise SystemExit(_print_reliance(source, identifier, kid, days, as_json, as_csv, allow_partial))
         every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
         found = list(islice(_within(_with_movements(every, source), days.from_ms or 0, days.until_ms), limit + 1))
         more = len(found) > limit
@@ -128,6 +144,38 @@ def find(
     if out is not None and not written:
         click.echo(f"{out}: no certificate was written, because the results have no movement", err=True)
     raise SystemExit(EXIT_OK if found else EXIT_FAILED)
+
+
+def _print_reliance(
+    source: Client | ArchiveLookup,
+    signer: str,
+    kid: str,
+    days: DayRange,
+    as_json: bool,
+    as_csv: bool,
+    allow_partial: bool,
+) -> int:
+    """Print the crossings that relied on a signer, and return the exit status."""
+    from comity._nodes.cli.archives.archive_lookup import ArchiveLookup
+
+    coverage = None
+    if isinstance(source, ArchiveLookup):
+        reliance = source._reliance(signer, kid, days.from_ms, days.until_ms)
+        coverage = Coverage(days.from_ms, days.until_ms, source._reach_ms)
+    else:
+        from comity._api.client.recalls import fetch_reliance
+
+        reliance = fetch_reliance(source, signer, kid, days.from_ms, days.until_ms)
+    with coverage.stated(as_json or as_csv, allow_partial) if coverage else nullcontext():
+        if as_json:
+            click.echo(json.dumps(reliance, indent=2, ensure_ascii=False))
+        elif as_csv:
+            click.echo(reliance_csv(reliance), nl=False)
+        else:
+            click.echo("\n".join(reliance_lines(reliance["crossings"])) or f"no crossing relied on {signer} then")
+        if reliance["incomplete"]:
+            click.echo(f"warning: {INCOMPLETE}", err=True)
+    return EXIT_OK if reliance["crossings"] else EXIT_FAILED
 
 
 def _with_movements(found: Iterator[dict[str, Any]], source: Client | ArchiveLookup) -> Iterator[dict[str, Any]]:

@@ -9,6 +9,7 @@ from typing import Any
 
 import click
 
+from comity._contracts.kernel.recall_notes import RECALL
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.verdicts import fetch_verdicts
 from comity._nodes.cli.record_text import View, fact_lines, fields_text, flattened, state_text
@@ -58,6 +59,21 @@ def _verdict(session: Session, contract: str, subject: str) -> dict[str, Any]:
     return {"verdict": fetch_verdicts(session, [subject]).get(subject)} if contract == "escort" else {}
 
 
+def _note_lines(session: Session, contract: str, view: View) -> Iterator[str]:
+    """Yield the notes on another participant, whose record only customs and auditors can read."""
+    record = view["record"]
+    if contract != "registry" or record["id"] == session.participant:
+        return
+    for note in record.get("notes", ()):
+        signed = f"{note['note'] or ''} ({note['by']}, {local_time(note['recorded_ms'])})"
+        if note["ledger"] != RECALL:
+            yield f"  note, {note['result'] or note['kind']}: {signed}"
+        elif note["kind"] == "legal":
+            yield f"  {'open' if note['pending'] else 'closed'} recall {note['statement']}: {signed}"
+        if note["result"] == "findings":
+            yield f"    what it has signed still counts: see `comity find {record['id']} --relied-on`"
+
+
 def show_command(contract: str) -> click.Command:
     @click.command("show")
     @click.argument("subject", metavar=NOUNS[contract], shell_complete=completer(contract))
@@ -81,7 +97,7 @@ def show_command(contract: str) -> click.Command:
         if contract == "declaration":
             view = {**view, "whereabouts": _whereabouts(session, subject)}
         heading = f"{subject}: {state_text(view)}"
-        session.show(view, [heading, *fact_lines(view)])
+        session.show(view, [heading, *fact_lines(view), *_note_lines(session, contract, view)])
 
     return command
 

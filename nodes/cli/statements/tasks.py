@@ -143,6 +143,9 @@ def _key_command(event: str, text: str) -> click.Command:
         subject = subject_of(session.client, "registry", subject)
         named = {} if every else {"kid": _kid(session, subject, kid, "--kid")}
         decide(session, f"registry.{event}{'_all' if every else ''}", subject, {"reason": reason, **named})
+        if event != "resume" and not session.as_json:
+            advice = f"see `comity find {subject} --relied-on`, and `comity recall`"
+            click.echo(f"what it has signed still counts: {advice}", err=True)
 
     if event != "resume":
         command.params.insert(2, click.Option(["--all", "every"], is_flag=True, help="All keys of the participant."))

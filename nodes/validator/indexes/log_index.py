@@ -16,6 +16,7 @@ Only the executing thread may call `additions`, `catch_up` and `write_deferred`.
     index/at                                                     -> version, how many entries are covered
     index/m/ kind NUL identifier NUL first entry of the subject, record key   -> the last entry that mentions it
     index/m/ `batch` NUL hash NUL entry that names it, record key             -> the same entry
+    index/m/ `signer`, `tare`, `used`, `recall`                  -> see `contracts.queries.reliance_rows`
     index/s/, index/t/                                           -> see `nodes.validator.indexes.fragment_index`
     index/a/                                                     -> see `nodes.validator.indexes.set_aside`
     index/p/, index/d/, index/h/, index/u/, index/f/             -> dwell times, see
@@ -48,6 +49,7 @@ from comity._contracts.queries import search
 from comity._contracts.queries.attachment_references import attachment_references
 from comity._contracts.queries.dwell import Measurement
 from comity._contracts.queries.mentions import BATCH, Mention, search_terms
+from comity._contracts.queries.reliance_rows import reliance_rows
 from comity._contracts.queries.timelines import keeps_timelines
 from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
@@ -167,7 +169,7 @@ class LogIndex:
             return changes[key] if changes and key in changes else self._chain.state.get(key)
 
         writes: Writes = {}
-        self._index_block(writes, state, self._chain.height + 1, first, statements, time_ms)
+        self._index_block(writes, state, self._chain.height + 1, first, statements, time_ms, changes)
         writes[AT] = _encode_at(first + len(statements) + 1)
         return writes
 
@@ -246,6 +248,7 @@ class LogIndex:
         first: int,
         statements: Sequence[Statement],
         time_ms: int,
+        changes: Mapping[str, bytes | None] | None = None,
     ) -> None:
         """Add a block's rows to `writes`. A statement's rows in a part are all added, or none."""
 
@@ -255,11 +258,15 @@ class LogIndex:
         has_timelines = bool(statements) and keeps_timelines(state, height)
         self._setting_aside = {}
         begun: dict[str, int] = {}
+        changed = state if changes is None else changes.get
         for index, statement in enumerate(statements, first):
             begun.setdefault(statement.sub, index)
             try:
                 terms = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
+                relied = reliance_rows(statement, terms, time_ms, index, changed)
                 writes.update(self._mention_rows(statement, index, terms, begun))
+                for kind, text, order, found, entry in relied:
+                    writes[_mention_key(kind, text, order, found)] = entry.to_bytes(NUMBER_BYTES, "big")
             except Exception as error:
                 self._setting_aside |= self.set_aside.add(_record_key(statement), SEARCH, error)
                 # A gateway deletes a file that no statement seems to name.

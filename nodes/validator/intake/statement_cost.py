@@ -6,6 +6,7 @@ from functools import lru_cache
 
 from comity._contracts.kernel.containment import is_machine_error
 from comity._contracts.queries.mentions import BATCH, search_terms
+from comity._contracts.queries.reliance_rows import statement_rows
 from comity._contracts.queries.search import fragment_bounds
 from comity._ledger.statement import Statement
 from comity._ledger.store.interface import MAX_KEY_BYTES
@@ -19,7 +20,9 @@ def search_bytes(statement: Statement) -> int:
     """Return at most how many bytes a statement adds to the look-up index. Its payload need not be valid."""
     try:
         terms = search_terms(statement.kind, statement.sub, statement.payload, statement.iss)
-        return sum(_term_bytes(*term) + len(statement.sub) for term in terms)
+        rows = statement_rows(statement, terms, 0, 0)
+        signer_bytes = sum(_ROW_OVERHEAD_BYTES + len(kind) + len(text) + len(found) for kind, text, _, found, _ in rows)
+        return signer_bytes + sum(_term_bytes(*term) + len(statement.sub) for term in terms)
     except Exception as error:
         if is_machine_error(error):
             raise

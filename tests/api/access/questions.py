@@ -192,12 +192,15 @@ def _of_statements(story: s.Story[Any]) -> Iterator[Question]:
         for what in ("", "/proof", "/receipt"):
             yield Question(f"/v1/statements/{statement}{what}", f"of `{kind}`")
     yield Question(f"/v1/statements/{story.last('registry.succeed', s.DECLARANT).id_hex}", "of `registry.succeed`")
+    yield Question(f"/v1/recalls/{story.last('registry.note', s.DECLARANT).id_hex}")
 
 
 def _of_the_log() -> Iterator[Question]:
     yield Question("/log/tile/0/000.p/5", "of hashes")
     yield Question("/log/tile/entries/000.p/5", "of entries")
     yield Question("/v1/entries")
+    yield Question(f"/v1/reliance?signer={s.DECLARANT}")
+    yield Question("/v1/fleet/recalled")
     yield Question("/v1/archive")
     yield Question("/v1/state")
     yield Question("/v1/evidence")

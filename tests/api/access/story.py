@@ -17,6 +17,7 @@ from comity._contracts.catalogue import default_versions
 from comity._contracts.declaration.commitments import Opening
 from comity._contracts.declaration.goods_list import fold
 from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry
+from comity._contracts.kernel.recall_notes import opening_note
 from comity._ledger.statement import Statement
 from tests.api import tales
 from tests.contracts import corridor as c
@@ -142,6 +143,7 @@ class Story(Generic[B]):
         self.say(
             ("declaration.attach", DECLARANT, UCR, {"attachments": [sha256(self.document).digest()]}),
             ("declaration.name_carrier", DECLARANT, UCR, {"carrier": CARRIER, **BECAUSE}),
+            ("registry.note", "kz-kgd/officer", DECLARANT, opening_note("its key was stolen", bytes(range(32)))),
             ("registry.succeed", "kz-kgd/registrar", DECLARANT, {"successor": SUCCESSOR, **BECAUSE}),
         )
 

@@ -91,6 +91,7 @@ def test_a_stored_file_survives_a_crash(opened: Opener, clock: Clock) -> None:
         "photo": (0, 0),
         "goods": (0, 0),
         "document": (0, 0),
+        "recall": (0, 0),
     }
 
 
@@ -286,6 +287,7 @@ def test_small_files_are_counted_by_their_disk_blocks(opened: Opener, tmp_path: 
         "photo": (0, 0),
         "goods": (0, 0),
         "document": (0, 0),
+        "recall": (0, 0),
     }
     assert store.delete(sha(large))
     used_bytes, counts = store.used_bytes, store.counts()
@@ -295,7 +297,14 @@ def test_small_files_are_counted_by_their_disk_blocks(opened: Opener, tmp_path: 
     assert (
         again.counts()
         == counts
-        == {"telemetry": (10, small), "envelope": (0, 0), "photo": (0, 0), "goods": (0, 0), "document": (0, 0)}
+        == {
+            "telemetry": (10, small),
+            "envelope": (0, 0),
+            "photo": (0, 0),
+            "goods": (0, 0),
+            "document": (0, 0),
+            "recall": (0, 0),
+        }
     )
 
 

@@ -4,7 +4,7 @@ import { t } from "../../core/i18n.js";
 import { Card, Facts, html, Page } from "../../ui/index.js";
 
 const TOPICS = ["signing", "desk", "offline", "finding"];
-const OFFICER_TOPICS = ["alarms", "stopped", "held", "verdicts", "amending"];
+const OFFICER_TOPICS = ["alarms", "stopped", "held", "verdicts", "amending", "recalls"];
 // The texts name buttons and verdicts by these placeholders, so that they always have the screens' own labels.
 const LABELS = {
   lanes: "lanes.title",
@@ -30,6 +30,11 @@ const LABELS = {
   amend: "movement.do.amend",
   request: "declaration.do.request_amendment",
   allow: "declaration.do.accept_amendment",
+  reliance: "recall.reliance",
+  recall: "recall.do",
+  clear: "recall.clear",
+  adverse: "recall.adverse",
+  acknowledge: "recall.acknowledge",
   refuse: "declaration.do.refuse_amendment",
 };
 /** @type {[string[], string][]} */

@@ -65,6 +65,7 @@ function listOf(query) {
   const filter = {
     signer: query.signer?.toLowerCase(),
     subject: query.subject && ledgerSubject("equipment", query.subject), // only a plate can be other than ASCII
+    with_trips: query.subject && true,
     kind: query.kind,
     ...(period && timesOf(period)),
   };

@@ -24,6 +24,7 @@ import { CorridorMap } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { PostPicker } from "../../ui/post.js";
 import { ListedVerdict, reasonsOf, VerdictWithReason, verdictName } from "../movement/verdict.js";
+import { RecalledTrips } from "../recalls/parts.js";
 import { mayPass, secondLanguage } from "./pass.js";
 import { MOVING, matches, stagesOf, tripColumns, useFleet } from "./trips.js";
 
@@ -104,6 +105,7 @@ function Board({ fleet: { trips, corridors, complete }, filter, text, caller }) 
   const empty = html`<${Empty} icon="truck" title=${t(trips.length ? "fleet.no_match" : "fleet.empty")}>${!trips.length && t("fleet.empty.about")}<//>`;
   return html`
     ${!complete && html`<${Notice} tone="warning">${t("list.incomplete", { n: decimal(trips.length) })}<//>`}
+    ${!caller.seesAll && html`<${RecalledTrips} />`}
     ${!caller.seesAll && html`<${EndedInTrouble} onBoard=${trips} />`}
     ${trips.length > 0 && html`<${Card} flush class="board-map"><${CorridorMap} corridors=${corridors} trucks=${rows} height=${230} /><//>`}
     <${Tabs} label=${t("fleet.stages")} tabs=${tabs} />

@@ -96,6 +96,12 @@ export const tripColumns = () => ({
   planned: { title: t("fleet.planned"), type: "time", value: (trip) => trip.planned_ms },
 });
 
-/** Whether a trip has this text in its plate, its number, a declaration or its carrier, however it is typed. */
+/** Whether a trip has this text in any of its plates, its number, a declaration or its carrier, however it is typed. */
 export const matches = (trip, text) =>
-  matchesFilter(text, [trip.vehicle, trip.mrn, participantLabel(trip.carrier), ...trip.declarations]);
+  matchesFilter(text, [
+    trip.vehicle,
+    ...(trip.plates ?? []),
+    trip.mrn,
+    participantLabel(trip.carrier),
+    ...trip.declarations,
+  ]);

@@ -15,7 +15,7 @@ export async function readList(path, body) {
 }
 
 /** Send one sequence of statements, and return each one's status, with the reason if it has failed. */
-async function sendSequence(statements) {
+export async function sendSequence(statements) {
   const options = { method: "POST", body: concat(...statements), type: "application/cbor-seq", anonymous: true };
   const outcomeOf = ({ state, problem }) => {
     if (!problem) return { status: state === "final" ? "final" : "recorded" };

@@ -4,7 +4,8 @@ import { dateTime } from "../../core/format.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
-import { html, Notice, RadioField, SelectField } from "../../ui/index.js";
+import { href } from "../../core/router.js";
+import { Button, html, Notice, RadioField, SelectField } from "../../ui/index.js";
 
 const ownNotes = ({ record, caller }) => record.notes.filter(({ authority }) => authority === caller.authority);
 const adverseNotes = (context) =>
@@ -35,9 +36,10 @@ function MistakenNote(context) {
   return html`<${RadioField} form=${context.form} name="retracts" label=${t("field.retracts")} options=${options} />`;
 }
 
+/** A recall's note is settled on the recall's page, so that no other result is taken for its answer. */
 function SettledNote(context) {
   const options = ownNotes(context)
-    .filter(({ pending }) => pending)
+    .filter(({ pending, ledger }) => pending && ledger !== "recall")
     .map((note) => ({ value: note.statement, label: noteText(note) }));
   return (
     options.length > 0 &&
@@ -45,9 +47,17 @@ function SettledNote(context) {
   );
 }
 
+function OpenRecalls(context) {
+  const link = ({ sha256 }) => html`<${Button} small href=${href("recall", sha256)}>${t("help.open")}<//>`;
+  return ownNotes(context)
+    .filter(({ pending, ledger }) => pending && ledger === "recall")
+    .map((note) => html`<${Notice} action=${link(note)}>${t("recall.settled_elsewhere")}<//>`);
+}
+
 /** @type {Record<string, import("./profiles.js").FormDesign>} */
 export const NOTE_FORMS = {
   note: {
+    intro: OpenRecalls,
     fields: { kind: {}, result: {}, pending: {}, settles: SettledNote, sha256: {}, note: {} },
     review: (_, context) => spelled("settles", context),
   },

@@ -9,7 +9,7 @@
 import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";
 import { Keys, preloadKeys } from "./keys.js";
-import { Participant, participantHeadline } from "./participant.js";
+import { Participant, ParticipantTask, participantHeadline } from "./participant.js";
 import { Proposal, Proposals, Propose, preloadProposals, summaryOf } from "./proposals.js";
 
 export const screens = {
@@ -27,7 +27,7 @@ profiles.set("governance", {
   elsewhere: { approve: "proposal", reject: "proposal", withdraw: "proposal" },
 });
 
-profiles.set("registry", { headline: participantHeadline });
+profiles.set("registry", { headline: participantHeadline, QueueAction: ParticipantTask });
 
 const items = [
   { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },

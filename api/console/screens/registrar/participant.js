@@ -28,6 +28,7 @@ import {
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
+import { ParticipantNotes } from "../recalls/parts.js";
 import { KindsField } from "../records/named-fields.js";
 import { KeyStatus, keyState, rolesOf } from "./keys.js";
 
@@ -45,10 +46,26 @@ const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revok
 /** A task has no code, so the gateway keeps these first words of its reason. */
 const isScaleComparison = ({ reason }) => reason.startsWith("its weighings");
 
-/** A note on a participant is asked for only when its scale differs from the others, or was outvoted too often. */
+const recallOf = ({ reason }) => /^recall ([0-9a-f]{64})/.exec(reason)?.[1];
+
+export function ParticipantTask({ view: { subject, tasks } }) {
+  const button = (task) =>
+    recallOf(task)
+      ? html`<${Button} small data-recall href=${href("recall", recallOf(task) ?? "")}>${t("recall.show")}<//>`
+      : html`<${Button} small data-action="registry.note" href=${href("sign", "registry.note", subject)}>${actionName("registry.note")}<//>`;
+  return html`<div class="queue-actions">${tasks.filter(({ mine }) => mine).map(button)}</div>`;
+}
+
+function StillCounts({ id, kid }) {
+  const action = html`<${Button} small href=${query(href("reliance", id), { kid })}>${t("recall.reliance")}<//>`;
+  return html`<${Notice} tone="warning" action=${action}>${t("recall.still_counts")}<//>`;
+}
+
+/** A note on a participant is asked for after a recall, or when its scale differs from the others or is outvoted. */
 export function participantHeadline({ tasks }) {
-  const task = tasks.find(({ event }) => event === "note");
+  const task = tasks.find(({ event, reason }) => event === "note" && reason);
   if (!task) return "";
+  if (recallOf(task)) return t("recall.task");
   return isScaleComparison(task) ? t("scale.differs") : t("scale.outvoted");
 }
 
@@ -63,7 +80,7 @@ function KeyAction({ record: { id, document_kinds: present }, event, kid, onClos
   });
   return html`
     <${Dialog} title=${actionName(kind)} onClose=${onClose}>
-      <${SignForm} form=${form} build=${build} danger=${event !== "resume" && !isAboutKinds} done=${() => html`<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
+      <${SignForm} form=${form} build=${build} danger=${event !== "resume" && !isAboutKinds} done=${() => html`${event !== "resume" && !isAboutKinds && html`<${StillCounts} id=${id} kid=${kid} />`}<div><${Button} data-close onClick=${onClose}>${t("close")}<//></div>`}>
         <${Facts} items=${[[t("keys.who"), participantLabel(id)], [t("keys.thumbprint"), kid && thumbprint(kid)]]} />
         ${isAboutKinds && html`<${KindsField} form=${form} name="document_kinds" label=${t("field.document_kinds")} hint=${t("keys.kinds.hint")} optional />`}
         <${TextField} form=${form} name="reason" label=${t("field.reason")} hint=${t("form.lasting")} multiline maxLength=${200} />
@@ -146,12 +163,15 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
       (event !== "assign_steps" || record.roles.includes("terminal")) &&
       (event !== "require_steps" || record.roles.includes("customs.registrar")),
   );
+  const hasWithdrawnKey = record.keys.some(({ state }) => state === "revoked" || state === "suspended");
+  const isInDoubt = hasWithdrawnKey || record.notes?.some(({ result }) => result === "findings");
   const isAgency = record.roles.includes("agency");
   const kinds = record.document_kinds ?? [];
   const assign = html`<${Button} data-do="assign_kinds" onClick=${() => setAction({ event: "assign_kinds" })}>${actionName("registry.assign_kinds")}<//>`;
   const actions = html`
     ${isAgency && events.includes("assign_kinds") && assign}
     ${caller.seesAll && html`<${Button} icon="scroll-text" href=${query(href("log"), { signer: record.id })}>${t("log.signed_by_this")}<//>`}
+    ${caller.seesAll && html`<${Button} id="relied-on" href=${href("reliance", record.id)}>${t("recall.reliance")}<//>`}
     ${others.length > 0 && html`<${Menu} label=${t("actions.other")}>${others.map(item)}<//>`}
   `;
   const facts = [
@@ -169,7 +189,9 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
     <${Page} title=${name || record.id} subtitle=${name && record.id} actions=${actions} back=${caller.seesAll && { href: href("keys"), label: t("keys.title") }}>
       ${headline && html`<${Notice} tone="warning">${headline}<//>`}
       ${isAgency && !kinds.length && html`<${Notice} tone="warning">${t("certificate.no_kinds")}<//>`}
+      ${caller.seesAll && isInDoubt && !headline && html`<${StillCounts} id=${record.id} />`}
       <${Card}><${Facts} columns items=${facts} /><//>
+      ${caller.seesAll && html`<${ParticipantNotes} notes=${record.notes} />`}
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
       <${History} id=${record.id} history=${history} keys=${record.keys} isComplete=${history_next === null} />
       ${action && html`<${KeyAction} record=${record} ...${action} onClose=${() => setAction(null)} />`}

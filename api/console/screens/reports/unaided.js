@@ -2,7 +2,8 @@
 
 import { decimal, number, percent } from "../../core/format.js";
 import { hasWord, t, word } from "../../core/i18n.js";
-import { html, Table } from "../../ui/index.js";
+import { href } from "../../core/router.js";
+import { Button, html, Table } from "../../ui/index.js";
 
 export function Unaided({ traffic: { trucks, unaided, causes } }) {
   if (!trucks) return html`<p class="muted">${t("unaided.none")}</p>`;
@@ -40,6 +41,9 @@ function scaleText({ scale: { offset_ppm, listed, reason } }) {
   return listed ? t("scale.check", { offset }) : offset;
 }
 
+const relianceButton = ({ lane, scale }) =>
+  scale.listed && html`<${Button} small href=${href("reliance", lane)}>${t("recall.reliance")}<//>`;
+
 export function Devices({ traffic: { lanes } }) {
   if (!lanes.length) return html`<p class="muted">${t("lane_devices.none")}</p>`;
   const poorShare = ({ poorly_read, trucks }) => poorly_read / trucks;
@@ -48,6 +52,7 @@ export function Devices({ traffic: { lanes } }) {
     { title: t("unaided.crossings"), type: "number", value: ({ trucks }) => trucks },
     { title: t("lane_devices.poor"), type: "number", value: poorShare, cell: (row) => percent(poorShare(row)) },
     { title: t("lane_devices.scale"), type: "number", value: ({ scale }) => scale.offset_ppm, cell: scaleText },
+    { title: t("review.action"), type: "actions", cell: relianceButton },
   ];
   const rows = lanes.toSorted((one, other) => other.scale.listed - one.scale.listed);
   return html`<${Table} label=${t("lane_devices.title")} columns=${columns} rows=${rows} pageSize=${12}

@@ -63,7 +63,7 @@ _BINARY = {"schema": {"type": "string", "format": "binary"}, "example": "8201828
 _BODY: dict[str, Any] = {
     "requestBody": {
         "required": True,
-        "description": "A telemetry batch, a photo, an envelope, a goods list or a sealed document.",
+        "description": "A telemetry batch, a photo, an envelope, a goods list, a sealed document or a recall's list.",
         "content": dict.fromkeys(KIND_OF_MEDIA_TYPE, _BINARY),
     }
 }

@@ -9,10 +9,12 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
-from comity._api.gateway.records.periods import END_OF_TIME_MS, PeriodDep
+from comity._api.gateway.records.periods import END_OF_TIME_MS, Period, PeriodDep
+from comity._api.gateway.records.trip_filter import TripFilter, scan_trips
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -26,9 +28,14 @@ from comity._api.gateway.routes.paging import Limit, page_size
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
+from comity._contracts.equipment.subjects import unescape_plate
+from comity._contracts.escort.record import decode_movement
+from comity._contracts.queries import search
+from comity._contracts.queries.reliance import is_under_way
 from comity._ledger.statement import Statement, parse_statement
 
 MAX_SCANNED_ENTRIES = 20_480
+MAX_TRIPS_OF_PLATE = 200
 _STATEMENT_TAG = b"\xd2"
 
 router = APIRouter(tags=["log"])
@@ -89,6 +96,9 @@ async def list_entries(
     kind: Annotated[str, _filter("Only of this kind, such as `escort.resume`, or of this contract.")] = "",
     before: Annotated[int | None, Query(ge=0, le=2**53, description="Only entries with a smaller number.")] = None,
     limit: Limit = None,
+    with_trips: Annotated[
+        bool, Query(description="If `subject` is a plate, include the trips of that tractor or trailer.")
+    ] = False,
 ) -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
@@ -97,14 +107,15 @@ async def list_entries(
     start = await _first_at(gateway, period.from_ms, stop)
     stop = await _first_at(gateway, period.until_ms, stop)
     floor = start if subject else max(start, stop - MAX_SCANNED_ENTRIES)
-    entries = _about(gateway, subject, floor, stop) if subject else _backwards(gateway, floor, stop)
+    subjects = {subject, *(await _trips_of(gateway, caller, subject, period) if with_trips else ())}
+    entries = _about_any(gateway, subjects, floor, stop) if subject else _backwards(gateway, floor, stop)
     rows: list[dict[str, Any]] = []
     following = floor if floor > start else None
     wanted = (signer.encode(), kind.encode())
     async for entry in entries:
         # Searching the bytes first spares the parsing of nearly all entries.
         statement = _statement(entry.raw) if all(each in entry.raw for each in wanted) else None
-        if statement is None or not _matches(statement, signer, subject, kind):
+        if statement is None or not _matches(statement, signer, kind) or (subject and statement.sub not in subjects):
             continue
         if len(rows) == limit:
             following = rows[-1]["index"]
@@ -118,9 +129,9 @@ def _statement(raw: bytes) -> Statement | None:
     return parse_statement(raw) if raw.startswith(_STATEMENT_TAG) else None
 
 
-def _matches(statement: Statement, signer: str, subject: str, kind: str) -> bool:
+def _matches(statement: Statement, signer: str, kind: str) -> bool:
     kinds = ("", statement.kind, statement.kind.partition(".")[0])
-    return signer in ("", statement.iss) and subject in ("", statement.sub) and kind in kinds
+    return signer in ("", statement.iss) and kind in kinds
 
 
 def _row(entry: wire.Entry, statement: Statement) -> dict[str, Any]:
@@ -167,6 +178,33 @@ async def _backwards(gateway: Gateway, start: int, stop: int) -> AsyncIterator[w
         for entry in reversed(await _read(gateway, first, stop - first)):
             yield entry
         stop = first
+
+
+async def _trips_of(gateway: Gateway, caller: Principal, subject: str, period: Period) -> list[str]:
+    """Return the trips of a plate that were under way in a period."""
+    plate = unescape_plate(subject)
+    mrns: list[str] = []
+    if not search.is_searchable(search.fold(plate)):
+        return mrns
+    async for _, listed in scan_trips(gateway, caller, TripFilter(plate, Period(0, period.until_ms))):
+        if listed is None:
+            continue
+        trip = decode_movement(listed.value)
+        if is_under_way(trip) or trip.since_ms >= period.from_ms:
+            mrns.append(trip.plan.mrn)
+        if len(mrns) > MAX_TRIPS_OF_PLATE:
+            raise Problem("bad_request", f"it has made more than {MAX_TRIPS_OF_PLATE} trips: name a shorter period")
+    return mrns
+
+
+async def _about_any(gateway: Gateway, subjects: set[str], start: int, stop: int) -> AsyncIterator[wire.Entry]:
+    found: dict[int, wire.Entry] = {}
+    for subject in sorted(subjects):
+        found |= {entry.index: entry async for entry in _about(gateway, subject, start, stop)}
+        if len(found) > MAX_SCANNED_ENTRIES:
+            raise Problem("bad_request", f"more than {MAX_SCANNED_ENTRIES} entries are about it: name a period")
+    for index in sorted(found, reverse=True):
+        yield found[index]
 
 
 async def _about(gateway: Gateway, subject: str, start: int, stop: int) -> AsyncIterator[wire.Entry]:

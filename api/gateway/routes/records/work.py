@@ -52,7 +52,9 @@ from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.machine import OFFICER, Contract
+from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.recall_notes import recalls_in
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions, schema_name
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, trade_share
@@ -319,6 +321,8 @@ async def _queue_rows(
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
+            if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes))):
+                row["since_ms"] = recalls[-1].recorded_ms
         return rows
 
     described = await gateway.unreadable.map_batch(found_by_key(found), rows_of)

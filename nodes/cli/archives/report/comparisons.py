@@ -65,6 +65,8 @@ def add_scales(body: Element, say: Texts, figures: PeriodFigures) -> None:
         section, "p", say("scales_about", trips=SCALE_TRIPS, limit=say.percent(LIMIT_PPM, MILLION, 2)), kind="soft"
     )
     for result in figures.scales:
+        if result.worst:
+            add_text(section, "p", say("scales_recall", command=f"comity find {result.scale} --relied-on"), kind="soft")
         add_subjects(section, say, result.scale, (result.worst or result.latest).mrns)
 
 

@@ -79,6 +79,7 @@ def add_crossings(body: Element, say: Texts, figures: PeriodFigures, review: Rev
         found = [row for row in crossings if row.verdict == verdict]
         _add_list(section, say, verdict, say(f"verdict.{verdict}"), found)
     markup.add_subjects(section, say, say("attention.unconfirmed"), review.awaiting_second_source, id="unconfirmed")
+    markup.add_subjects(section, say, say("attention.recalled"), review.recalled, id="recalled")
     markup.add_subjects(section, say, say("backdated"), figures.backdated, id="backdated")
     _add_list(section, say, "aided", say("aided"), [row for row in crossings if row.needed_person])
     _add_list(section, say, "waits", say("longest_first"), sorted(crossings, key=lambda row: -(row.wait_ms or 0)))

@@ -266,12 +266,12 @@ def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, ve
 
 def test_notices_that_were_saved_without_corrections_keep_their_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
-    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 4, 5, 0, 0, 0, 0], True)
+    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 0, 4, 5, 0, 0, 0, 0], True)
 
 
 def test_notices_that_release_0_7_saved_lack_only_the_later_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 8)]))
-    assert list(attention.counts.values()) == [1, 2, 6, 3, 4, 5, 7, 0, 0, 0]
+    assert list(attention.counts.values()) == [1, 2, 6, 3, 0, 4, 5, 7, 0, 0, 0]
     assert (attention.lacks_corrections, attention.lacks_appointments) == (False, True)
 
 

@@ -23,6 +23,7 @@ DIGESTS = {
     3: "c538deed463199d4",
     4: "c538deed463199d4",
     5: "db0872b21a83c740",
+    6: "33ebea3ae62d775e",
 }
 # Version 4 differs from 3 only where a record is set aside, which an earlier release would not report.
 EMPTY = {rows.LAST, rows.TRUSTED_KEYS, rows.SET_ASIDE, rows.UNMEASURED}

@@ -235,7 +235,7 @@ def test_the_index_equals_a_scan_of_any_log_and_is_identical_when_rebuilt(blocks
     for (kind, text), keys in expected.items():
         assert ledger.find(kind, text, newest_first=False) == keys
     live = ledger.rows()
-    mentioned = [key for key in live if key.startswith(MENTION)]
+    mentioned = [key for key in live if key.startswith(MENTION) and not key.startswith(MENTION + b"signer\x00")]
     assert len(mentioned) == sum(map(len, expected.values()))
     ledger.store.write(dict.fromkeys(live))
     again = ledger.reopened()

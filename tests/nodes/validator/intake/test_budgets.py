@@ -138,7 +138,11 @@ def test_names_with_a_megabyte_of_search_rows_soon_spend_the_budget():
 def test_only_a_firm_pays_for_the_record_that_it_rewrites(signer, added_bytes):
     state = c.Ledger.of_corridor().state.records | {f"escort/{c.MRN}": bytes(100_000)}
     signed = statement(PrivateKey.generate(), signer, 1)
-    assert Budgets(Tuning(), HandClock(0), state.get).cost_bytes(signed) == len(signed.raw) + added_bytes
+    signer_row_bytes = 11
+    assert (
+        Budgets(Tuning(), HandClock(0), state.get).cost_bytes(signed)
+        == len(signed.raw) + added_bytes + signer_row_bytes
+    )
 
 
 def test_an_issuer_at_its_limit_can_do_all_but_let_more_documents_expire():

@@ -1,0 +1,88 @@
+// What the screens of a recall share, and the cards that other screens show of recalls.
+
+import { useData } from "../../core/data.js";
+import { dateTime, decimal } from "../../core/format.js";
+import { getAll } from "../../core/gateway.js";
+import { t, word } from "../../core/i18n.js";
+import { participantLabel } from "../../core/names.js";
+import { href } from "../../core/router.js";
+import { Button, Card, ErrorNotice, html, Notice, Review, Table } from "../../ui/index.js";
+import { useState } from "../../vendor/hooks.js";
+import { tripColumns } from "../fleet/trips.js";
+import { isRecall } from "./procedure.js";
+
+export function crossingColumns() {
+  const { vehicle, mrn, planned } = tripColumns();
+  return [vehicle, mrn, planned];
+}
+
+export const periodText = ({ from_ms, until_ms }) =>
+  html`<span class="nowrap">${dateTime(from_ms) || "…"}</span> – <span class="nowrap">${Number.isSafeInteger(until_ms) ? dateTime(until_ms - 1) : "…"}</span>`;
+
+export const Incomplete = () => html`<${Notice} tone="warning">${t("recall.incomplete")}<//>`;
+
+/** The rows that are ticked, a column of checkboxes, and buttons that tick all or none. */
+export function useChoice(rows, isChosenAtFirst) {
+  const [ticks, setTicks] = useState(new Map());
+  const offered = new Set(rows);
+  const isChosen = (row) => ticks.get(row.mrn) ?? isChosenAtFirst(row);
+  const tickAll = (value) => setTicks(new Map(rows.map(({ mrn }) => [mrn, value])));
+  const cell = (row) =>
+    offered.has(row) &&
+    html`<input type="checkbox" aria-label=${row.mrn} checked=${isChosen(row)} onChange=${({ target }) => setTicks(new Map(ticks).set(row.mrn, target.checked))} />`;
+  const buttons = html`
+    <${Button} small data-all onClick=${() => tickAll(true)}>${t("recall.choose_all")}<//>
+    <${Button} small data-none onClick=${() => tickAll(false)}>${t("recall.choose_none")}<//>
+  `;
+  return { chosen: rows.filter(isChosen), column: { title: t("recall.chosen"), cell }, buttons };
+}
+
+/** One review for many notes. `onSign` is given a function that shows how many are done. */
+export function BatchReview({ action, rows, danger, onSign, onBack, children }) {
+  const [done, setDone] = useState(0);
+  return html`
+    <${Card}>
+      <${Review} action=${action} danger=${danger} onSign=${() => onSign(setDone)} onBack=${onBack}>
+        ${children}
+        ${rows.length > 0 && html`<${Table} label=${action} columns=${crossingColumns()} rows=${rows} pageSize=${5} />`}
+        <p role="status">${done > 0 && t("recall.progress", { n: decimal(done), total: decimal(rows.length) })}</p>
+      <//>
+    <//>
+  `;
+}
+
+function noteTitle(note) {
+  if (isRecall(note)) {
+    return html`<a class="record-link" href=${href("recall", note.statement)}>${t(note.pending ? "recall.open" : "recall.closed")}</a>`;
+  }
+  const result = note.pending ? "pending" : note.result;
+  return [word("timeline.note", note.kind), result && word("remark.note", result)].filter(Boolean).join(": ");
+}
+
+/** A participant's notes, without those that only close or acknowledge a recall. */
+export function ParticipantNotes({ notes = [] }) {
+  const rows = notes.filter((note) => isRecall(note) || note.ledger !== "recall").toReversed();
+  const columns = [
+    { title: t("entry.time"), type: "time", value: (note) => note.recorded_ms },
+    { title: t("field.kind"), cell: noteTitle },
+    { title: t("field.note"), value: (note) => note.note },
+    { title: t("entry.by"), value: (note) => participantLabel(note.by) },
+  ];
+  const tone = (note) => (note.pending || note.result === "findings") && "warning";
+  return (
+    rows.length > 0 &&
+    html`<${Card} id="notes" title=${t("field.notes")} flush><${Table} plain label=${t("field.notes")} columns=${columns} rows=${rows} rowTone=${tone} /><//>`
+  );
+}
+
+export function RecalledTrips() {
+  const load = () => getAll("v1/fleet/recalled", "trips");
+  const { data, error } = useData("recalled-trips", { load, every_ms: 60_000 });
+  if (!data?.length) return html`<${ErrorNotice} error=${error} />`;
+  return html`
+    <${Card} id="recalled" flush title=${t("recall.trips")} count=${data.length}>
+      <${Table} label=${t("recall.trips")} csv="recalled-trips" columns=${crossingColumns()} rows=${data} pageSize=${5} />
+      <p class="card-note">${t("recall.trips.about")}</p>
+    <//>
+  `;
+}

@@ -1,0 +1,111 @@
+// Reads a recall, and signs the notes that it lacks. `api/client/recalls.py` does the same.
+
+import { fromHex, hex, sha256 } from "../../core/bytes.js";
+import { GatewayError, get, query } from "../../core/gateway.js";
+import { t } from "../../core/i18n.js";
+import { sign } from "../../core/outbox.js";
+import { sendSequence } from "../records/batch.js";
+
+const RECALL = "recall";
+const LIST_TYPE = "application/comity.recall.v1";
+const BATCH_NOTES = 50;
+const TIMEOUT_MS = 120_000;
+const BEST_FIRST = ["same", "not_seen", "differs"];
+const FILE_IS_ABSENT = ["not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept"];
+
+export const isRecall = ({ ledger, kind }) => ledger === RECALL && kind === "legal";
+const citing = (id, fields) => ({ kind: "reference", ledger: RECALL, sha256: fromHex(id), ...fields });
+const onMovement = (mrn, payload) => ({ kind: "escort.note", subject: mrn, payload });
+const onSigner = (signer, payload) => ({ kind: "registry.note", subject: signer, payload });
+
+async function allPages(path, values = {}) {
+  const whole = await get(query(path, values), { timeout_ms: TIMEOUT_MS });
+  while (whole.next) {
+    const page = await get(query(path, { ...values, cursor: whole.next }), { timeout_ms: TIMEOUT_MS });
+    whole.crossings = whole.crossings.concat(page.crossings);
+    whole.incomplete ||= page.incomplete;
+    whole.next = page.next;
+  }
+  return whole;
+}
+
+export async function loadReliance({ signer, kid, from_ms, until_ms }) {
+  const { crossings, incomplete } = await allPages("v1/reliance", { signer, kid, from_ms, until_ms });
+  const merged = new Map();
+  for (const row of crossings) {
+    const known = merged.get(row.mrn) ?? { ...row, grounds: [] };
+    const worst = Math.max(BEST_FIRST.indexOf(known.other_side), BEST_FIRST.indexOf(row.other_side));
+    merged.set(row.mrn, { ...known, grounds: [...known.grounds, ...row.grounds], other_side: BEST_FIRST[worst] });
+  }
+  return { crossings: [...merged.values()].sort((one, other) => other.planned_ms - one.planned_ms), incomplete };
+}
+
+/** `list` and `unsigned` are absent while the gateway lacks the recall's file. */
+export async function loadRecall(id) {
+  const recall = await allPages(`v1/recalls/${encodeURIComponent(id)}`);
+  const list = await get(query(`v1/attachments/${recall.list_sha256}`, { statement: id })).catch((error) => {
+    if (!FILE_IS_ABSENT.includes(error.code)) throw error;
+  });
+  const signed = new Set(recall.crossings.map(({ mrn }) => mrn));
+  return { ...recall, list, unsigned: list?.chosen.filter((mrn) => !signed.has(mrn)) };
+}
+
+/** Send signed statements, and return the reason for each that is not final. */
+async function send(signed) {
+  const outcomes = signed.length ? await sendSequence(signed.map(({ raw }) => raw)) : [];
+  return outcomes.filter(({ status }) => status !== "final").map(({ failure }) => failure ?? t("sign.waits"));
+}
+
+function throwIfAny(failures) {
+  if (failures.length)
+    throw new GatewayError("notes_not_final", `${t("recall.failed", { n: failures.length })} ${failures[0]}`);
+}
+
+/** Each batch is compared with the ledger first, because a colleague may be at the same work. */
+async function signMissing(id, mrns, statementsOf, onProgress) {
+  const failures = [];
+  for (let first = 0; first < mrns.length; first += BATCH_NOTES) {
+    const batch = mrns.slice(first, first + BATCH_NOTES);
+    const { crossings } = await get(query(`v1/recalls/${id}`, { among: batch.join(",") }));
+    const rows = new Map(crossings.map((row) => [row.mrn, row]));
+    const statements = batch.flatMap((mrn) => statementsOf(mrn, rows.get(mrn)));
+    failures.push(...(await send(await Promise.all(statements.map(sign)))));
+    onProgress(first + batch.length);
+  }
+  throwIfAny(failures);
+}
+
+/** Upload the reviewed list, and return the recall's signed note. Sending that again makes no second recall. */
+export async function signOpening(list, reason) {
+  const body = new TextEncoder().encode(JSON.stringify(list));
+  const hash = await sha256(body);
+  await get(`v1/attachments/${hex(hash)}`, { method: "PUT", body, type: LIST_TYPE, timeout_ms: TIMEOUT_MS });
+  return sign(onSigner(list.signer, { kind: "legal", pending: true, ledger: RECALL, sha256: hash, note: reason }));
+}
+
+export const sendNote = async (signed) => throwIfAny(await send([signed]));
+
+export async function holdTrucks(id, rows) {
+  const json = { held: true, reason: `${RECALL} ${id.slice(0, 8)}` };
+  for (const { mrn, under_way } of rows) if (under_way) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
+}
+
+export const recallCrossings = (id, mrns, onProgress) =>
+  signMissing(id, mrns, (mrn, row) => (row ? [] : [onMovement(mrn, citing(id, { pending: true }))]), onProgress);
+
+export const mayClose = ({ open, unsigned, incomplete, crossings }) =>
+  open && unsigned?.length === 0 && !incomplete && crossings.every(({ state }) => state !== "open");
+
+/** Give crossings a result, and close the recall if that leaves nothing open. */
+export async function settle(id, mrns, result, onProgress) {
+  const answers = (mrn, row) => {
+    // A colleague's clearance must not swallow an adverse result.
+    if (result.result === "findings" && !["open", "adverse"].includes(row?.state)) throwIfAny([t("recall.too_late")]);
+    return (row?.pending ?? []).map((note) => onMovement(mrn, citing(id, { ...result, settles: fromHex(note) })));
+  };
+  await signMissing(id, mrns, answers, onProgress);
+  const recall = await loadRecall(id);
+  if (mayClose(recall)) await sendNote(await sign(onSigner(recall.signer, citing(id, { settles: fromHex(id) }))));
+}
+
+export const acknowledge = async ({ id, signer }) => sendNote(await sign(onSigner(signer, citing(id, {}))));

@@ -1,0 +1,149 @@
+"""Decides whether a crossing relied on a signer, and whether the other side saw the same.
+
+### What relied on a signer
+
+The period is that in which the ledger recorded the signer's statements, because a thief can backdate a signature.
+Positions count by the quarter of an hour. The crossing itself may be later.
+
+| `through` | the crossing |
+| --- | --- |
+| `escort` | has a statement of the signer |
+| `declaration` | carried goods of a declaration that has one |
+| `document` | used a document that has one, unless that was replaced before the trip was planned |
+| `equipment` | left a side whose register then had a tare that the signer proposed, attested or adopted |
+
+`other_side` is `same` if the signer only took a lane's steps, the other side's customs read the mass, plates,
+containers and seals that it read, and nobody found a difference. A weighing within the tolerance is the same, and
+an intact seal stands for its container.
+
+It is `differs` after a finding, unless that was a misread number. Otherwise it is `not_seen`: no reading confirms a
+decision, a document or an attested tare, and a loaded truck's mass does not confirm its weigh-in.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
+
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, observations_of
+from comity._contracts.escort.timeline import CLOSED, ENDED, MAX_READINGS_KEPT, MISREAD, Reading
+from comity._contracts.kernel.notes import RETRACTED
+from comity._contracts.kernel.recall_notes import is_recalling
+
+END_OF_TIME_MS = 2**53
+SAME = "same"
+NOT_SEEN = "not_seen"
+DIFFERS = "differs"
+_BEST_FIRST = (SAME, NOT_SEEN, DIFFERS)
+_LANE_EVENTS = ("load", "seal", "reach_border", "offer", "accept", "arrive", "read", "seen")
+
+
+class Ground(NamedTuple):
+    """One way in which a crossing relied on a signer: the contract, subject and event of a statement."""
+
+    through: str
+    subject: str
+    event: str
+
+
+def is_under_way(movement: Movement) -> bool:
+    return timeline_of(movement).phase not in (ENDED, CLOSED)
+
+
+def _parts_read(reading: Reading, is_weighed: bool) -> set[tuple[str, str]]:
+    parts = {("seal", f"{seal} {state}") for seal, state in reading.seals or ()}
+    parts |= {("plate", plate) for plate in (reading.vehicle, reading.trailer) if plate}
+    parts |= {("container", number) for number in reading.containers or ()}
+    if reading.event in ("weigh_in", "weigh_out"):
+        parts.add(("mass", "empty"))
+    elif is_weighed:
+        parts.add(("mass", "loaded"))
+    return parts
+
+
+def other_side_view(movement: Movement, signer: str, authority: str, grounds: Iterable[Ground]) -> str:
+    timeline = timeline_of(movement)
+    if any(finding.verdict != MISREAD or finding.kind in ("mass", "tare") for finding in timeline.findings):
+        return DIFFERS
+    has_decided = any(ground.through != "escort" or ground.event not in _LANE_EVENTS for ground in grounds)
+    if has_decided or len(timeline.readings) >= MAX_READINGS_KEPT:
+        return NOT_SEEN
+    claimed: set[tuple[str, str]] = set()
+    confirmed: set[tuple[str, str]] = set()
+    for reading, source, goods_g in observations_of(movement):
+        if reading.by == signer:
+            claimed |= _parts_read(reading, reading.mass_g is not None)
+        elif reading.authority != authority and source in BY_CUSTOMS:
+            confirmed |= _parts_read(reading, goods_g is not None)
+    claimed |= {("seal", f"{seal.id} intact") for seal in movement.seals if seal.by == signer}
+    intact = [seal for seal in movement.seals if ("seal", f"{seal.id} intact") in confirmed]
+    confirmed |= {("container", seal.container) for seal in intact if seal.container}
+    return SAME if confirmed and claimed <= confirmed else NOT_SEEN
+
+
+def merge_crossings(rows: Iterable[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """Join the rows that several pages have of one crossing, and return the newest crossing first."""
+    merged: dict[str, dict[str, Any]] = {}
+    for row in rows:
+        known = merged.setdefault(row["mrn"], dict(row))
+        known["grounds"] = [*known["grounds"], *(each for each in row["grounds"] if each not in known["grounds"])]
+        known["other_side"] = max(known["other_side"], row["other_side"], key=_BEST_FIRST.index)
+    return sorted(merged.values(), key=lambda row: (-row["planned_ms"], row["mrn"]))
+
+
+class RegisterEvent(NamedTuple):
+    entry: int
+    time_ms: int
+    event: str
+    authority: str
+
+
+def tare_periods(history: Collection[RegisterEvent], entry: int) -> Iterator[tuple[str, int, int]]:
+    """Yield each side whose tare has rested on a statement, with the beginning and end of that time."""
+    events = sorted(history)
+    ends_ms = [*(each.time_ms for each in events[1:]), END_OF_TIME_MS]
+    proposals: dict[str, int] = {}
+    attested: dict[str, set[int]] = {}
+    adopted: dict[str, set[int]] = {}
+    for (number, time_ms, event, side), end_ms in zip(events, ends_ms, strict=True):
+        if event in ("register", "revise"):
+            proposals[side] = number
+        elif event == "adopt":
+            adopted[side] = {number}.union(*attested.values())
+        elif event == "withdraw" and side in proposals:
+            del proposals[side]
+        elif event in ("attest", "withdraw"):
+            if attested.pop(side, None) or side in adopted:
+                adopted.clear()
+            if event == "attest":
+                attested[side] = {number, proposals.pop(side, number)}
+        yield from ((each, time_ms, end_ms) for each, entries in (attested | adopted).items() if entry in entries)
+
+
+def crossing_row(movement: Movement) -> dict[str, Any]:
+    return {
+        "mrn": movement.plan.mrn,
+        "vehicle": movement.vehicle or "",
+        "planned_ms": movement.plan.planned_ms,
+        "under_way": is_under_way(movement),
+    }
+
+
+def recalled_row(movement: Movement, recall: bytes, authority: str) -> dict[str, Any] | None:
+    """Return how a crossing stands in one side's recall, or None if its record has no such note."""
+    notes = [note for note in timeline_of(movement).notes if note.authority == authority]
+    recalling = {note.statement: note for note in notes if is_recalling(note) and note.sha256 == recall}
+    if not recalling:
+        return None
+    pending = [statement.hex() for statement, note in recalling.items() if note.status == "pending"]
+    row = {**crossing_row(movement), "state": "open", "pending": pending, "settled_by": None, "settled_ms": None}
+    if pending:
+        return row
+    results = [note for note in notes if note.settles in recalling and note.status != RETRACTED]
+    result = max(results, key=lambda note: note.result == "findings", default=None)
+    if result is None:
+        return row | {"state": "settled"}
+    state = {"satisfactory": "cleared", "findings": "adverse"}.get(result.result, "settled")
+    return row | {"state": state, "settled_by": result.by, "settled_ms": result.recorded_ms}

@@ -1,0 +1,35 @@
+"""Shows and exports the crossings that relied on a signer."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from comity._ledger.time_format import SHORT, time_text
+from comity._nodes.cli.text import table
+
+INCOMPLETE = "the list may be incomplete, because a record is set aside"
+_HEADINGS = ("MRN", "VEHICLE", "PLANNED", "OTHER SIDE", "RELIED ON")
+
+
+def _cells(row: Mapping[str, Any]) -> tuple[str, ...]:
+    grounds = (
+        each["event"] if each["through"] == "escort" else f"{each['event']} of {each['through']} {each['subject']}"
+        for each in row["grounds"]
+    )
+    planned = time_text(row["planned_ms"] // 1000, SHORT)
+    return row["mrn"], row["vehicle"], planned, row["other_side"].replace("_", " "), ", ".join(grounds)
+
+
+def reliance_lines(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    if rows:
+        yield from table(_HEADINGS, [_cells(row) for row in rows])
+
+
+def reliance_csv(reliance: Mapping[str, Any]) -> str:
+    text = io.StringIO()
+    warning = [[INCOMPLETE]] if reliance["incomplete"] else []
+    csv.writer(text, lineterminator="\n").writerows([_HEADINGS, *map(_cells, reliance["crossings"]), *warning])
+    return text.getvalue()

@@ -1,0 +1,227 @@
+"""`comity recall`: recalls the crossings that relied on a signer, and settles them."""
+
+from __future__ import annotations
+
+import datetime
+import secrets
+import sys
+import time
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import cache
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity._ledger.errors import Misuse
+from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
+from comity._nodes.cli.connection import command_ledger
+from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
+from comity._nodes.cli.keys import private_key
+from comity._nodes.cli.offline import stop
+from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_lines
+from comity._nodes.cli.session import Session, with_session
+from comity._nodes.cli.text import printable_line, table
+from comity._nodes.exit_status import EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity._api.client.recalls import Document, RecallProcedure
+
+_recall_id = click.argument("recall_id", metavar="RECALL")
+_yes = click.option("--yes", is_flag=True, help="Sign without asking.")
+_hold = click.option("--hold", is_flag=True, help="Also hold the trucks under way, at this side's lanes.")
+
+
+@click.group()
+def recall() -> None:
+    """Recall the crossings that relied on a faulty scale, a stolen key or a corrupt officer.
+
+    `comity find SIGNER --relied-on` lists them. `comity queue` and `comity participant show` give a recall's id.
+    Each command signs only what is missing, so you can repeat it after an interruption.
+
+    Exit status: 0 final, 1 rejected, 2 usage error, 3 the gateway or an authority cannot be reached.
+    """
+
+
+@contextmanager
+def _procedure(session: Session) -> Iterator[RecallProcedure]:
+    from comity._api.client.recalls import RecallProcedure
+
+    key = private_key(session.key)
+    ledger = cache(lambda: command_ledger(session.client))
+
+    def sign(kind: str, subject: str, payload: Any) -> Statement:
+        return sign_statement(
+            key,
+            kind=kind,
+            iss=session.participant,
+            sub=subject,
+            iat_s=int(time.time()),
+            cti=secrets.token_bytes(CTI_BYTES),
+            payload=payload,
+            genesis_sha256=ledger(),
+        )
+
+    try:
+        yield RecallProcedure(session.client, session.participant, sign)
+    except Misuse as error:
+        stop(str(error), EXIT_USAGE)
+
+
+def _confirm(review: Iterable[str], question: str, yes: bool) -> None:
+    for line in review:
+        click.echo(printable_line(line), err=True)
+    if not yes:
+        if not sys.stdin.isatty():
+            stop("nothing was signed: add --yes to sign", EXIT_USAGE)
+        click.confirm(question, abort=True, err=True)
+
+
+def _review(reliance: Document, rows: Sequence[Document], hold: bool) -> Iterator[str]:
+    yield from reliance_lines(rows)
+    if reliance["incomplete"]:
+        yield f"warning: {INCOMPLETE}"
+    yield f"{len(rows)} of {len(reliance['crossings'])} crossings get a pending note, until they are settled"
+    yield "a pending note closes no barrier, but it passes a trip's routine steps to officers"
+    holding = "they will be held" if hold else "--hold would hold them"
+    yield f"trips under way: {sum(row['under_way'] for row in rows)}; {holding}"
+
+
+def _status_lines(status: Document) -> Iterator[str]:
+    yield f"recall {status['id']}: {'open' if status['open'] else 'closed'}"
+    yield f"{status['signer']}, recalled by {status['by']}: {status['reason']}"
+    counts = Counter(row["state"] for row in status["crossings"])
+    yield ", ".join(f"{count} {state}" for state, count in sorted(counts.items())) or "no crossing has its note"
+    if status["unsigned"] is None:
+        yield "this gateway lacks the reviewed list, so it cannot tell whether every chosen crossing has its note"
+    elif status["unsigned"]:
+        yield f"{len(status['unsigned'])} still lack their note: comity recall resume {status['id']}"
+    if status["incomplete"]:
+        yield INCOMPLETE
+
+
+def _report(session: Session, status: Document) -> None:
+    session.show(status, _status_lines(status))
+
+
+@recall.command()
+@click.argument("signer")
+@click.argument("mrns", metavar="[MRN]...", nargs=-1)
+@click.option("--from", "first", type=LOCAL_DAY, required=True, help=f"The first day (UTC). {OFFSET_HELP}")
+@click.option("--to", "last", type=LOCAL_DAY, help="The last day. Without it, the period has no end.")
+@click.option("--kid", default="", metavar="HEX", help="Only this key, as `comity participant show` prints it.")
+@click.option("--reason", required=True, help="Why. It can never be erased: do not name a person.")
+@click.option("--all", "every", is_flag=True, help="Include the crossings that the other side has confirmed.")
+@_hold
+@_yes
+@with_session
+def start(
+    session: Session,
+    signer: str,
+    mrns: Sequence[str],
+    first: datetime.datetime,
+    last: datetime.datetime | None,
+    kid: str,
+    reason: str,
+    every: bool,
+    hold: bool,
+    yes: bool,
+) -> None:
+    """Recall what SIGNER signed in a period, after one review.
+
+    Without an MRN, it takes every crossing that the other side's own reading does not confirm.
+    """
+    from comity._api.client.recalls import choose_crossings, fetch_reliance
+
+    if every and mrns:
+        raise click.UsageError("expected MRNs or --all, got both")
+    days = chosen_days(first, last)
+    with _procedure(session) as procedure:
+        reliance = fetch_reliance(session.client, signer, kid, days.from_ms, days.until_ms)
+        rows = reliance["crossings"] if every else choose_crossings(reliance, mrns or None)
+        if rows:
+            _confirm(_review(reliance, rows, hold), "Recall them?", yes)
+        _report(session, procedure.start(reliance, reason, [row["mrn"] for row in rows], hold))
+
+
+@recall.command()
+@_recall_id
+@with_session
+def show(session: Session, recall_id: str) -> None:
+    """Show which crossings are still open, and who settled the others."""
+    with _procedure(session) as procedure:
+        status = procedure.status(recall_id)
+    rows = [(row["mrn"], row["vehicle"], row["state"], row["settled_by"] or "") for row in status["crossings"]]
+    session.show(status, [*_status_lines(status), *table(("MRN", "VEHICLE", "STATE", "SETTLED BY"), rows)])
+
+
+@recall.command()
+@_recall_id
+@click.argument("mrns", metavar="[MRN]...", nargs=-1)
+@_hold
+@_yes
+@with_session
+def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, yes: bool) -> None:
+    """Finish an interrupted recall, and add crossings to it.
+
+    Without an MRN, it adds the unconfirmed crossings that have come to rely on the signer since the review.
+    """
+    from comity._api.client.recalls import choose_crossings
+
+    with _procedure(session) as procedure:
+        status = procedure.status(recall_id)
+        reliance = procedure.reliance_of(status)
+        due = {row["mrn"] for row in choose_crossings(reliance, mrns or None)}
+        due.difference_update(row["mrn"] for row in status["crossings"])
+        due.difference_update(() if mrns else status["list"]["left_out"])
+        due.update(status["unsigned"])
+        rows = [row for row in reliance["crossings"] if row["mrn"] in due]
+        if due:
+            _confirm(_review(reliance, rows, hold), "Recall them?", yes)
+            status = procedure.resume(recall_id, [row["mrn"] for row in rows])
+        if hold:
+            procedure.hold_trucks(recall_id, [row for row in status["crossings"] if row["pending"]])
+        _report(session, status)
+
+
+@recall.command()
+@_recall_id
+@click.argument("mrns", metavar="[MRN]...", nargs=-1)
+@click.option("--all", "every", is_flag=True, help="All crossings that are still open.")
+@click.option("--except", "kept", multiple=True, metavar="MRN", help="Leave this one open. May be repeated.")
+@_yes
+@with_session
+def clear(session: Session, recall_id: str, mrns: Sequence[str], every: bool, kept: Sequence[str], yes: bool) -> None:
+    """Clear crossings. The last result closes the recall. No hold is lifted."""
+    from comity._api.client.recalls import named_rows
+
+    if every == bool(mrns):
+        raise click.UsageError("expected either MRNs or --all")
+    with _procedure(session) as procedure:
+        rows = procedure.status(recall_id)["crossings"]
+        named_rows(rows, [*mrns, *kept], "of this recall")
+        named = mrns or [row["mrn"] for row in rows if row["pending"]]
+        chosen = [mrn for mrn in named if mrn not in kept]
+        _confirm(chosen, f"Clear {len(chosen)} crossings?", yes)
+        _report(session, procedure.settle(recall_id, chosen))
+
+
+@recall.command()
+@_recall_id
+@click.argument("mrn")
+@click.option("--reason", required=True, help="What was found. The firm's certificate shows it: name nobody.")
+@with_session
+def adverse(session: Session, recall_id: str, mrn: str, reason: str) -> None:
+    """Record an adverse result for one crossing, which is then not in order."""
+    with _procedure(session) as procedure:
+        _report(session, procedure.settle(recall_id, [mrn], reason))
+
+
+@recall.command()
+@_recall_id
+@with_session
+def acknowledge(session: Session, recall_id: str) -> None:
+    """Take the other side's recall off your side's queue."""
+    with _procedure(session) as procedure:
+        _report(session, procedure.acknowledge(recall_id))

@@ -1,0 +1,255 @@
+"""What relied on a signer, and the steps of a recall, with real contracts and indexes in one process."""
+
+import hashlib
+import secrets
+
+import pytest
+
+from comity._api.client import recalls
+from comity._api.client.recalls import RecallProcedure, fetch_reliance
+from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
+from comity._api.gateway.records import reliance
+from comity._contracts.queries.reliance import END_OF_TIME_MS, RegisterEvent, tare_periods
+from comity._ledger.errors import Malformed, Misuse
+from comity._ledger.statement import parse_statement, sign_statement
+from comity._nodes.cli.subjects import mrn_of
+from comity._nodes.validator.indexes import log_index
+from tests.api.gateway.local_post_support import local_post
+from tests.api.tales import key_of
+from tests.contracts import corridor as c
+from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, SILK, STEPPE, T1, WHY, grams
+from tests.contracts.escort.v5.border_support import AGV, PLANTS, WHEAT
+from tests.contracts.today import NEWEST_ESCORT
+from tests.figures.ledger_support import ChainedBorder
+
+COLLEAGUE = "kz-kgd/officer-2"
+PLATE = "KZ/778ABC18"
+
+
+class Desk:
+    """A client that reads from the gateway, keeps files itself, and hands statements straight to the ledger."""
+
+    def __init__(self, post):
+        self.post = post
+        self.border = post.border
+        self.files = {}
+        self.notes_until_outage = -1
+        self.border.enrol(COLLEAGUE, "customs.officer")
+
+    def _query(self, path, query):
+        return self.post.ask(path.removeprefix("/v1/"), params={name: value for name, value in query.items() if value})
+
+    def participant(self, name):
+        return self.post.ask(f"participants/{name}")
+
+    def put_attachment(self, _, data):
+        self.files[hashlib.sha256(data).hexdigest()] = data
+
+    def attachment(self, sha256, statement_id):
+        return self.files[sha256]
+
+    def submit(self, raw, wait):
+        self.notes_until_outage -= 1
+        if self.notes_until_outage == -1:
+            raise ConnectionError
+        assert self.border.take(parse_statement(raw)).name == "ACCEPTED", self.border.detail
+
+    def submit_many(self, raws, wait):
+        return [self.submit(raw, wait) for raw in raws]
+
+    def of(self, who=KZ):
+        def sign(kind, subject, payload):
+            claims = {"iss": who, "sub": subject, "iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16)}
+            return sign_statement(key_of(who), kind=kind, payload=payload, **claims)
+
+        return RecallProcedure(self, who, sign)
+
+    def trip(self, state="discharged", **plan):
+        return self.border.trip(self.border.declare(), state, **plan)
+
+    def relying(self, signer, from_ms=0, until_ms=None):
+        return {
+            row["mrn"]: row["other_side"] for row in fetch_reliance(self, signer, "", from_ms, until_ms)["crossings"]
+        }
+
+    def recall(self, mrns, signer=GATE):
+        return self.of().start(fetch_reliance(self, signer, "", 0, None), "it read low", mrns, False)["id"]
+
+    def states(self, recall):
+        return {row["mrn"]: row["state"] for row in self.of().status(recall)["crossings"]}
+
+    def queue(self, who=KZ):
+        return [row["subject"] for row in self.post.ask("work", who)["work"] if row["contract"] != "declaration"]
+
+
+@pytest.fixture
+def desk(request, monkeypatch):
+    monkeypatch.setattr(reliance, "PAGE_STATEMENTS", 3)
+    monkeypatch.setattr(recalls, "BATCH_NOTES", 2)
+    with local_post(border=ChainedBorder(NEWEST_ESCORT, **getattr(request, "param", {}))) as post:
+        yield Desk(post)
+
+
+def test_only_the_other_sides_own_reading_confirms_a_crossing(desk):
+    confirmed = desk.trip()
+    at_home = desk.trip("offered")
+    heavier = desk.trip("offered")
+    desk.border.do("accept", FAR, heavier, desk.border.weighed(heavier, 49))
+    assert desk.relying(GATE) == {confirmed: "same", at_home: "not_seen", heavier: "differs"}
+    assert desk.relying("cn-gacc/system")[confirmed] == "not_seen"
+    assert desk.states(desk.recall(None)) == {at_home: "open", heavier: "open"}
+
+
+def test_a_period_reads_only_its_own_statements(desk):
+    for _ in range(5):
+        desk.trip("sealed")
+    desk.border.wait(1800)
+    from_ms = desk.border.now_ms
+    wanted = desk.trip("sealed")
+    until_ms = desk.border.now_ms
+    desk.trip("sealed")
+    assert list(desk.relying(GATE, from_ms, until_ms)) == [wanted]
+    assert desk._query("reliance", {"signer": GATE, "from_ms": from_ms, "until_ms": until_ms})["next"] is None
+
+
+def test_a_position_counts_as_a_signature(desk):
+    mrn = desk.trip("started", **AGV)
+    from_ms = desk.border.now_ms
+    fix = {"latitude_udeg": 46_660_000, "longitude_udeg": 82_750_000, "at_ms": from_ms}
+    desk.border.do("position", T1, mrn, {"fix": fix})
+    assert desk.relying(T1, from_ms) == {mrn: "not_seen"}
+
+
+def test_a_tare_counts_while_it_is_in_force(desk):
+    desk.trip(vehicle=PLATE)
+    desk.border.do("equipment.register", COLLEAGUE, PLATE, {"tare_g": grams(15)})
+    desk.border.do("equipment.attest", KZ, PLATE, {"tare_g": grams(15)})
+    until_ms = desk.border.now_ms
+    relying = desk.trip(vehicle=PLATE)
+    desk.border.do("equipment.withdraw", KZ, PLATE, {"reason": "wrong"})
+    desk.trip(vehicle=PLATE)
+    assert desk.relying(COLLEAGUE, 0, until_ms) == {relying: "not_seen"}
+
+
+def test_an_adopted_tare_rests_on_those_who_attested_it_until_it_is_replaced():
+    steps = [("register", "kz"), ("attest", "kz"), ("adopt", "cn"), ("revise", "kz"), ("attest", "kz")]
+    history = [RegisterEvent(number, 10 * number, *step) for number, step in enumerate(steps)]
+    assert [period for side, *period in tare_periods(history, 0) if side == "cn"] == [[20, 30], [30, 40]]
+    assert list(tare_periods(history, 3)) == [("kz", 40, END_OF_TIME_MS)]
+
+
+@pytest.mark.parametrize("desk", [{"phytosanitary": "1001"}], indirect=True)
+def test_a_document_leads_to_its_trucks_also_after_a_replacement_and_a_rebuild(desk):
+    border = desk.border
+    terms = {"partner": "cn-gacc", "holders": [AGRO], "goods": [{"hs": "1001"}], "mass_g": grams(90)}
+    border.do("document.issue", PLANTS, "phytosanitary/KZ/1", {"number": "1", **terms})
+    border.do("document.recognise", CN, "phytosanitary/KZ/1")
+    until_ms = border.now_ms
+    cited = [{"kind": "01207", "number": "1", "certificate": "phytosanitary"}]
+    used = [border.trip(border.declare(hs=WHEAT, documents=cited), state) for state in ("discharged", "started")]
+    desk.trip()
+    border.do(
+        "document.issue", PLANTS, "phytosanitary/KZ/2", {"number": "2", "replaces": "phytosanitary/KZ/1", **terms}
+    )
+    assert set(desk.relying(PLANTS, 0, until_ms)) == set(used)
+    assert list(desk.relying(PLANTS, until_ms)) == [used[1]]
+    border.store.write({log_index.AT: None})
+    rebuilt = log_index.LogIndex(border.store, border.chain)
+    while rebuilt.catch_up():
+        pass
+    assert set(desk.relying(PLANTS, 0, until_ms)) == set(used)
+
+
+def test_a_colleague_resumes_an_interrupted_recall_and_nothing_is_signed_twice(desk):
+    mrns = [desk.trip() for _ in range(3)]
+    desk.notes_until_outage = 2
+    with pytest.raises(ConnectionError):
+        desk.recall(mrns)
+    recall = desk.participant(GATE)["record"]["notes"][0]["statement"]
+    assert desk.of().settle(recall, mrns[:1])["open"]
+    assert desk.of().status(recall)["unsigned"] == mrns[1:]
+    later = desk.trip()
+    desk.of(COLLEAGUE).resume(recall, [later])
+    size = desk.border.chain.size
+    assert desk.recall(mrns) == recall
+    assert desk.border.chain.size == size
+    assert desk.states(recall) == dict.fromkeys([*mrns, later], "open") | {mrns[0]: "cleared"}
+    assert desk.queue() == [GATE]
+    assert desk.queue(CN) == [GATE]
+
+
+def test_no_other_result_ends_a_recalls_note_and_clearing_ends_no_other(desk):
+    border = desk.border
+    mrn = desk.trip("offered")
+    first = desk.recall([mrn])
+    note = border.last_statement.id
+    second = desk.recall([mrn], AGRO)
+    border.do("note", KZ, mrn, {"kind": "laboratory", "pending": True})
+    border.do("note", KZ, mrn, {"kind": "reference", "result": "satisfactory", "sha256": bytes.fromhex(first)})
+    assert border.say("note", CN, mrn, {"kind": "remark", "settles": note}) != "offered"
+    assert border.rule(mrn, "handed_over") == "handed_over"
+    border.deliver(mrn, 45)
+    assert not desk.of().settle(second, [mrn])["open"]
+    assert desk.states(first) == {mrn: "open"}
+    assert [each["kind"] for each in border.view(mrn)["notes"] if each["pending"]] == ["reference", "laboratory"]
+    assert set(desk.queue()) == {GATE, mrn}
+
+
+def test_a_retracted_result_gives_the_crossing_a_task_after_its_recall_has_closed(desk):
+    mrn = desk.trip()
+    recall = desk.recall([mrn])
+    desk.of().settle(recall, [mrn], "two tonnes more")
+    assert desk.queue() == []
+    adverse = bytes.fromhex(desk.border.view(mrn)["notes"][-1]["statement"])
+    for officer in (KZ, COLLEAGUE):
+        desk.border.do("retract_note", officer, mrn, {"retracts": adverse, "reason": "wrong truck"})
+    assert desk.queue() == [mrn]
+    assert desk.of(COLLEAGUE).settle(recall, [mrn])["crossings"][0]["settled_by"] == COLLEAGUE
+
+
+def test_a_wrong_request_signs_nothing(desk):
+    mrns = [desk.trip() for _ in range(2)]
+    recall = desk.recall(mrns)
+    desk.of().settle(recall, mrns[:1])
+    size = desk.border.chain.size
+    for message, step in {
+        "exactly one": lambda: desk.of().settle(recall, mrns, "heavy"),
+        "cleared already": lambda: desk.of().settle(recall, mrns[:1], "heavy"),
+        "only an officer of kz-kgd": lambda: desk.of(CN).settle(recall, mrns),
+        "that relied on": lambda: desk.of().resume(recall, [c.make_mrn(999)]),
+        "no crossing is chosen": lambda: desk.recall(None),
+    }.items():
+        with pytest.raises(Misuse, match=message):
+            step()
+    assert desk.border.chain.size == size
+    assert desk.post.request("GET", f"reliance?signer={GATE}&kid=zz").status_code == 400
+
+
+def test_a_firm_finds_its_recalled_trip_at_any_age_and_nothing_else(desk):
+    mrn = desk.trip()
+    desk.border.wait(90 * 86_400)
+    recall = desk.recall([mrn])
+    for firm in (STEPPE, SILK, AGRO):
+        assert [row["mrn"] for row in desk.post.ask("fleet/recalled", firm)["trips"]] == [mrn]
+    assert desk.post.ask("fleet/recalled", "kz/declarant/other")["trips"] == []
+    assert desk.post.request("GET", f"recalls/{recall}", STEPPE).status_code == 404
+
+
+@pytest.mark.parametrize("plate", [PLATE, "41 klm 16", "KZ/123XYZ02"])
+def test_every_plate_of_a_truck_finds_its_trip(desk, plate):
+    mrn = desk.trip("started", vehicle=PLATE, trailer="KZ/41KLM16")
+    desk.border.do("amend", KZ, mrn, {"vehicle": "KZ/123XYZ02", "tare_g": grams(15), **WHY})
+    desk.post.gateway.pool.finality.advance(desk.border.chain.size, desk.border.note())
+    assert desk.post.ask("trips?verdicts=false")["trips"][0]["plates"] == ["KZ/123XYZ02", "KZ/41KLM16", PLATE]
+    assert mrn_of(desk.post.client(), plate, "question") == mrn
+    assert {row["subject"] for row in desk._query("entries", {"subject": plate, "with_trips": True})["entries"]} == {
+        mrn
+    }
+
+
+@pytest.mark.parametrize(
+    "data", [b"[]", b"{}", b"\xff", b"[" * 5000, RecallList(GATE, "", 0, 1, [7], [], False).encode()], ids=range(5)
+)
+def test_a_file_that_is_no_reviewed_list_is_refused(data):
+    with pytest.raises(Malformed):
+        parse_recall_list(data)

@@ -1,0 +1,62 @@
+"""The officer's guide to a recall, click by click."""
+
+from playwright.sync_api import expect
+
+from tests.browser.console_support import accessibility_faults, go
+from tests.browser.corridor import CN
+
+
+def press(page, *labels):
+    for label in labels:
+        page.locator("a:visible, button:visible").filter(has_text=label).first.click()
+
+
+def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
+    trips = [corridor.trip() for _ in range(2)]
+    for trip in trips:
+        corridor.crossed(trip)
+    under_way = corridor.offered()
+    record = corridor.record(under_way)
+    scale = record["readings"][-1]["by"]
+    page = computers.enter(corridor)
+    page.get_by_placeholder("Plate, number").fill(scale)
+    page.keyboard.press("Enter")
+    go(page, f"#/participant/{scale}")
+    press(page, "Affected crossings")
+    expect(page.get_by_label(under_way.mrn)).to_be_checked()
+    expect(page.get_by_label(trips[0].mrn)).not_to_be_checked()
+    assert accessibility_faults(page) == []
+    page.fill("[name=reason]", "It read low")
+    press(page, "Choose all", "Recall the crossings")
+    expect(page.locator(".review")).to_contain_text("closes no barrier")
+    page.check("[name=hold]")
+    page.click("[data-sign]")
+    expect(page.locator("#recalled")).to_contain_text("Still open: 3 of 3")
+    press(page, "Add crossings")
+    expect(page.locator("#reliance")).to_contain_text("No crossing to recall")
+    go(page, f"#/participant/{scale}")
+    expect(page.locator("#notes")).to_contain_text("It read low")
+
+    carrier = computers.enter(corridor, "carrier", link={"as": record["carrier"]})
+    expect(carrier.locator("#recalled")).to_contain_text(trips[0].mrn)
+    carrier.close()
+    partner = computers.enter(corridor, authority=CN)
+    press(partner, "Show the recall", "Acknowledge")
+    partner.click("[data-sign]")
+    expect(partner.locator("#recalled")).to_be_visible()
+    expect(partner.locator("[data-step]")).to_have_count(0)
+    partner.close()
+
+    go(page, "#/decide")
+    expect(page.locator("#holds")).to_contain_text(under_way.mrn)
+    press(page, "Show the recall", "Choose all")
+    page.get_by_label(trips[0].mrn).uncheck()
+    press(page, "Clear the chosen")
+    page.click("[data-sign]")
+    expect(page.locator("#recalled")).to_contain_text("Still open: 1 of 3")
+    press(page, "Record findings")
+    page.fill("[name=note]", "Two tonnes more")
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator("h1")).to_have_text("Closed recall")
+    expect(page.locator("#recalled")).to_contain_text("Adverse result")
