@@ -18,6 +18,7 @@ from comity._ledger.errors import Misuse
 from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity._nodes.cli.connection import command_ledger
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
+from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_lines
@@ -33,7 +34,10 @@ _yes = click.option("--yes", is_flag=True, help="Sign without asking.")
 _hold = click.option("--hold", is_flag=True, help="Also hold the trucks under way, at this side's lanes.")
 
 
-@click.group()
+@click.group(
+    cls=OrderedGroup,
+    sections={"Questions": ("show",), "Steps, in their order": ("start", "resume", "acknowledge", "clear", "adverse")},
+)
 def recall() -> None:
     """Recall the crossings that relied on a faulty scale, a stolen key or a corrupt officer.
 

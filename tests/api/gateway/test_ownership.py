@@ -6,8 +6,10 @@ import hashlib
 
 import pytest
 
-from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, KINDS, PHOTO, TELEMETRY
+from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, KINDS, PHOTO, RECALL_LIST, TELEMETRY
+from comity._api.documents.attachments.recall_list import RecallList
 from comity._contracts.escort.telemetry import Fix, encode_telemetry
+from comity._contracts.kernel.recall_notes import opening_note
 from tests.api.gateway.document_support import CN, CN_OFFICER, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
 from tests.api.people import MRNS, OTHER_UCR, UCR
 from tests.contracts import large
@@ -32,17 +34,22 @@ BORROWERS = {
         {"content": {"goods_list": {"sha256": digest}}},
     ),
     DOCUMENT: lambda digest: (OTHER_DECLARANT, "declaration.attach", OTHER_UCR, {"attachments": [digest]}),
+    RECALL_LIST: lambda digest: (KZ_OFFICER, "registry.note", OTHER_TRUCK, opening_note("stolen", digest)),
 }
 
 
 async def evidence(corridor, side):
-    """Upload and name one file of every kind: three of a declaration, two of a movement."""
+    """Upload and name one file of every kind: three of a declaration, two of a movement, one of a participant."""
     files = dict((await corridor.lodge(side, content=large.content(count=100, chars=20))).files)
     for kind, who, data in ((PHOTO, GATE, PICTURE), (TELEMETRY, TRUCK, TRACK)):
         await side.put(who, kind, data)
         _, event, _, payload = BORROWERS[kind](hashlib.sha256(data).digest())
         corridor.record(who, event, MRNS[0], payload)
         files[kind] = data
+    files[RECALL_LIST] = RecallList(OTHER_DECLARANT, "", 0, 1, [], [], False).encode()
+    await side.put(KZ_OFFICER, RECALL_LIST, files[RECALL_LIST])
+    recall = opening_note("stolen", hashlib.sha256(files[RECALL_LIST]).digest())
+    corridor.record(KZ_OFFICER, "registry.note", OTHER_DECLARANT, recall)
     assert set(files) == set(KINDS.values()), "add the new kind of attachment to this test"
     return files
 
@@ -55,6 +62,7 @@ async def test_erasing_a_subject_that_borrowed_hashes_leaves_the_files(corridor,
     assert all(home.has(data) for data in files.values())
     # Nor does a borrowed hash keep the files from being erased with their own subject.
     assert await home.erase(KZ_OFFICER, UCR) + await home.erase(KZ_OFFICER, MRNS[0]) == [200] * 5
+    assert await home.erase(KZ_OFFICER, OTHER_DECLARANT) == [200]
     assert not any(home.has(data) for data in files.values())
 
 
@@ -64,7 +72,7 @@ async def test_it_does_not_block_files_that_have_not_been_copied_yet(corridor, h
         corridor.record(*BORROWERS[kind](hashlib.sha256(data).digest()))
     async with corridor.gateway(CN) as partner:
         assert await partner.erase(CN_OFFICER, OTHER_UCR) + await partner.erase(CN_OFFICER, MRNS[1]) == []
-        assert [(await partner.put(CN_OFFICER, kind, data)).status_code for kind, data in files.items()] == [201] * 5
+        assert [(await partner.put(CN_OFFICER, kind, data)).status_code for kind, data in files.items()] == [201] * 6
 
 
 async def test_erasing_a_gate_or_an_officer_leaves_what_they_uploaded_about_others(corridor, home):
