@@ -113,7 +113,7 @@ def test_a_listed_scale_shows_on_the_card_in_the_queue_and_in_the_overview(offli
     go(offline, "#/overview")
     first_row = offline.locator("#lane-devices tbody tr").first
     expect(first_row.locator("td")).to_have_text(
-        ["kz/lane/c", "120", "15.8 %", "\N{MINUS SIGN}0.61 %: have it checked"]
+        ["kz/lane/c", "120", "15.8 %", "\N{MINUS SIGN}0.61 %: have it checked", "Affected crossings"]
     )
 
 
