@@ -51,10 +51,6 @@ def alarm_finding(source: str) -> str:
     return ALARM_PREFIX + source
 
 
-def is_alarm_finding(seen: object) -> bool:
-    return isinstance(seen, str) and seen.startswith(alarm_finding(""))
-
-
 def reason_in(payload: Mapping[Any, Any]) -> str:
     """Return a statement's reason as a hold or its lifting keeps it: the code, and then the officer's words."""
     parts = (payload.get(name) for name in ("reason_code", "reason", "note"))

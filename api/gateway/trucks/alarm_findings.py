@@ -15,7 +15,8 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
 from comity._api.gateway.trucks.truck_holds import TruckHolds, identifiers_of
 from comity._api.gateway.upstream.pool import ValidatorPool
-from comity._api.protocol.lanes import is_alarm_finding, reason_in
+from comity._api.protocol.lanes import reason_in
+from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
@@ -73,7 +74,7 @@ class AlarmFindings:
     def _concerns_alarm(self, statement: Statement, record: Movement) -> bool:
         named = statement.payload.get("findings") if statement.kind == "escort.answer" else None
         return any(
-            finding.authority == self._authority and is_alarm_finding(finding.seen)
+            finding.authority == self._authority and alarm_source(finding.kind, finding.seen)
             for finding in timeline_of(record).findings
             if not finding.verdict or finding.answer_statement == statement.id
             if not isinstance(named, list | tuple) or finding.number in named
