@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
@@ -16,6 +16,7 @@ from comity._contracts.escort.alarms import alarm_source, alarm_state, alarm_sta
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS
+from comity._contracts.registry.withdrawn_signers import Withdrawal
 from comity._nodes.cli.next_commands import task_text
 from comity._nodes.cli.text import kilograms, local_time
 
@@ -95,12 +96,22 @@ def verdict_text(verdict: View) -> str:
     return f"{answer}: {_adverse(verdict['reasons'][0])}" if verdict["needs_attention"] else answer
 
 
-def awaited_rulings(record: View) -> Iterator[str]:
+def _withdrawal_text(proposal: View, tasks: Sequence[View]) -> str | None:
+    """Return why a ruling's first signature does not count, as the task of its side says, or None if it counts."""
+    explanations = {each.explain(is_enforced=True) for each in Withdrawal}
+    own = (task for task in tasks if (task["event"], task["by"]) == (proposal["event"], proposal["authority"]))
+    return next((task["reason"] for task in own if task.get("reason") in explanations), None)
+
+
+def awaited_rulings(record: View, tasks: Sequence[View]) -> Iterator[str]:
     proposed = record.get("proposed_rulings", ())
     for each in proposed:
         other = next(side for side in (record["departure"], record["destination"]) if side != each["authority"])
         terms = fields_text(each["terms"])
-        yield f"a second signature is awaited: {each['by']} has signed, and {other} must sign the same: {terms}"
+        if withdrawal := _withdrawal_text(each, tasks):
+            yield f"{each['by']} has signed, but {withdrawal}: {terms}"
+        else:
+            yield f"a second signature is awaited: {each['by']} has signed, and {other} must sign the same: {terms}"
     if len(proposed) == 2:
         first, second = (each["terms"] for each in proposed)
         names = (name for name in first | second if first.get(name) != second.get(name))
@@ -110,12 +121,21 @@ def awaited_rulings(record: View) -> Iterator[str]:
 
 def retraction_lines(record: View) -> Iterator[str]:
     """Say which notes are retracted, and which signatures wait, with the statements that the next command needs."""
+    waiting: dict[str, list[View]] = {}
     for note in record.get("notes", ()):
         if note.get("retracted"):
             yield f"note {note['statement']} is retracted"
         elif note["kind"] == "retraction" and note["pending"]:
-            yield f"{note['by']} has signed; a second officer adds: retract-note --retracts {note['settles']}"
-            yield f"or declines: note --kind remark --settles {note['statement']}"
+            waiting.setdefault(note["settles"], []).append(note)
+    for adverse, (*earlier, latest) in waiting.items():
+        # The contract would have paired an earlier signature that counted.
+        for note in earlier:
+            yield (
+                f"the earlier signature of {note['by']} was not counted, "
+                "because a key was revoked or suspended, or the role was lost"
+            )
+        yield f"{latest['by']} has signed; a second officer adds: retract-note --retracts {adverse}"
+        yield f"or declines: note --kind remark --settles {latest['statement']}"
 
 
 def _masses(masses_g: Mapping[str, int]) -> str:
@@ -165,7 +185,6 @@ def _movement(record: View) -> _Facts:
     yield "position", record["position"] and fields_text({**record["position"], "speed_mm_s": None})
     yield from ((f"finding {each['number']}", _finding(each)) for each in record.get("finding_details", ()))
     yield from (("adverse", _adverse(each)) for each in summary.get("adverse", ()))
-    yield from (("ruling", each) for each in awaited_rulings(record))
 
 
 def recognition_text(record: View) -> str:
@@ -288,6 +307,7 @@ def fact_lines(described: View) -> Iterator[str]:
     facts += (
         [(name, text) for name, text in _FACTS[contract](described["record"]) if text] if contract in _FACTS else []
     )
+    facts += [("ruling", line) for line in awaited_rulings(described["record"], described.get("tasks", ()))]
     facts += [("retraction", line) for line in retraction_lines(described["record"])]
     whereabouts = described.get("whereabouts", {})
     if whereabouts.get("masses_g"):

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from dataclasses import asdict
 from typing import NamedTuple
 
 import pytest
@@ -13,6 +14,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.withdrawn_signers import Withdrawal
+from comity._nodes.cli.record_text import fact_lines, retraction_lines
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_REGISTRAR, WHY, Post, T
 from tests.contracts.escort.v8.customs_support import colleague, lane
@@ -304,3 +306,23 @@ def test_two_officers_who_put_one_difference_down_to_the_vehicle(post, event):
     post.do("accept", FAR, mrn, post.weighed(mrn, 44.3))
     post.answer(CN, mrn, "vehicle")
     assert [each["awaits_second_source"] for each in post.view(mrn)["finding_details"]] == [bool(withdrawal)] * 2
+
+
+@pytest.mark.parametrize("rule", [ruling, dispute])
+@pytest.mark.parametrize(("version", "text"), [(9, "cn-gacc must sign the same"), (10, "that signature is void")])
+def test_a_summary_asks_the_other_side_only_while_the_first_signature_counts(post, rule, version, text):
+    pair = rule(post.under("escort", version))
+    befall(post, "revoked")
+    tasks = [asdict(task) | {"mine": False} for task in tasks_of(post, pair)]
+    lines = fact_lines({"contract": "escort", "record": post.view(pair.second[2]), "tasks": tasks})
+    (line,) = (each for each in lines if each.startswith("  ruling"))
+    assert text in line
+
+
+def test_the_command_says_why_two_signatures_have_not_retracted_a_note(post):
+    pair = retraction(post)
+    befall(post, "revoked")
+    post.do(*pair.second)
+    reason, signed, _ = retraction_lines(post.view(pair.second[2]))
+    assert f"{FIRST} was not counted, because a key was revoked" in reason
+    assert signed.startswith(f"{KZ} has signed")

@@ -71,6 +71,15 @@ def _record_after(session: Session, contract: str, subject: str) -> Mapping[str,
         return {}  # the statement is final, whether or not its sender can read the record now
 
 
+def _tasks_after(session: Session, contract: str, subject: str) -> list[Mapping[str, Any]]:
+    from comity._api.client.http import ClientError
+
+    try:
+        return list(session.client._view(contract, subject, 0)["tasks"])
+    except ClientError:
+        return []  # the statement is final, so the command must not fail
+
+
 def _open_findings(record: Mapping[str, Any]) -> Iterator[str]:
     """Say what holds a movement, and who can release it."""
     for each in (each for each in record.get("finding_details", ()) if each["open"]):
@@ -141,7 +150,8 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
         click.echo(f"warning: {warning}: `comity movement note --kind inspection --result findings`", err=True)
     state = _state_of(contract, record)
     result = {"subject": subject, "kind": kind, "statement": receipt.id, "index": receipt.index, "state": state}
-    details = [*_open_findings(record), *(f"  {each}" for each in awaited_rulings(record))]
+    tasks = _tasks_after(session, contract, subject) if record.get("proposed_rulings") else []
+    details = [*_open_findings(record), *(f"  {each}" for each in awaited_rulings(record, tasks))]
     if kind.endswith(".retract_note"):
         details += (f"  {each}" for each in retraction_lines(record))
     if record and contract in ("registry", "equipment", "weather"):
