@@ -281,8 +281,12 @@ ADVICE: dict[Outcome, Advice] = {
     O.REFUSAL_ALREADY_APPROVED: Advice(
         "Customs have approved that these goods are destroyed, abandoned or sent back. No amendment or "
         "examination changes that.",
-        "If that was a mistake, send `cancel_import` with `refused` false, and declare the import again. "
+        "If that was a mistake, an officer sends `cancel_import` with `refused` false, and declares the import again. "
+        "A system leaves `refused` out, and then sends `assign_import` with the trucks in `frees`. "
         "Record a later examination in a `note`.",
+    ),
+    O.DECLARATION_OFFICER_NEEDED: Advice(
+        "A system cannot decline the retraction of a note.", "Let an officer of the same side decide."
     ),
     O.NOTE_TEXT_RESERVED: Advice(
         "The note has the exact text by which the contract reports an excess, so verifiers would take it for that one.",

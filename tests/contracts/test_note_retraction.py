@@ -134,3 +134,9 @@ def test_no_text_keeps_a_lanes_note_from_being_retracted(post):
     truck = NotedTruck(post, "escort").retract()
     truck.retract(truck.note(FINDINGS | {"note": EXCESS}, GATE))
     assert in_order(post, truck.mrn) == "yes"
+
+
+def test_a_system_cannot_decline_a_retraction(post, truck):
+    truck.sign(KZ)
+    declining = {"kind": "remark", "settles": truck.notes()[-1].statement}
+    assert post.say(f"{truck.contract}.note", KZ_SYSTEM, truck.subject, declining).endswith("officer_needed")

@@ -2199,7 +2199,8 @@ class DeclarationStatements(Statements[R]):
         - `receipt`: the national system's message that is recorded
         - `reason_code`: the reason, which each side reads in its language
         - `refused`: true if the goods are refused, false if only the declaration is withdrawn. If it is left
-          out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked
+          out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked. A
+          system cannot say false of an approved refusal
         """
         return self._statement("declaration.cancel_import", locals())
 

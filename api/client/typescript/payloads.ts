@@ -1786,7 +1786,7 @@ export interface DeclarationCancelImportPayload {
   receipt?: Receipt;
   /** the reason, which each side reads in its language */
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
-  /** true if the goods are refused, false if only the declaration is withdrawn. If it is left out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked */
+  /** true if the goods are refused, false if only the declaration is withdrawn. If it is left out, the reason codes `health` and `goods_differ` mean true, and otherwise an officer may be asked. A system cannot say false of an approved refusal */
   refused?: boolean;
 }
 

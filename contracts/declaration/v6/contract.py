@@ -40,14 +40,17 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
     "amend_import": (masses_are_possible, procedures.procedure_fits_figures, procedures.procedure_changes_expressly),
     "assign_import": (refusals.freed_trucks_are_listed,),
     "control_import": (procedures.refusal_is_not_approved,),
-    "note": (notes.text_is_not_reserved,),
+    "cancel_import": (refusals.system_keeps_approved_refusal,),
+    "note": (notes.text_is_not_reserved, notes.only_officer_declines_retraction),
 }
 _FOLLOW_UPS: dict[str, tuple[FollowUp, ...]] = {
     "request_amendment": (sealed_groups.remember_sealed_kinds,),
     "accept_amendment": (notes.drop_harmless_note,),
     "control_result": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
     "correct": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
-    "amend_import": (notes.note_amended_figures, notes.drop_harmless_note),
+    "amend_import": (sealed_groups.remember_sealed_import, notes.note_amended_figures, notes.drop_harmless_note),
+    "cancel_import": (sealed_groups.remember_sealed_import,),
+    "assign_import": (refusals.restore_receipt,),
     "note": (notes.drop_harmless_note,),
 }
 

@@ -13,8 +13,8 @@ from dataclasses import replace
 
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.kernel.machine import Context, refuses
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, Note, add_note
+from comity._contracts.kernel.machine import OFFICER, Context, refuses
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, RETRACTION, Note, add_note
 from comity._contracts.kernel.outcome import Outcome
 
 
@@ -23,6 +23,15 @@ from comity._contracts.kernel.outcome import Outcome
 def text_is_not_reserved(ctx: Context) -> Outcome | None:
     """The text is not the one by which the contract reports an excess."""
     return Outcome.NOTE_TEXT_RESERVED if EXCESS_NOTE.fullmatch(ctx.payload.get("note", "")) else None
+
+
+@refuses(Outcome.DECLARATION_OFFICER_NEEDED)
+def only_officer_declines_retraction(ctx: Context) -> Outcome | None:
+    """Only an officer settles the first signature of a retraction."""
+    signatures = {each.statement for each in ctx.record.notes if each.kind == RETRACTION}
+    if OFFICER in ctx.issuer.roles or ctx.payload.get("settles") not in signatures:
+        return None
+    return Outcome.DECLARATION_OFFICER_NEEDED
 
 
 def _harmless(notes: tuple[Note, ...]) -> list[Note]:

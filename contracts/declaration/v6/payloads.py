@@ -25,7 +25,8 @@ _REFUSED = Field(
     boolean(),
     False,
     "true if the goods are refused, false if only the declaration is withdrawn. If it is left out, the reason codes "
-    "`health` and `goods_differ` mean true, and otherwise an officer may be asked",
+    "`health` and `goods_differ` mean true, and otherwise an officer may be asked. A system cannot say false of an "
+    "approved refusal",
 )
 _FREES = Field(
     "frees",

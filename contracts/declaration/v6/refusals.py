@@ -5,12 +5,12 @@
 | `refused` in `cancel_import` | the trucks that stay refused |
 | --- | --- |
 | true, or absent with the reason code `health` or `goods_differ` | those assigned, or the only one if it has crossed |
-| false | none, even if some were assigned |
+| false | none, even if some were assigned; a system cannot say this of an approved refusal |
 | absent otherwise | those assigned |
 
 If that leaves the trucks open, [the queue may ask](docs/reference/border-rules.md#imports). Unless `refused` is false,
-the cancellation of an approved refusal is stored with the receipt code `return`, and so is a refusal before the first
-truck has crossed. No release makes such a cancellation count as a typing error.
+the cancellation of an approved refusal is stored with the receipt code `return`. So is a refusal before the first
+truck has crossed, until its trucks are named. No release makes such a cancellation count as a typing error.
 
 A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
 undo an officer's decision. `POST /v1/trials` tells an officer's program which trucks a list would free.
@@ -27,6 +27,7 @@ from comity._contracts.declaration.export_trucks import only_truck, truck_count
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.declaration.v5 import imports as v5
+from comity._contracts.declaration.v6.procedures import refusal_is_not_approved
 from comity._contracts.kernel.machine import SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 
@@ -34,6 +35,12 @@ from comity._contracts.kernel.outcome import Outcome
 HasCrossed = Callable[[Context, str], bool]
 
 REFUSING_REASON_CODES = ("health", "goods_differ")
+_NO_RECEIPT = ("", 0)
+
+
+def _receipt_key(cancellation: bytes) -> str:
+    """Return the key of a cancellation's own receipt, while the code `return` takes its place in the record."""
+    return f"replaced_receipt/{cancellation.hex()}"
 
 
 def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) -> Declaration:
@@ -51,10 +58,30 @@ def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) ->
     awaits_its_truck = is_refused and not movements and truck_count(after) <= 1
     cancelled = next(each for each in after.imports if each.number == before.number)
     receipt = cancelled.receipt
+    if awaits_its_truck and not loses_its_mark:
+        ctx.working.put(_receipt_key(cancelled.since_statement), receipt or _NO_RECEIPT)
     if loses_its_mark or awaits_its_truck:
         receipt = (marks.RETURN_CODE, 0 if receipt is None else receipt[1])
     stored = replace(cancelled, movements=movements, receipt=receipt)
     return after.with_additions(imports=tuple(stored if each is cancelled else each for each in after.all_imports))
+
+
+def restore_receipt(ctx: Context, after: Declaration) -> Declaration:
+    """Give a refusal its own receipt back once it has a list, or certificates would call it a destruction or return."""
+    target = v5.assigned_import(after, ctx.payload)
+    if target is None or (row := ctx.working.row(_receipt_key(target.since_statement))) is None:
+        return after
+    ctx.working.put(_receipt_key(target.since_statement), None)
+    receipt = (str(row[0]), int(row[1]))
+    restored = replace(target, receipt=None if receipt == _NO_RECEIPT else receipt)
+    return after.with_additions(imports=tuple(restored if each is target else each for each in after.all_imports))
+
+
+@refuses(Outcome.REFUSAL_ALREADY_APPROVED)
+def system_keeps_approved_refusal(ctx: Context) -> Outcome | None:
+    """A system does not cancel an approved refusal with `refused` false, which would free trucks unnamed."""
+    frees_all = SYSTEM in ctx.issuer.roles and ctx.payload.get("refused") is False
+    return refusal_is_not_approved(ctx) if frees_all else None
 
 
 def _dropped_trucks(ctx: Context) -> list[str]:

@@ -15,6 +15,12 @@ are readable already. Otherwise it is rejected with `sealed_field_opened`. A new
 its items, and customs cannot leave out sealed prices or parties. The declarant can always add a certificate or cite a
 crossing, because those are never sealed.
 
+The ledger cannot see inside a goods list, which is stored beside it. If only a total price is sealed, your program must
+itself keep open prices out of a new list's items.
+
+Once an import has sealed its values, no later figures of that export may state values openly under the same number,
+even after an amendment or a cancellation has dropped them.
+
 Only the declarant can publish a group, by naming it in `reveals` of `request_amendment`. That takes effect at once,
 even if customs refuses the amendment.
 
@@ -45,6 +51,16 @@ SEALED_GROUPS = {
 def _sealed_key(ucr: str) -> str:
     """Return the key of the kinds of field that stay sealed, although the record may cease to show it."""
     return f"sealed/{ucr}"
+
+
+def _sealed_import_key(ctx: Context) -> str:
+    """Return the key of the row that exists once the statement's import has dropped sealed values."""
+    return f"{_sealed_key(ctx.record.ucr)} {ctx.payload['number']}"  # no UCR has a space
+
+
+def _has_sealed_values(record: Declaration, number: str) -> bool:
+    declared = v3._find(record, number)
+    return declared is not None and "commitments" in (declared.figures_payload() or ())
 
 
 def _contents(record: Declaration) -> list[Content]:
@@ -108,11 +124,12 @@ def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
     figures = ctx.payload.get("figures", {"goods": ()})
     if not any("value" in holder for holder in (figures, *figures["goods"])):
         return None
-    current = v3._find(ctx.record, ctx.payload["number"])
     if _protected_kinds(ctx).intersection(SEALED_GROUPS["prices"]):
         ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
-    elif current is not None and "commitments" in (current.figures_payload() or ()):
-        ctx.detail = "figures: expected values as commitments, because the present figures have sealed theirs"
+    elif _has_sealed_values(ctx.record, ctx.payload["number"]) or ctx.working.row(_sealed_import_key(ctx)):
+        ctx.detail = (
+            "figures: expected values as commitments, because earlier figures of this import have sealed theirs"
+        )
     else:
         return None
     return Outcome.SEALED_FIELD_OPENED
@@ -127,4 +144,12 @@ def remember_sealed_kinds(ctx: Context, after: Declaration) -> Declaration:
     kinds = sorted((_protected_kinds(ctx) | in_newest) - always_visible)
     if kinds != list(ctx.working.row(_sealed_key(after.ucr)) or ()):
         ctx.working.put(_sealed_key(after.ucr), tuple(kinds) or None)
+    return after
+
+
+def remember_sealed_import(ctx: Context, after: Declaration) -> Declaration:
+    """Store that an import has dropped sealed values, so that later figures cannot publish them."""
+    number = ctx.payload["number"]
+    if _has_sealed_values(ctx.record, number) and not _has_sealed_values(after, number):
+        ctx.working.put(_sealed_import_key(ctx), ("value",))
     return after

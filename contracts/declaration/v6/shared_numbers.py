@@ -3,8 +3,10 @@
 ### One import for several exports
 
 Send `declare_import` for each of up to 20 exports, with the same `number`, `shared` true, and only that export's
-figures. Each export then has its own import, so send every later decision for each too. An export's own number is
-never shared. Recognise the exports without a number, or after their imports are declared.
+figures. Each export then has its own import, so send every later decision for each too: a refusal on one export
+changes no verdict of the others, and raises no task for them.
+
+An export's own number is never shared. Recognise the exports without a number, or after their imports are declared.
 """
 
 from __future__ import annotations

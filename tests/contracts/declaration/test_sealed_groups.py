@@ -105,3 +105,20 @@ def test_an_import_opens_neither_the_exports_price_nor_its_own():
     assert export.say("declare_import", CN, number=number(1), figures=sealed) == "accepted"
     assert export.say("amend_import", CN, number=number(1), figures=priced) == OPENED
     assert export.say("declare_import", CN, number=number(2), figures=priced) == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("dropping", "fields", "stating"),
+    [
+        ("amend_import", {"figures": {"goods": [{"hs": MACHINES}]}}, "amend_import"),
+        ("cancel_import", {"reason": "mistyped"}, "declare_import"),
+    ],
+)
+def test_the_values_that_an_import_has_dropped_stay_sealed(dropping, fields, stating):
+    goods = {"goods": [{"hs": MACHINES}]}
+    sealed = goods | {"commitments": [{"name": "value", "sha256": bytes(32)}], "envelope_sha256": bytes(32)}
+    export = Export(PARTIES)
+    assert export.say("declare_import", CN, number=number(1), figures=sealed) == "accepted"
+    assert export.say(dropping, CN, number=number(1), **fields) == "accepted"
+    assert export.say(stating, CN, number=number(1), figures=goods | {"value": PRICE}) == OPENED
+    assert export.say(stating, CN, number=number(1), figures=sealed) == "accepted"

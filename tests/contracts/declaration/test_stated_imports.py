@@ -3,6 +3,7 @@
 import pytest
 
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
+from comity._contracts.proofs.assessment.import_status import import_status
 from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.lot_support import Lot
@@ -134,3 +135,38 @@ def test_a_refusal_can_be_examined_before_its_approval():
     lot = lot_of()
     lot.declare(1, tonnes=30, mark="RFSL")
     assert lot.say("control", 1) == "accepted"
+
+
+@pytest.mark.parametrize("is_assigned", [False, True])
+def test_a_system_ends_an_approved_refusal_only_by_a_list(is_assigned):
+    lot = lot_of()
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    if is_assigned:
+        lot.assign(1, 0)
+    assert lot.say("cancel", 1, CN_SYSTEM, reason_code="data_error", refused=False) == "refusal_already_approved"
+    assert lot.say("cancel", 1, CN_SYSTEM, reason_code="data_error") == "accepted"
+    assert lot.verdicts() != ["yes"]
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=lot.trucks) == "accepted"
+    assert lot.verdicts() == ["yes"]
+
+
+def test_an_officer_withdraws_an_approved_refusal_in_one_step():
+    lot = lot_of()
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    lot.do("cancel", 1, reason_code="data_error", refused=False)
+    assert lot.verdicts() == ["yes"]
+
+
+@pytest.mark.parametrize("receipt", [None, {"code": "D", "time_ms": 7}, {"code": "return", "time_ms": 7}])
+def test_a_refusal_before_the_crossing_is_called_a_return_only_if_customs_said_so(receipt):
+    lot = lot_of(0, 30)
+    lot.trucks = [lot.post.trip(lot.ucr, "at_border")]
+    lot.declare(1)
+    lot.do("cancel", 1, reason_code="document_missing", refused=True, receipt=receipt)
+    lot.post.on(lot.trucks[0], "discharged")
+    lot.assign(1, 0)
+    lot.declare(2, "release", tonnes=30)
+    status = import_status(lot.post.declaration(lot.ucr), lot.trucks[0])
+    assert status.is_for_disposal == (receipt is not None and receipt["code"] == "return")
+    assert lot.view()["imports"][0]["receipt"] == receipt
+    assert lot.verdicts() == ["no"]
