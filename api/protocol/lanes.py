@@ -29,6 +29,7 @@ MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
 MAX_OTHER_HOLDS: Final = 200
 MAX_LOCAL_LIFTINGS: Final = 50
+MAX_LOCAL_STOPS: Final = 50
 MAX_HOLDS_PER_ORDER: Final = 4
 # A gateway takes 32 alerts of a terminal, and the trucks that stand aside need 20 of them.
 MAX_ALARMS_SHOWN: Final = 8

@@ -58,10 +58,11 @@ def is_plate(typed: str) -> bool:
     return bool(_compact(typed)) and not _resembles_mrn(_compact(typed))
 
 
-def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
+def mrn_of(client: Client, typed: str, purpose: Purpose, advise: Callable[[], str] = str) -> str:
     """Return the movement of an MRN or of a whole plate.
 
     A decision needs the vehicle's only open trip. A question prefers an open trip, and a certificate an ended one.
+    `advise` may say what to do with a plate that has no open trip.
     These two also take the plate of a trailer or of a replaced tractor.
     """
     if not is_plate(typed):
@@ -74,13 +75,16 @@ def mrn_of(client: Client, typed: str, purpose: Purpose) -> str:
     trips += others
     if not trips:
         unknown = f"{typed!r:.60} is neither an MRN nor the plate of a movement that you may see"
-        stop(f"{unknown}; `comity find` also searches for parts, containers and seals", EXIT_USAGE)
+        advice = advise() or "`comity find` also searches for parts, containers and seals"
+        stop(f"{unknown}; {advice}", EXIT_USAGE)
     if len(vehicles) > 1:
         stop(f"{typed} may mean {' or '.join(vehicles)}: add the country, and any province", EXIT_USAGE)
     trips.sort(key=lambda each: -each["first_entry"])
     fitting = [each for each in trips if is_in_final_state(each) == (purpose == "certificate")]
     if purpose == "decision" and len(fitting) != 1:
         listed = "".join(f"\n  {_trip_text(each)}" for each in (fitting or trips)[:5])
+        if not fitting and (advice := advise()):
+            listed += f"\n{advice}"
         stop(f"{vehicles[0]} has {len(fitting) or 'no'} open trips: name one by its MRN{listed}", EXIT_FAILED)
     if purpose == "certificate":
         # A cancelled plan has ended too, but it must not hide a crossing, even one that is still open.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -20,6 +20,7 @@ Row = Mapping[str, Any]
 NO_REASON = "no reason was given"
 INCOMPLETE = "the ledger has not answered in full, so trips and unsigned notes may be missing from the list of holds"
 NO_LIST = "only this gateway's own officers can list its holds, and it must run release 0.12.0 or later"
+ALARM_VERDICTS = "--verdict misread dismisses an alarm, and --verdict confirmed holds its truck"
 _SIGN_LATER = "sign it with `comity movement holds --sign-notes`"
 
 
@@ -39,17 +40,50 @@ def names_text(row: Row) -> str:
 
 
 def placements_text(row: Row) -> str:
-    """Say why, by whom and since when. An alarm places several holds at once, which read the same."""
-    texts = []
+    """Say why, by whom and since when. One decision may place several holds, a few seconds apart."""
+    first_ms: dict[tuple[str, str], int] = {}
     for hold in row["holds"]:
         alarm = f"alarm {row['alarm']}" if row.get("alarm") in ("confirmed", "dismissed") else "alarm"
         why = ": ".join(filter(None, (hold["alarm"] and alarm, hold["reason"]))) or NO_REASON
-        texts.append(f"{why} ({hold['by']}, {local_time(hold['since_ms'])})")
-    return "; ".join(dict.fromkeys(texts))
+        first_ms.setdefault((why, hold["by"]), hold["since_ms"])
+    return "; ".join(f"{why} ({by}, {local_time(since_ms)})" for (why, by), since_ms in first_ms.items())
 
 
 def held_text(truck: Row) -> str:
     return printable_line(f"{names_text(truck)} is held: {placements_text(truck)}")
+
+
+def stop_lines(listed: Row) -> Iterator[str]:
+    """Word the stops that were placed on the lanes' machines."""
+    for lane in listed["lane_stops"]:
+        place = f"lane {lane['lane']} ({lane['terminal']}{', now silent' if lane['silent'] else ''})"
+        for stop in lane["stops"]:
+            since = f" ({local_time(stop['since_ms'])})" if stop["since_ms"] else ""
+            advice = "lift it on that lane's machine, with `comity bridge lift`"
+            yield printable_line(f"{place} stops {stop['name']}: {stop['reason']}{since}; {advice}")
+        if lane["unlisted"]:
+            yield printable_line(f"{place} has {lane['unlisted']} more: run `comity bridge passes` on its machine")
+
+
+def lifting_advice(client: Client, text: str) -> str:
+    """Say how to lift what holds a name that is no open trip's vehicle. Without any hold, the text is empty."""
+    listed = fetch_truck_holds(client, text)
+    if listed is None:
+        return ""
+    lines = []
+    for truck in listed["trucks"]:
+        name = next(iter(truck["names"]), "PLATE")
+        command = f"movement resume {truck['movement']}" if truck["movement"] else f"bridge lift {name} --gateway URL"
+        lines.append(printable_line(f"{held_text(truck)}; lift it with `comity {command}`"))
+    return "\n".join([*lines, *stop_lines(listed)])
+
+
+def _open_alarm_lines(trucks: Iterable[Row]) -> Iterator[str]:
+    for truck in trucks:
+        for number in truck["open_alarms"]:
+            yield "the alarm's finding is still open, and stops the truck even without the hold. Answer it:"
+            yield f"  comity movement answer {truck['movement']} --finding {number}"
+            yield f"  {ALARM_VERDICTS}"
 
 
 def _unrecorded_text(task: Row) -> str:
@@ -70,7 +104,7 @@ def hold_warnings(client: Client, text: str = "") -> list[str]:
         listed = fetch_truck_holds(client, text)
     except ProblemError as error:
         return [f"the holds on trucks are not available: {error}"]
-    return [*map(held_text, listed["trucks"]), *task_lines(listed)] if listed else []
+    return [*map(held_text, listed["trucks"]), *stop_lines(listed), *task_lines(listed)] if listed else []
 
 
 def _is_interactive() -> bool:
@@ -114,7 +148,7 @@ def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> N
 
     holds = [hold for truck in trucks for hold in truck["holds"]]
     has_alarm = any(hold["alarm"] for hold in holds)
-    lines = [held_text(truck) for truck in trucks]
+    lines = [*map(held_text, trucks), *_open_alarm_lines(trucks)]
     if has_alarm and any(truck["movement"] for truck in trucks):
         lines.append("you also sign a note of the lifting, which does not have your reason")
     ids = sorted({hold["id"] for hold in holds})

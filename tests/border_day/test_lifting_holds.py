@@ -10,11 +10,12 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS, MAX_LOCAL_STOPS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.summary.movement import summarise
 from comity._nodes.cli import truck_hold_review
+from comity._nodes.cli.statements import truck_holds
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
@@ -313,3 +314,95 @@ def test_a_lifting_is_also_reviewed_at_a_gateway_without_the_list(site, mrn, mon
     assert "0.12.0" in movement(site, "holds", status=1).stderr
     movement(site, "resume", mrn, input="y\n")
     assert not site.gateway.is_held(mrn)
+
+
+def test_resuming_names_an_open_alarm_and_never_confirms_it(site):
+    mrn = trip(site.ledger, "started")
+    hold_for_alarm(site, PLATE)
+    advice = f"comity movement answer {mrn} --finding 1"
+    assert advice in movement(site, "resume", mrn, "--note", "Clean").stderr
+    refusal = movement(site, "resume", mrn, "--note", "Clean", status=1).stderr
+    assert "would confirm an alarm" in refusal
+    assert advice in refusal
+    assert site.ledger.movement(mrn).timeline.open_findings()
+    assert not site.gateway.is_held(mrn)
+
+
+def test_a_lifting_says_how_its_alarm_was_answered(site, mrn):
+    site.gateway.set_hold(mrn, False)
+    assert "alarm confirmed: Cs-137" in movement(site, "holds", "--lifted", "1").stdout
+
+
+def test_a_lanes_own_stop_is_listed_until_it_is_lifted_there(site):
+    site.command("stop", STRANGER, site.first.file, "--reason", "Veterinary alert", status=0)
+    site.wait(1, 1)
+    assert f"stops {STRANGER}: Veterinary alert" in movement(site, "holds", "905 trk").stdout
+    assert STRANGER not in movement(site, "holds", PLATE).stdout
+    assert json.loads(movement(site, "holds", "--json").stdout)["lane_stops"][0]["terminal"] == site.first.who
+    assert "on that lane's machine" in movement(site, "resume", STRANGER, status=2).stderr
+    site.command("lift", STRANGER, site.first.file, status=0)
+    site.wait(1, 1)
+    assert listed(site)["lane_stops"] == []
+
+
+def test_stops_that_do_not_fit_into_a_lanes_report_are_counted(site):
+    for number in range(MAX_LOCAL_STOPS + 2):
+        site.first.lane.stops.add(f"KZ/{number:03}TRK16", "Ящур " * 200)
+    site.wait(1, 1)
+    assert "has 2 more" in movement(site, "holds", PLATE).stdout
+
+
+@pytest.fixture
+def working_lanes(site, monkeypatch):
+    monkeypatch.setattr(truck_holds, "time", mock.Mock(sleep=lambda _: site.wait(1)))
+    site.wait(1)
+
+
+@pytest.mark.usefixtures("working_lanes")
+def test_a_plate_without_a_trip_is_held_once_confirmed_and_stops_its_next_trip(site):
+    assert "--unexpected" in movement(site, "hold", PLATE, status=2).stderr
+    movement(site, "hold", PLATE, "--unexpected", "--dry-run")
+    assert site.held_names() == set()
+    assert "held at 2 of 2 lanes" in movement(site, "hold", PLATE, "--unexpected", "--reason", "Tip-off").stdout
+    assert "Tip-off" in movement(site, "holds").stdout
+    mrn = trip(site.ledger, "started")
+    assert not site.passes(site.first, mrn)
+    movement(site, "resume", mrn, "--note", "Checked")
+    site.wait()
+    assert site.passes(site.second, mrn)
+
+
+@pytest.mark.usefixtures("working_lanes")
+def test_resuming_a_plate_without_a_trip_names_the_command_that_lifts_its_hold(site):
+    movement(site, "hold", STRANGER, "--unexpected")
+    assert f"comity bridge lift {STRANGER} --gateway" in movement(site, "resume", STRANGER, status=2).stderr
+    site.command("lift", STRANGER, *GATEWAY, "--reason", "Checked", status=0)
+    assert site.held_names() == set()
+
+
+@pytest.mark.parametrize(
+    ("who", "plate", "status"), [(KZ, "?", 400), (KZ, "", 400), (CN, PLATE, 404), (GATE, PLATE, 404)]
+)
+def test_only_this_sides_officer_holds_a_plate_and_only_a_whole_one(site, who, plate, status):
+    assert (
+        site.gateway.request("POST", "lanes/orders", who, json={"order": "hold", "truck": plate}).status_code == status
+    )
+    assert site.held_names() == set()
+
+
+def test_a_hold_that_is_placed_and_then_signed_is_listed_once(site):
+    mrn = trip(site.ledger, "started")
+    site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": "legal_order"})
+    site.wait(90)
+    site.gateway.submit(site.gateway.sign("incident", mrn, code="customs_hold", reason_code="legal_order"))
+    assert movement(site, "holds").stdout.count("legal_order") == 1
+
+
+@pytest.mark.parametrize(("plate", "is_warned"), [(STRANGER, True), ("", True), (PLATE, False)])
+def test_closing_an_unmatched_alarm_warns_of_the_next_truck(site, plate, is_warned):
+    trip(site.ledger, "started")
+    site.wait(1)
+    site.raise_alarm(plate)
+    site.wait(1, 6)
+    closing = site.command("close-alarm", *site.open_alarms(), *GATEWAY, "--truck", STRANGER, "--unexpected", status=0)
+    assert ("its next truck may get the finding" in closing.stderr) == is_warned

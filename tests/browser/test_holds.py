@@ -201,3 +201,27 @@ def test_the_help_names_the_buttons_by_their_labels(offline, post):
     enter(offline, post, KZ, "#/help")
     expect(offline.locator("#officers-help")).to_contain_text("“Lift the hold”")
     expect(offline.locator("#officers-help")).not_to_contain_text("{")
+
+
+def test_the_next_shift_finds_a_lanes_own_stop_and_where_to_lift_it(offline, post):
+    stop = {"name": "KZ/905TRK16", "reason": "<b>Anthrax</b>", "since_ms": post.border.now_ms}
+    post.report(status_of("") | {"trucks": [], "stops": [stop]})
+    enter(offline, post, KZ, "#/decide")
+    for address in ("#/decide", "#/search/905 trk", "#/lanes"):
+        go(offline, address)
+        expect(offline.locator("#holds")).to_contain_text("<b>Anthrax</b>")
+    expect(offline.locator("#holds")).to_contain_text("only at lane 1. Lift it on that lane's machine")
+    expect(offline.locator("[data-lift]")).to_have_count(0)
+
+
+def test_an_open_alarm_is_named_on_the_board_and_in_the_review_of_a_lifting(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.border.do("read", GATE, mrn, {"found": ["alarm of portal"]})
+    post.gateway.lane_board.holds.place_for_alarm("1", [mrn], KZ)
+    enter(offline, post, KZ, "#/trucks")
+    expect(offline.locator("tbody .subline.text-danger")).to_have_text("Alarm")
+    go(offline, "#/lanes")
+    offline.click("[data-lift]")
+    expect(offline.locator("dialog[open]")).to_contain_text("finding is still open")
+    offline.get_by_role("link", name="Answer findings").click()
+    expect(offline.locator("main")).to_contain_text("Source found")

@@ -1665,8 +1665,8 @@ class Trip(Record):
     stops it. `adverse` is the worst that stands on its record, or else an answer that awaits a second
     source. `mass_g` was loaded, and `masses_g` says where that is now. A truck that would be stopped at the
     border has `obstacles`, and the kind of the first as its `trouble`. `held` says that this side holds it,
-    whatever its state on the ledger. `verdict` also covers its declarations, imports and documents. Only
-    `GET /v1/trips` gives it.
+    whatever its state on the ledger. `alarm` says that an alarm awaits its answer. `verdict` also covers
+    its declarations, imports and documents. Only `GET /v1/trips` gives it.
 
     - `plates`: Its tractors and trailers, including those that were exchanged.
     """
@@ -1677,6 +1677,7 @@ class Trip(Record):
     milestone: str | None
     trouble: str | None
     held: bool | None
+    alarm: bool | None
     adverse: WorstFact | None
     verdict: TripVerdict | None
     obstacles: list[dict[str, Any]] | None

@@ -12,6 +12,7 @@ from comity._api.protocol.lanes import (
     MAX_HOLDS,
     MAX_HOLDS_PER_ORDER,
     MAX_LOCAL_LIFTINGS,
+    MAX_LOCAL_STOPS,
     MAX_ORDERS_PER_LANE,
     MAX_OTHER_HOLDS,
     MAX_PHOTOS_PER_VISIT,
@@ -115,6 +116,14 @@ class LocalLifting(LaneHold):
     reason: ReasonText = ""
 
 
+class LocalStop(BaseModel):
+    """A stop that was placed on a lane's machine. It counts at that lane alone, and can be lifted only there."""
+
+    name: Text = Field(description="A plate, container, MRN or UCR, or `all`.")
+    reason: Text
+    since_ms: Number
+
+
 class LaneAlarm(BaseModel):
     since_ms: Number
     source: Text
@@ -135,6 +144,8 @@ class LaneStatus(_LaneState):
     local_liftings: list[LocalLifting] | None = Field(
         None, max_length=MAX_LOCAL_LIFTINGS, description="The holds that were lifted on the lane's machine."
     )
+    stops: list[LocalStop] = Field([], max_length=MAX_LOCAL_STOPS)
+    unlisted_stops: Number = Field(0, description="How many more stops the lane has.")
     trucks: Annotated[list[LaneTruck], Field(max_length=MAX_TRUCKS_ASIDE + 1)]
 
 
@@ -164,7 +175,7 @@ class OrderRequest(BaseModel):
     visit: Number = 0
     movement: Mrn = ""
     order: Order
-    truck: Text = Field("", description="The plate or MRN to hold with `close_alarm`, or to free with `release`.")
+    truck: Text = Field("", description="The plate or MRN for `close_alarm` or `release`, or the plate for `hold`.")
     unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
     harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
     reason: ReasonText = Field("", description="For the list of holds. Lanes log it, except with `hold` and `release`.")
@@ -176,7 +187,8 @@ class OrderRequest(BaseModel):
     @model_validator(mode="after")
     def _names_its_visit(self) -> Self:
         lifts_by_name = self.order == "release" and (self.truck or self.holds)
-        if not lifts_by_name and not self.model_fields_set.issuperset(("terminal", "lane", "visit")):
+        holds_by_name = self.order == "hold" and self.truck
+        if not (lifts_by_name or holds_by_name) and not self.model_fields_set.issuperset(("terminal", "lane", "visit")):
             raise ValueError("expected terminal, lane and visit")
         return self
 

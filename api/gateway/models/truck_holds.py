@@ -6,6 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
+from comity._api.gateway.models.lanes import LocalStop
 from comity._api.gateway.models.records import HoldAtLane, Model
 
 
@@ -25,14 +26,26 @@ class HeldTruck(Model):
     names: list[str]
     holds: list[PlacedHold]
     alarm: Literal["open", "confirmed", "dismissed"] | None = Field(description="The answer to its trip's alarms.")
+    open_alarms: list[int] = Field(description="The findings of alarms that this side has yet to answer.")
     on_ledger: bool = Field(description="Whether the ledger holds the trip too, until a signed `resume`.")
     lanes: list[HoldAtLane]
     elsewhere: bool
 
 
+class LaneStops(Model):
+    terminal: str
+    lane: str
+    silent: bool = Field(description="If true, its stops may have changed since its last report.")
+    stops: list[LocalStop]
+    unlisted: int = Field(description="How many more it has, which `comity bridge passes` lists on its machine.")
+
+
 class HoldLifting(Model):
     by: str
     lifted_ms: int
+    alarm: Literal["open", "confirmed", "dismissed"] | None = Field(
+        None, description="The present answer to the alarms of its trips, if they all have the same."
+    )
     reason: str
     lane: str = Field(description="The lane on whose machine it was lifted, for that lane alone; otherwise empty.")
     holds: list[PlacedHold] = Field(description="Empty if the gateway did not know them, or did not yet keep them.")
@@ -47,6 +60,7 @@ class UnrecordedLifting(HoldLifting):
 
 class TruckHoldList(Model):
     trucks: list[HeldTruck]
+    lane_stops: list[LaneStops]
     unrecorded: list[UnrecordedLifting]
     lifted: list[HoldLifting] = Field(description="Those of the last `lifted_days`, newest first.")
     complete: bool = Field(description="If false, every hold is listed, but trips and `unrecorded` may be missing.")

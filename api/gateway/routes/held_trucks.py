@@ -15,6 +15,7 @@ from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
 from comity._api.gateway.trucks.truck_holds import TruckHold, holds_naming, stopping_names
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
+from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement, load_movement
@@ -34,6 +35,12 @@ def holds_on(holds: Sequence[TruckHold], record: Movement) -> list[TruckHold]:
 
 def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
     return next(iter(holds_on(holds, record)), None)
+
+
+def open_alarm_findings(record: Movement, authority: str) -> list[int]:
+    """Return the numbers of the alarms' findings that a side has yet to answer."""
+    findings = answerable(timeline_of(record), authority)
+    return [finding.number for finding in findings if alarm_source(finding.kind, finding.seen)]
 
 
 def _is_own_officer(gateway: Gateway, caller: Principal) -> bool:
@@ -70,12 +77,14 @@ def truck_hold_fields(
     timeline = timeline_of(record)
     if OFFICER in caller.roles:
         findings = answerable(timeline, caller.authority)
-        # Where only findings stop the truck, `resume` with a new seal is their answer. It must book no loss unasked.
+        # Where only findings stop the truck, `resume` with a new seal is their answer.
+        # It must neither book a loss nor confirm an alarm unasked.
         amounts = [finding.number for finding in findings if finding.kind in _AMOUNTS]
+        alarms = open_alarm_findings(record, caller.authority)
         if hold is not None or HELD in timeline.flags:
             fields["answer_first"] = [finding.number for finding in findings]
-        elif amounts:
-            fields["answer_first"] = amounts
+        elif amounts or alarms:
+            fields["answer_first"] = sorted(amounts + alarms)
     return fields
 
 

@@ -10,6 +10,9 @@ If your gateways do not share their storage, a hold is stored only at the one wh
 gateway still see it, because the lanes report it, and can lift it at the lanes. But the first gateway keeps refusing
 crossing passes and routine steps for that truck. It reports `hold_lifted_elsewhere` until an officer lifts the hold
 there too. The hold of an alarm that was closed on a lane's machine is stored at each gateway of that lane.
+
+A lane of 0.12.0 or later also reports up to 50 stops of `comity bridge stop`, and says if it has more. They appear in
+the list of holds, but not on a trip's page, and no other lane gets them.
 """
 
 from __future__ import annotations

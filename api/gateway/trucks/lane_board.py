@@ -151,6 +151,8 @@ class LaneBoard:
                     truck["orders"] = _assumed_orders(truck)
             for name in ("holds", "lifted_holds", "other_holds", "local_liftings", "alarms", "created_ms"):
                 status.pop(name, None)
+            status.pop("stops", None)
+            status.pop("unlisted_stops", None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})
@@ -172,6 +174,21 @@ class LaneBoard:
         known = {*(hold.id for hold in own), *lifted}
         others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
         return TruckHoldOverview(own, others, lanes)
+
+    def local_stops(self) -> list[dict[str, Any]]:
+        """Return the stops that were placed on each lane's machine, as it has last reported them."""
+        now_s = self._clock_s()
+        return [
+            {
+                "terminal": report.sender,
+                "lane": report.content["lane"],
+                "silent": abs(now_s - report.at_s) >= SILENT_AFTER_S,
+                "stops": report.content["stops"],
+                "unlisted": report.content.get("unlisted_stops", 0),
+            }
+            for report in sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
+            if report.content.get("stops")
+        ]
 
     def truck_hold_observations(self, gateway: str) -> list[Observation]:
         return [*self.hold_overview().observations(gateway, self._clock_s())]

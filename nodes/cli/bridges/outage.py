@@ -167,7 +167,8 @@ def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: K
         else:
             confirm_unlisted(name)
             session.client._order_lane({"order": "release", "truck": name})
-    click.echo(f"no alarm holds {name} any more")
+    has_other_hold = any(not hold["alarm"] for truck in trucks for hold in truck["holds"])
+    click.echo(f"the hold on {name} is lifted" if has_other_hold else f"no alarm holds {name} any more")
 
 
 def _holds(config: LaneConfig) -> dict[str, Hold]:

@@ -31,7 +31,8 @@ from comity._nodes.cli.statements import defaults
 from comity._nodes.cli.statements.options import check_complete, is_typeable, options_of, payload_of
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from comity._nodes.cli.subject_completion import completer
-from comity._nodes.cli.subjects import NOUNS, subject_of
+from comity._nodes.cli.subjects import NOUNS, mrn_of, subject_of
+from comity._nodes.cli.truck_hold_review import lifting_advice
 
 _PLAN, _REQUEST = "escort.plan", "trip.request"
 # The field that `--entry` fills, and what the entry is.
@@ -48,7 +49,7 @@ _MORE_HELP = {
     "corridor gives the route, its width and its time limits, and the posts if only one pair fits.",
     _REQUEST: "Without REQUEST, a reference is made and printed. `comity movement requests` shows the answer.",
     "escort.amend": "Without --tare, another tractor or trailer gets the tare that is attested in the register.",
-    "escort.resume": "It also lifts this side's hold. Answer a held truck's findings first.",
+    "escort.resume": "It also lifts this side's hold. Answer an alarm, and a held truck's findings, first.",
     "declaration.register": "In the console, this step is called Receive.",
 }
 
@@ -164,6 +165,8 @@ def _subject(session: Session, kind: str, typed: str | None) -> str:
         return (new_mrn if kind == _PLAN else defaults.new_reference)(session.authority()[1])
     if kind == _PLAN:
         return canonical_identifier(parse_mrn, typed, "MRN")
+    if kind == "escort.resume":
+        return mrn_of(session.client, typed, "decision", lambda: lifting_advice(session.client, typed))
     return subject_of(session.client, kind.partition(".")[0], typed, "decision")
 
 

@@ -18,6 +18,7 @@ from comity._nodes.cli.record_text import KID_DIGITS, key_state
 from comity._nodes.cli.session import FILE, Session, with_decision, with_session
 from comity._nodes.cli.statements.commands import decide, schema_of
 from comity._nodes.cli.statements.options import options_of, payload_of
+from comity._nodes.cli.statements.truck_holds import hold_plate
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, mrn_of, subject_of
 from comity._nodes.cli.text import local_time
@@ -45,15 +46,20 @@ def _with_fields(kind: str, *names: str) -> Callable[[click.Command], click.Comm
 @click.command()
 @_truck
 @click.option("--reason", "--note", help="Why. It can never be erased: do not name a person.")
+@click.option("--unexpected", is_flag=True, help="Hold a plate that belongs to no open trip. Nothing is signed.")
 @with_decision
-def hold(session: Session, truck: str, reason: str | None, **given: Any) -> None:
+def hold(session: Session, truck: str, reason: str | None, unexpected: bool = False, **given: Any) -> None:
     """Stop a truck at every lane of this side, until one of its officers runs `resume`.
 
     It is also signed if the ledger accepts it. For a lane that cannot reach its gateway, use `comity bridge stop`.
     """
     kind = "escort.incident"
     payload = payload_of(schema_of(kind), given) | {"code": "customs_hold"} | ({"note": reason} if reason else {})
-    decide(session, kind, mrn_of(session.client, truck, "decision"), payload)
+    if unexpected:
+        hold_plate(session, truck, payload)
+        return
+    advice = "check the plate with `comity find`, or hold it without a trip with --unexpected"
+    decide(session, kind, mrn_of(session.client, truck, "decision", lambda: advice), payload)
 
 
 @_with_fields("escort.amend", "seals", "unsealed", "reason_code", "reason", "removals_before")

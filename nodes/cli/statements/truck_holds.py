@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import click
 
 from comity._api.protocol.lanes import CUSTOMS_HOLD, SILENT_AFTER_S, reason_in
+from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.timeline import HELD
+from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.session import Session
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
+    ALARM_VERDICTS,
     confirm_unlisted,
     fetch_truck_holds,
     held_text,
@@ -41,7 +45,7 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
             click.echo("warning: the hold was placed at another gateway: lift it there too, with --gateway", err=True)
         may_sign = any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
         if not is_hold and ((may_sign and HELD in view["record"]["flags"]) or not view.get("hold")):
-            _require_answers(mrn, view.get("answer_first", []))
+            _require_answers(mrn, view)
             if (view.get("hold") or {}).get("alarm"):
                 click.echo("warning: the hold of its alarm stays: run this command again to lift that too", err=True)
             if view.get("hold") and not is_dry_run():
@@ -63,7 +67,7 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
         if is_hold:
             click.echo("warning: the truck may NOT be held: try again, or use `comity bridge stop`", err=True)
         raise
-    lanes = _await_lanes(session, mrn) if is_hold else None
+    lanes = _await_lanes(lambda: session.client._view("escort", mrn, 0).get("hold")) if is_hold else None
     text = f"{mrn}: {'held' if is_hold else 'no longer held'} {_where(lanes)}"
     if is_hold:
         _warn_of_open_lanes(lanes)
@@ -75,6 +79,33 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
     result = {"subject": mrn, "kind": kind, "statement": None, "index": None, "state": state, "held": is_hold}
     session.show(result | {"lanes": lanes}, [f"{text}; on the ledger it stays {state}"])
     return True
+
+
+def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None:
+    """Hold a plate that has no trip, and so no record on which to sign."""
+    try:
+        plate = typed_vehicle(typed)
+    except IdentifierError as error:
+        raise click.UsageError(f"--unexpected needs a plate: {error}") from error
+    if "photo_sha256" in payload:
+        raise click.UsageError("--unexpected signs nothing, so it takes no photo")
+    if fetch_truck_holds(session.client, plate) is None:
+        raise click.ClickException(
+            f"{plate} is NOT held: that needs an officer at their own gateway, of 0.12.0 or later"
+        )
+    result = {"subject": plate, "statement": None, "held": True}
+    if is_dry_run():
+        session.show(result | {"dry_run": True}, [f"{plate}: would be held", "dry run: nothing was signed or held"])
+        return
+    hold_id = session.client._order_lane({"order": "hold", "truck": plate, "reason": reason_in(payload)})["id"]
+
+    def fetch_hold() -> Mapping[str, Any] | None:
+        trucks = session.client._truck_holds({"q": plate})["trucks"]
+        return next((truck for truck in trucks for hold in truck["holds"] if hold["id"] == hold_id), None)
+
+    lanes = _await_lanes(fetch_hold)
+    _warn_of_open_lanes(lanes)
+    session.show(result | {"lanes": lanes}, [f"{plate}: held {_where(lanes)}; nothing was signed"])
 
 
 def _place(session: Session, mrn: str, reason: str) -> None:
@@ -120,14 +151,14 @@ def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, A
     return True
 
 
-def _await_lanes(session: Session, mrn: str) -> list[dict[str, str]] | None:
+def _await_lanes(fetch_hold: Callable[[], Mapping[str, Any] | None]) -> list[dict[str, str]] | None:
     """Return each lane's state once those that report have confirmed. A gateway of an earlier release gives None."""
     from comity._api.client.exchange import ClientError
 
     lanes = None
     for _ in range(round(SILENT_AFTER_S / _POLL_S)):
         try:
-            lanes = (session.client._view("escort", mrn, 0).get("hold") or {}).get("lanes")
+            lanes = (fetch_hold() or {}).get("lanes")
         except ClientError:  # the hold is placed, and must still be signed
             break
         if not any(lane["state"] == "waiting" for lane in lanes or ()):
@@ -154,7 +185,10 @@ def _warn_of_open_lanes(lanes: list[dict[str, str]] | None) -> None:
             click.echo(f"warning: lane {name} has not confirmed the hold, and may open: {advice}", err=True)
 
 
-def _require_answers(mrn: str, findings: list[int]) -> None:
-    if findings:
+def _require_answers(mrn: str, view: Mapping[str, Any]) -> None:
+    if findings := view.get("answer_first"):
         commands = "".join(f"\n  comity movement answer {mrn} --finding {number}" for number in findings)
+        details = view["record"]["finding_details"]
+        if any(each["number"] in findings and alarm_source(each["kind"], each["seen"]) for each in details):
+            raise click.ClickException(f"resuming would confirm an alarm. Answer it first:{commands}\n{ALARM_VERDICTS}")
         raise click.ClickException(f"lifting the hold would confirm its open findings. Answer them first:{commands}")

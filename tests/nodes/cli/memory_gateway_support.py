@@ -79,7 +79,7 @@ class Gateway:
         return self.requests
 
     def _truck_holds(self, _query):
-        return {"trucks": [], "unrecorded": [], "complete": True}
+        return {"trucks": [], "lane_stops": [], "unrecorded": [], "complete": True}
 
     def run(self, who, line):
         return run_command(

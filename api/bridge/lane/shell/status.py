@@ -22,8 +22,16 @@ from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.exchange import ClientError, NotFound
 from comity._api.client.http import AsyncClient
-from comity._api.protocol.lanes import MAX_HOLDS, MAX_LOCAL_LIFTINGS, MAX_OTHER_HOLDS, MAX_REASON_CHARS, SILENT_AFTER_S
+from comity._api.protocol.lanes import (
+    MAX_HOLDS,
+    MAX_LOCAL_LIFTINGS,
+    MAX_LOCAL_STOPS,
+    MAX_OTHER_HOLDS,
+    MAX_REASON_CHARS,
+    SILENT_AFTER_S,
+)
 from comity._api.runtime.program_metrics import LANE_OFFLINE
+from comity._api.runtime.redaction import redact
 from comity._ledger.keys.token import KeyUnavailable
 
 # The name under which a wrong scale or presence sensor is reported.
@@ -174,6 +182,17 @@ class StatusReporter:
         names = [name for name in reasons if name in holds][:MAX_LOCAL_LIFTINGS]
         return [_hold_status(name, holds[name]) | {"reason": reasons[name][:MAX_REASON_CHARS]} for name in names]
 
+    def _local_stops(self) -> dict[str, Any]:
+        reasons = self._lane.core.lane.local.stops
+        stops = []
+        for name in [*reasons][:MAX_LOCAL_STOPS]:
+            since_ms = 0
+            with suppress(OSError):  # it may have been lifted a moment ago
+                since_ms = self._lane.stops.placed_ms(name)
+            reason = redact(reasons[name])[:_TEXT_CHARS]
+            stops.append({"name": name[:_TEXT_CHARS], "reason": reason, "since_ms": since_ms})
+        return {"stops": stops, "unlisted_stops": len(reasons) - len(stops)}
+
     def status(self) -> dict[str, Any]:
         """Return the body of `PUT /v1/lanes/status`."""
         lane = self._lane
@@ -192,6 +211,7 @@ class StatusReporter:
             "alarms": [_alarm_status(lane.core.lane, alarm) for alarm in alarms.shown(lane.core.lane)],
             "created_ms": lane.core.state.created_ms,
             **self._holds(),
+            **self._local_stops(),
             "results": lane.core.state.results,
         }
 

@@ -37,6 +37,9 @@ class Stops:
         paths = sorted(self.folder.iterdir()) if self.folder.exists() else []
         return {unquote(each.stem): _one_line(each) for each in paths if each.suffix == _SUFFIX}
 
+    def placed_ms(self, identifier: str) -> int:
+        return max(0, self._path(identifier).stat().st_mtime_ns // 1_000_000)
+
     def lift_hold(self, hold_id: str, reason: str = "") -> None:
         """Free this lane from one of its side's holds, for when the gateway cannot do so."""
         self.folder.mkdir(exist_ok=True)

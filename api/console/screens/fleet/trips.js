@@ -30,9 +30,9 @@ export async function preloadFleet() {
 export const wayOf = ({ exit_post, entry_post }) => `${postName(exit_post)} → ${postName(entry_post)}`;
 
 /** What is wrong with a trip, if its state does not say it. */
-export function troubleText({ trouble, state, adverse, masses_g, obstacles }) {
+export function troubleText({ trouble, alarm, state, adverse, masses_g, obstacles }) {
   if (obstacles) return obstacles.map(obstacleText).join("; ");
-  if (trouble === "reported" && adverse?.alarm === "open") return t("alarm.name");
+  if (alarm) return t("alarm.name");
   if (!trouble || trouble === state)
     return placesText(masses_g) || (adverse && adverse.value !== state ? adverseText(adverse) : "");
   const key = [`incident.${trouble}`, `finding.${trouble}`, `trouble.${trouble}`].find(hasWord);

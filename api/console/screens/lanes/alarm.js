@@ -75,7 +75,7 @@ function Confirmation({ choice, onClose }) {
     <form class="stack" onSubmit=${submit}>
       <${Preview} ...${choice} />
       ${choice.truck && reasonField}
-      <p class="muted">${t("alarm.reopens")}</p>
+      <p class="muted">${t("alarm.reopens")} ${t("alarm.next_truck")}</p>
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
         <${Button} data-close onClick=${onClose}>${t("cancel")}<//>

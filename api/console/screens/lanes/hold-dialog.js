@@ -7,6 +7,7 @@ import { t } from "../../core/i18n.js";
 import { participantLabel } from "../../core/names.js";
 import { Observable, useObservable } from "../../core/observable.js";
 import { submit } from "../../core/outbox.js";
+import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { Button, Dialog, ErrorNotice, html, Notice, Progress, Review, useAction } from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
@@ -31,6 +32,12 @@ async function signNote(mrn, by) {
 }
 
 const NoteSummary = ({ mrn, by }) => html`<p>${t("holds.note", { mrn, name: participantLabel(by) })}</p>`;
+
+const OpenAlarm = ({ mrn }) => html`
+  <${Notice} tone="warning">
+    ${t("holds.open_alarm")} <a href=${href("sign", "escort.answer", mrn)} onClick=${close}>${t("movement.do.answer")}</a>
+  <//>
+`;
 
 /** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
 function ReasonForm({ label, action, initial = "", onSubmit, children }) {
@@ -93,14 +100,16 @@ function LiftingReview({ trucks, lift }) {
   const by = session.value.caller?.id;
   const alarmed = trucks.filter((truck) => truck.holds.some(({ alarm }) => alarm));
   const mrns = [...new Set(alarmed.map(({ movement }) => movement).filter(Boolean))];
+  const unanswered = trucks.filter(({ open_alarms }) => open_alarms.length > 0);
   if (signed)
-    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} /><${Done} /></div>`;
+    return html`<div class="stack"><${Notice} tone="success" role="status">${t("holds.done")}<//><${Progress} ids=${signed} />${unanswered.map(({ movement }) => html`<${OpenAlarm} mrn=${movement} />`)}<${Done} /></div>`;
   const truckFacts = (truck) => html`
     <div>
       <strong>${namesText(truck)}</strong> <span class="mono small">${truck.movement}</span>
       <${Placements} row=${truck} />
       ${truck.elsewhere && html`<p>${t("hold.elsewhere")}</p>`}
     </div>
+    ${truck.open_alarms.length > 0 && html`<${OpenAlarm} mrn=${truck.movement} />`}
   `;
   const facts = html`
     ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}

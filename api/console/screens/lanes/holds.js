@@ -41,6 +41,21 @@ function HeldTruck({ truck }) {
   `;
 }
 
+/** The stops that were placed on one lane's machine, which no gateway can lift. */
+function LaneStops({ lane, silent, stops, unlisted }) {
+  const line = ({ name, reason, since_ms }) => html`
+    <${Line} key=${name} row=${{ names: [name === "all" ? t("holds.every_truck") : name] }} tone="danger" icon="lock">
+      <p>${reason}<br /><span class="small muted">${since_ms > 0 && dateTime(since_ms)}</span></p>
+      <span>${t("holds.lane_stop", { lane })}</span>
+      ${silent && html`<span class="text-danger">${t("lanes.silent")}</span>`}
+    <//>
+  `;
+  return html`
+    ${stops.map(line)}
+    ${unlisted > 0 && html`<li class="card-note">${t("holds.more_stops", { lane })}</li>`}
+  `;
+}
+
 function Unrecorded({ task }) {
   const action = useIsSigned(task.movement)
     ? html`<span class="muted">${t("queue.signed")}</span>`
@@ -53,7 +68,8 @@ export function Holds({ text = "", isAlwaysShown = false }) {
   const { data, error } = useData(query(HOLDS_PATH, { q: text }), { every_ms: POLL_MS });
   // An officer of the other side has no such list here.
   if (!data) return error?.status !== 404 && html`<${ErrorNotice} error=${error} />`;
-  const { trucks, unrecorded, complete } = data;
+  const { trucks, lane_stops, unrecorded, complete } = data;
+  const count = trucks.length + lane_stops.flatMap(({ stops }) => stops).length;
   const history = html`<${Button} small variant="quiet" href=${href("lifted-holds")}>${t("holds.lifted")}<//>`;
   const tasks = html`
     <${Card} id="unrecorded" flush title=${t("holds.unrecorded")} count=${unrecorded.length}>
@@ -61,14 +77,17 @@ export function Holds({ text = "", isAlwaysShown = false }) {
     <//>
   `;
   const held = html`
-    <${Card} id="holds" flush title=${t("holds.title")} count=${trucks.length} actions=${history}>
-      <ul class="queue-list">${trucks.map((truck) => html`<${HeldTruck} key=${truck.movement + truck.holds[0].id} truck=${truck} />`)}</ul>
+    <${Card} id="holds" flush title=${t("holds.title")} count=${count} actions=${history}>
+      <ul class="queue-list">
+        ${trucks.map((truck) => html`<${HeldTruck} key=${truck.movement + truck.holds[0].id} truck=${truck} />`)}
+        ${lane_stops.map((lane) => html`<${LaneStops} key=${lane.terminal + lane.lane} ...${lane} />`)}
+      </ul>
     <//>
   `;
   return html`
     ${!complete && html`<${Notice} tone="warning">${t("holds.incomplete")}<//>`}
     ${unrecorded.length > 0 && tasks}
-    ${(trucks.length > 0 || isAlwaysShown) && held}
+    ${(trucks.length > 0 || lane_stops.length > 0 || isAlwaysShown) && held}
   `;
 }
 

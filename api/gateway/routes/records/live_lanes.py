@@ -42,7 +42,9 @@ from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.record import Movement, load_movement
+from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
+from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
 from comity._contracts.queries.lists import UNDER_WAY
@@ -136,7 +138,8 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
         "For officers of this gateway's authority. The lane's `results` then say whether it was carried out. "
         "`close_alarm` holds the `truck` at once, at every lane of this side. It takes a `movement` as a confirmed "
         "`truck`. `release` with a `truck` needs no lane, and lifts the holds of alarms on exactly that name. "
-        "With `holds` it needs none either. Give each order an `Idempotency-Key`, because a proxy may repeat it."
+        "With `holds` it needs none either. `hold` with a `truck` and no lane holds that plate, even without a trip. "
+        "Give each order an `Idempotency-Key`, because a proxy may repeat it."
     ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
@@ -169,8 +172,13 @@ async def order_lane(
 async def _give(gateway: Gateway, given: models.OrderRequest, order: dict[str, Any], order_id: str) -> dict[str, Any]:
     if given.order == "close_alarm":
         return await close_alarm(gateway, given, order, order_id)
-    if given.unexpected or given.harmless or given.dry_run or (given.truck and given.order != "release"):
+    holds_plate = given.order == "hold" and not (given.terminal or given.movement)
+    may_name_truck = holds_plate or given.order == "release"
+    if given.unexpected or given.harmless or given.dry_run or (given.truck and not may_name_truck):
         raise Problem("bad_request", "truck, unexpected, harmless and dry_run: expected only with close_alarm")
+    if holds_plate:
+        await _hold_plate(gateway, order["by"], given, order_id)
+        return {"id": order_id}
     if given.truck or not given.terminal:
         await _lift_without_lane(gateway, order["by"], given)
         return {"id": ""}
@@ -178,6 +186,14 @@ async def _give(gateway: Gateway, given: models.OrderRequest, order: dict[str, A
     receipt = {"id": order_id}
     await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names, receipt)
     return receipt
+
+
+async def _hold_plate(gateway: Gateway, officer: str, given: models.OrderRequest, hold_id: str) -> None:
+    try:
+        plate = typed_vehicle(given.truck)
+    except IdentifierError as error:
+        raise Problem("bad_identifier", f"truck: {error}") from error
+    await write_for_lanes(gateway.lane_board.holds.place, hold_id, [plate], officer, reason=given.reason)
 
 
 async def _lift_without_lane(gateway: Gateway, officer: str, given: models.OrderRequest) -> None:

@@ -26,7 +26,7 @@ from comity._api.gateway.routes.common import (
     problems,
     require_own_role,
 )
-from comity._api.gateway.routes.held_trucks import holds_on
+from comity._api.gateway.routes.held_trucks import holds_on, open_alarm_findings
 from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
 from comity._api.gateway.trucks.truck_holds import Lifting, TruckHold, holds_naming, identifiers_of, plates_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
@@ -115,13 +115,19 @@ def _hold_row(hold: TruckHold) -> dict[str, Any]:
     }
 
 
-def _worst_alarm(trip: Movement) -> str | None:
+def _alarm_states(trip: Movement) -> set[str]:
     findings = timeline_of(trip).findings
-    states = {alarm_state(finding.verdict) for finding in findings if alarm_source(finding.kind, finding.seen)}
+    return {alarm_state(finding.verdict) for finding in findings if alarm_source(finding.kind, finding.seen)}
+
+
+def _worst_alarm(trip: Movement) -> str | None:
+    states = _alarm_states(trip)
     return next((state for state in ("confirmed", "open", "dismissed") if state in states), None)
 
 
-def _truck_row(overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Movement | None) -> dict[str, Any]:
+def _truck_row(
+    authority: str, overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Movement | None
+) -> dict[str, Any]:
     mrn = trip.plan.mrn if trip else holds[0].movement
     names = [*(identifiers_of(trip) if trip else ()), *(name for hold in holds for name in hold.shown_names)]
     return {
@@ -129,6 +135,7 @@ def _truck_row(overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Mo
         "names": [name for name in dict.fromkeys(names) if name != mrn],
         "holds": [_hold_row(hold) for hold in holds],
         "alarm": _worst_alarm(trip) if trip else None,
+        "open_alarms": open_alarm_findings(trip, authority) if trip else [],
         "on_ledger": trip is not None and HELD in timeline_of(trip).flags,
         **overview.describe(holds),
     }
@@ -136,18 +143,19 @@ def _truck_row(overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Mo
 
 def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[Movement]) -> list[dict[str, Any]]:
     """Return a row for each held trip, and one for each other name. Alarms come first, and then the oldest."""
+    authority = gateway.config.authority
     rows = []
     listed: set[str] = set()
     for trip in trips:
         with gateway.unreadable.skipping(movement_key(trip.plan.mrn)):
             if holds := holds_on(overview.holds, trip):
-                rows.append(_truck_row(overview, holds, trip))
+                rows.append(_truck_row(authority, overview, holds, trip))
                 listed.update(hold.lifting_id for hold in holds)
     without_trip = defaultdict(list)
     for hold in overview.holds:
         if hold.lifting_id not in listed:
             without_trip[tuple(hold.names)].append(hold)
-    rows += [_truck_row(overview, holds, None) for holds in without_trip.values()]
+    rows += [_truck_row(authority, overview, holds, None) for holds in without_trip.values()]
     return sorted(rows, key=lambda row: (not any(hold["alarm"] for hold in row["holds"]), row["holds"][0]["since_ms"]))
 
 
@@ -157,12 +165,30 @@ def _lifting_row(liftings: Sequence[Lifting]) -> dict[str, Any]:
     return {"by": last.by, "lifted_ms": int(last.at_s * 1000), "reason": last.reason, "lane": last.lane, "holds": holds}
 
 
-def _lifting_rows(liftings: Iterable[Lifting]) -> list[dict[str, Any]]:
+def _alarm_holds_on_trips(liftings: Iterable[Lifting]) -> list[TruckHold]:
+    return [hold for lifting in liftings if (hold := lifting.hold) and hold.movement and is_alarm_hold(hold.id)]
+
+
+def _common_alarm(trips: Iterable[Movement]) -> str | None:
+    """A hold does not name its finding, so its answer is known only if all alarms have the same."""
+    states = {state for trip in trips for state in _alarm_states(trip)}
+    return states.pop() if len(states) == 1 else None
+
+
+async def _lifting_rows(gateway: Gateway, liftings: Sequence[Lifting]) -> list[dict[str, Any]]:
     """Return one row for the holds that were lifted together."""
     together = defaultdict(list)
     for lifting in liftings:
         together[lifting.at_s, lifting.by, lifting.reason, lifting.lane].append(lifting)
-    return [_lifting_row(together[key]) for key in sorted(together, reverse=True)]
+    finder = TripFinder(gateway)
+    with suppress(Problem, OSError):  # the liftings are listed even without their alarms' answers
+        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
+            await finder.trips_of(_alarm_holds_on_trips(liftings))
+    rows = []
+    for key in sorted(together, reverse=True):
+        trips = finder.found_for(_alarm_holds_on_trips(together[key]))
+        rows.append(_lifting_row(together[key]) | {"alarm": _common_alarm(trips)})
+    return rows
 
 
 def _was_freed(trip: Movement, hold: TruckHold, lifting: Lifting) -> bool:
@@ -219,6 +245,15 @@ def _matches(row: dict[str, Any], text: str) -> bool:
     return any(fold(text) in fold(name) for name in names)
 
 
+def _matching_stops(lanes: Iterable[dict[str, Any]], text: str) -> list[dict[str, Any]]:
+    rows = []
+    for lane in lanes:
+        stops = [stop for stop in lane["stops"] if stop["name"] == "all" or fold(text) in fold(stop["name"])]
+        if stops or lane["unlisted"]:
+            rows.append(lane | {"stops": stops})
+    return rows
+
+
 @router.get(
     "/v1/lanes/holds",
     operation_id="listTruckHolds",
@@ -229,7 +264,7 @@ def _matches(row: dict[str, Any], text: str) -> bool:
     ),
     response_model=TruckHoldList,
     responses={
-        200: example({"trucks": [], "unrecorded": [], "lifted": [], "complete": True}),
+        200: example({"trucks": [], "lane_stops": [], "unrecorded": [], "lifted": [], "complete": True}),
         **problems(
             "bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable", "validators_unreachable"
         ),
@@ -256,7 +291,8 @@ async def list_truck_holds(
     lists = {
         "trucks": _truck_rows(gateway, overview, finder.found_for(overview.holds)),
         "unrecorded": unrecorded,
-        "lifted": _lifting_rows(liftings),
+        "lifted": await _lifting_rows(gateway, liftings),
     }
     found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
+    found["lane_stops"] = _matching_stops(await read_for_lanes(gateway.lane_board.local_stops), q)
     return json_response({**found, "complete": finder.is_complete}, 200, NO_STORE)
