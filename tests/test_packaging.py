@@ -19,6 +19,7 @@ from packaging.version import Version
 
 from tests import installed
 from tests.installed import ROOT
+from tests.releases import git_output
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 
@@ -121,12 +122,10 @@ def test_a_checkout_without_symbolic_links_gives_the_same_wheel(tmp_path: Path) 
 
 
 def test_pip_makes_the_same_wheel_of_a_local_git_url(tmp_path: Path) -> None:
-    committed = subprocess.run(["git", "archive", "HEAD"], cwd=ROOT, capture_output=True, check=False)
-    if committed.returncode:
-        pytest.skip("this checkout has no history")
+    committed = git_output("archive", "HEAD")
     # A repository of one commit: pip does not come to an end with a copy of a shallow one.
     repository = tmp_path / "repository"
-    with tarfile.open(fileobj=io.BytesIO(committed.stdout)) as archive:
+    with tarfile.open(fileobj=io.BytesIO(committed)) as archive:
         take_out(archive, repository)
     git: list[str | Path] = ["git", "-c", "user.name=test", "-c", "user.email=test@x.invalid"]
     for words in (["init", "--quiet"], ["add", "--all"], ["commit", "--quiet", "--no-gpg-sign", "--message", "all"]):

@@ -4,10 +4,12 @@ import os
 import re
 import subprocess
 import sys
+from unittest import SkipTest
 
 import pytest
 
 from tests.policy import TESTS
+from tests.releases import git_output
 
 
 def run_as_in_ci(folder, source, *options, **variables):
@@ -76,3 +78,19 @@ def test_no_test_module_is_imported():
     # The recorder's programs run in a release's own tree, which cannot be changed.
     paths = [path for path in TESTS.rglob("*.py") if path.parent.name != "in_release"]
     assert [str(path) for path in paths if imports.search(path.read_text(encoding="utf-8"))] == []
+
+
+def test_git_is_not_asked_about_a_folder_that_only_lies_inside_a_repository():
+    with pytest.raises(SkipTest, match="a clone of the repository"):
+        git_output("ls-files", root=TESTS)
+
+
+def test_a_commit_that_the_clone_lacks_causes_a_skip():
+    git_output("rev-parse", "HEAD")  # skips this test where there is no clone
+    with pytest.raises(SkipTest, match="does not reach commit 1111"):
+        git_output("archive", "1" * 40, needs_commit="1" * 40)
+
+
+def test_another_error_of_git_is_a_failure():
+    with pytest.raises(subprocess.CalledProcessError):
+        git_output("show", "HEAD:no-such-file")

@@ -19,7 +19,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import Network, load_net
 from tests import once
 from tests.nodes.network import AUTHORITIES, ORIGIN, sources_in
 from tests.ports import free_base_port
-from tests.releases import RELEASES
+from tests.releases import RELEASES, git_output
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 
@@ -62,11 +62,8 @@ def sources(commit: str, directory: Path, *more: str, compiled: bool = False) ->
 
 
 def _unpack(commit: str, paths: tuple[str, ...], compiled: bool, directory: Path) -> None:
-    archive = subprocess.run(["git", "archive", commit, *paths], cwd=ROOT, capture_output=True, check=False)
-    if archive.returncode:
-        reason = archive.stderr.decode(errors="replace").strip()
-        pytest.skip(f"the history of this checkout does not reach commit {commit}: {reason}")
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
+    archive = git_output("archive", commit, *paths, needs_commit=commit)
+    with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
         take_out(tar, directory)
     if compiled:
         compileall.compile_dir(directory, quiet=1)

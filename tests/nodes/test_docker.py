@@ -22,6 +22,7 @@ from comity._nodes.config import load_gateway_config, load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, init_network
 from tests import installed
 from tests.commands import run_command
+from tests.releases import git_output
 from tests.waiting import PATIENCE_S
 
 DOCKER = Path(__file__).resolve().parents[2] / "docker"
@@ -164,7 +165,7 @@ def run_node(folder, script):
 
 def test_git_ignores_the_keys_of_the_compose_network() -> None:
     key = "docker/network/authorities/kz-kgd/log.key"
-    assert subprocess.run(["git", "check-ignore", "--quiet", key], cwd=DOCKER.parent, check=False).returncode == 0
+    assert git_output("check-ignore", key).decode().strip() == key
 
 
 def services_of(*files):

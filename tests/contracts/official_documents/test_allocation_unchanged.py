@@ -1,7 +1,6 @@
 """Released contracts share the allocation, so today's must give what that of 0.10.0 gave, errors included."""
 
 import random
-import subprocess
 from types import ModuleType
 
 import pytest
@@ -12,7 +11,7 @@ from comity._contracts.official_documents.coverage import DeclaredGoods, Directi
 from tests.contracts.escort.v4.post_support import AGRO, T
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.today import NEWEST_ESCORT
-from tests.releases import RELEASES, ROOT
+from tests.releases import RELEASES, git_output
 
 MRN = "26KZ000000000001J9"
 LINES = ("10", "1001", "100199", "1002", "1205", "12")
@@ -22,9 +21,8 @@ AMOUNTS = (1, T, 5 * T, 20 * T, 70 * T, 2**63, 10**21)
 
 @pytest.fixture(scope="module")
 def released():
-    source = subprocess.check_output(
-        ["git", "show", f"{RELEASES['0.10.0']}:contracts/official_documents/allocation.py"], cwd=ROOT
-    )
+    commit = RELEASES["0.10.0"]
+    source = git_output("show", f"{commit}:contracts/official_documents/allocation.py", needs_commit=commit)
     module = ModuleType(__name__)
     exec(source, vars(module))
     return module
