@@ -18,6 +18,7 @@ jobs:
           - checks
           - demo
           - planted
+          - archive
           - ledger
           - consensus
           - contracts
