@@ -309,8 +309,9 @@ class Trip:
         ]
         self.goods: Declaration = one_load(scenario, templates[self.number % len(templates)])
         country = self.home.country
+        # This prefix is the same in every year: a kept network recognises its own trips by it.
         self.ucr = f"{country}26-{self.goods.goods[0].description.split(',')[0].upper().split()[0]}-{self.number}"
-        stem = f"26{country}{self.number:012}J"
+        stem = f"{self._today():%y}{country}{self.number:012}J"
         self.mrn = f"{stem}{iso6346_check_digit(stem)}"
         box = f"{country}GU{self.number % 1_000_000:06}"
         self.container = f"{box}{iso6346_check_digit(box)}"
@@ -387,8 +388,11 @@ class Trip:
     async def _record(self) -> dict[str, Any]:
         return await self.traffic.record(self.home.name, "movements", self.mrn)
 
+    def _today(self) -> datetime.date:
+        return datetime.datetime.fromtimestamp(self.traffic.now_s(), datetime.UTC).date()
+
     def national_number(self, authority: Authority) -> str:
-        today = datetime.datetime.fromtimestamp(self.traffic.now_s(), datetime.UTC).date()
+        today = self._today()
         if authority.country == "KZ":
             return f"51804/{today:%d%m%y}/{self.number % 10_000_000:07}"
         return f"9405{today.year}{int(authority is self.partner)}{self.number % 1_000_000_000:09}"[:18]

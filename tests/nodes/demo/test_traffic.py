@@ -17,6 +17,7 @@ from comity._nodes.demo.clerks import is_left_to_routine
 from comity._nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip, spare_trucks
 
 KZ, CN = "kz-kgd", "cn-gacc"
+START_OF_2039_S = 2_177_452_800
 
 
 class _Told(TrafficGenerator):
@@ -111,3 +112,26 @@ def test_the_connector_plans_simulated_trips_with_any_goods_even_without_clerks(
     ucrs = {Trip(traffic, truck, number, 0).ucr for truck in traffic.scenario.trucks.values() for number in numbers}
     assert [ucr for ucr in ucrs if not is_planned(ucr)] == []
     assert not is_planned("TRIP-901")
+
+
+@pytest.mark.parametrize(("now_s", "year"), [(START_OF_2039_S - 1, "38"), (START_OF_2039_S, "39")])
+def test_an_mrn_begins_with_the_simulated_year(now_s, year):
+    traffic = _Told()
+    traffic.now_s = lambda: now_s
+    trip = Trip(traffic, traffic.scenario.trucks["kz/truck/t-001"], 7, 0)
+    assert trip.mrn.startswith(f"{year}KZ")
+
+
+async def test_a_trip_of_an_earlier_year_resumes_under_its_own_numbers():
+    scenario = load_scenario(shipped_scenario())
+    kept = {"mrn": "26KZ000000000000J0", "truck": "kz/truck/t-001", "declarations": [{"ucr": "KZ26-WHEAT-0"}]}
+
+    async def movements(state):
+        if state == "started":
+            yield kept
+
+    traffic = TrafficGenerator(scenario, {}, {KZ: SimpleNamespace(movements=movements)}, TrafficTiming())
+    traffic.now_s = lambda: START_OF_2039_S
+    (trip,) = await traffic._left_on_the_road()
+    assert trip.mrn == kept["mrn"]
+    assert trip.ucr == "KZ26-WHEAT-0"
