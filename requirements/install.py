@@ -28,6 +28,8 @@ from pathlib import Path
 _ROOT = Path(__file__).resolve().parent.parent
 # The last minor version of Python 3 for which the locked binding of LevelDB has wheels.
 _NEWEST_PYTHON = 14
+# The top-level folders to which `comity` has symbolic links.
+LINKED_PACKAGES = ("api", "consensus", "contracts", "ledger", "nodes")
 
 # pip's settings that uv takes unchanged, and its variables for each. Unlike arguments, variables do not show a
 # password in the list of processes.
@@ -189,6 +191,24 @@ def _install_with_uv(environment: Path, steps: Sequence[Sequence[str]]) -> None:
         _run([*map(str, command), "--reinstall-package", "comity", *arguments], variables)
 
 
+def restore_links(root: Path) -> None:
+    """Restore the links in `comity`. Some unzip programs leave a link out, or write its target into a plain file."""
+    for package in LINKED_PACKAGES:
+        link = root / "comity" / f"_{package}"
+        target = f"../{package}"
+        if link.is_dir():
+            continue
+        try:
+            if link.is_file() and link.read_bytes() == target.encode():
+                link.unlink()
+            link.symlink_to(target)
+        except OSError as error:
+            raise _InstallFailed(
+                f"{link} must be a symbolic link to {target}, and cannot be made one: {error.strerror}. "
+                "Unpack the sources again, on a file system that has symbolic links."
+            ) from error
+
+
 @contextlib.contextmanager
 def _compiling_checkout(environment: Path) -> Iterator[None]:
     """Compile Comity's modules while the packages download. Otherwise servers that start together each compile them."""
@@ -248,6 +268,8 @@ def _main() -> None:
     try:
         with open(__file__, "rb") as script:
             fcntl.flock(script, fcntl.LOCK_EX)  # `make -j` may run several installs at once
+            if arguments.checkout:
+                restore_links(_ROOT)
             _create_environment(environment)
             with _compiling_checkout(environment) if editable else contextlib.nullcontext():
                 _install(environment, steps)

@@ -23,6 +23,7 @@ from packaging.requirements import Requirement
 from uv import find_uv_bin
 
 from comity._nodes.validator.transport import certificates
+from comity.compat._paths import PACKAGES
 from tests.installed import ROOT
 from tests.waiting import PATIENCE_S
 
@@ -275,3 +276,33 @@ def test_an_unsupported_python_is_refused_before_anything_is_installed(tmp_path)
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S)
     assert (done.returncode, os.listdir(tmp_path)) == (1, ["pyvenv.cfg"])
     assert "to 3.14" in done.stderr
+
+
+@pytest.fixture
+def unzipped(tmp_path):
+    """The sources as Python's `zipfile` unpacks them: each link is a file that holds its target."""
+    shutil.copytree(ROOT / "requirements", tmp_path / "requirements")
+    (tmp_path / "comity").mkdir()
+    for package in PACKAGES:
+        (tmp_path / package).mkdir()
+        (tmp_path / f"comity/_{package}").write_text(f"../{package}")
+    return tmp_path
+
+
+def test_links_that_were_lost_in_unpacking_are_restored(unzipped):
+    (unzipped / "comity/_api").unlink()
+    restore_links = runpy.run_path(str(ROOT / "requirements/install.py"))["restore_links"]
+    restore_links(unzipped)
+    restore_links(unzipped)  # as at the next install
+    links = {path.name: os.readlink(path) for path in (unzipped / "comity").iterdir()}
+    assert links == {f"_{package}": f"../{package}" for package in PACKAGES}
+
+
+def test_another_file_in_the_place_of_a_link_is_kept_and_stops_the_install(unzipped):
+    (unzipped / "comity/_api").write_text("my notes")
+    command = [sys.executable, "requirements/install.py", "env", os.devnull, "--checkout", "editable"]
+    done = subprocess.run(command, cwd=unzipped, env={"PIP_NO_INDEX": "1"}, capture_output=True, text=True, check=False)
+    assert done.returncode == 1
+    assert "comity/_api must be a symbolic link to ../api" in done.stderr
+    assert (unzipped / "comity/_api").read_text() == "my notes"
+    assert not (unzipped / "env").exists()
