@@ -15,6 +15,10 @@ HEADER = """\
 # Written by `make costs`: the seconds that each test took. A test that is not listed counts as free,
 # unless all the listed cases of its function are costly.
 # `inf` marks a test that is known to be costly and has no measurement yet."""
+# Machines and their loads differ, so only a test that exceeds the limit of a run by this much is reported.
+TOLERANCE_FACTOR = 3
+TOLERANCE_S = 1
+MAX_TESTS_SHOWN = 10
 
 
 def parse_costs(text):
@@ -79,6 +83,29 @@ def updated_costs(known, measured, existing):
     return {test: rounded[test] for test in with_inherited_costs(costly, rounded)}
 
 
+def underestimated_tests(known, measured):
+    """Return the tests that the table admits to a run for which they are clearly too costly, the costliest first."""
+    assumed = with_inherited_costs(known, measured)
+    at_least = {test: min(seconds / TOLERANCE_FACTOR, seconds - TOLERANCE_S) for test, seconds in measured.items()}
+    found = [
+        test
+        for test in measured
+        if any(run.includes(test, assumed) and not run.includes(test, at_least) for run in RUNS.values())
+    ]
+    return sorted(found, key=measured.get, reverse=True)
+
+
+def reminder(known, measured):
+    """Return the request to record the costs again, or an empty text if the table still holds."""
+    tests = underestimated_tests(known, measured)
+    if not tests:
+        return ""
+    lines = [f"Tests that took much longer than {TABLE.relative_to(ROOT)} says: {len(tests)}. The costliest are:"]
+    lines.extend(f"  {measured[test]:.1f} s {test}" for test in tests[:MAX_TESTS_SHOWN])
+    lines.append("If this machine was otherwise idle, record the costs again with `make costs`.")
+    return "\n".join(lines) + "\n"
+
+
 def existing_tests():
     command = [sys.executable, "-m", "pytest", "--collect-only", "--quiet", "--run", "full"]
     return set(subprocess.check_output(command, cwd=ROOT, text=True).splitlines())
@@ -87,7 +114,9 @@ def existing_tests():
 def main():
     parser = argparse.ArgumentParser(prog="make costs", description=__doc__)
     parser.add_argument("files", nargs="*", type=Path, help="what `pytest --record-costs FILE` wrote")
-    files = parser.parse_args().files or list(ROOT.glob("build/ci/*.jsonl"))
+    parser.add_argument("--remind", action="store_true", help="only say whether the table needs an update")
+    arguments = parser.parse_args()
+    files = arguments.files or list(ROOT.glob("build/ci/*.jsonl"))
     if not files:
         parser.error("there are no measurements: run `.ci/run full`, or pytest with `--record-costs FILE`")
     try:
@@ -98,6 +127,9 @@ def main():
     except (ValueError, KeyError, TypeError):
         parser.error(f"expected whole lines of `--record-costs` in {', '.join(map(str, files))}")
     known = read_costs()
+    if arguments.remind:
+        sys.stdout.write(reminder(known, measured))
+        return
     costs = updated_costs(known, measured, existing_tests())
     TABLE.write_text(format_costs(costs), encoding="utf-8")
     changes = f"gained {len(costs.keys() - known.keys())} and lost {len(known.keys() - costs.keys())}"

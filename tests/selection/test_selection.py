@@ -11,7 +11,14 @@ from collections import Counter
 import pytest
 import yaml
 
-from tests.selection.costs import format_costs, measured_costs, parse_costs, read_costs, updated_costs
+from tests.selection.costs import (
+    format_costs,
+    measured_costs,
+    parse_costs,
+    read_costs,
+    underestimated_tests,
+    updated_costs,
+)
 from tests.selection.runs import DEFINITIONS, PART_BY_NAME, PARTS, ROOT, RUNS, Run, part_of
 
 TEST_FILES = [path.relative_to(ROOT).as_posix() for path in (ROOT / "tests").rglob("test_*.py")]
@@ -155,3 +162,29 @@ def test_an_unlisted_case_of_a_costly_test_is_left_out(tmp_path, sibling_s, is_r
 def test_an_update_keeps_a_cheap_case_of_a_costly_test():
     measured = {"a[costly]": 30, "a[cheap]": 0.01, "b[medium]": 0.2, "b[cheap]": 0.01}
     assert updated_costs({}, measured, measured).keys() == {"a[costly]", "a[cheap]", "b[medium]"}
+
+
+@pytest.mark.parametrize(
+    ("known", "seconds", "is_reported"),
+    [
+        ({}, 0.5, False),
+        ({}, 2, True),
+        ({"a[x]": 0.9}, 2.5, False),
+        ({"a[x]": 0.9}, 4, True),
+        ({"a[x]": 5}, 60, False),
+        ({"a[y]": 5}, 60, False),
+    ],
+)
+def test_a_cost_is_reported_if_it_clearly_takes_a_test_out_of_a_run(known, seconds, is_reported):
+    assert bool(underestimated_tests(known, {"a[x]": seconds})) == is_reported
+
+
+def test_the_reminder_names_the_test_without_failing_or_changing_the_table(tmp_path):
+    row = {"test": "a.py::test_b", "passed": True, "seconds": 9, "fixtures": {}, "teardowns": {}}
+    (tmp_path / "costs.jsonl").write_text(json.dumps(row))
+    before = read_costs()
+    command = [sys.executable, "-m", "tests.selection.costs", "--remind", tmp_path / "costs.jsonl"]
+    output = subprocess.check_output(command, cwd=ROOT, text=True)
+    assert "9.0 s a.py::test_b" in output
+    assert "make costs" in output
+    assert read_costs() == before
