@@ -32,7 +32,6 @@ from comity._api.client.errors import (
 from comity._api.client.exchange import Retry
 from comity._api.client.http import Client
 from comity._api.client.onboard import OnboardDevice
-from comity._api.client.outbox import OutboxDamaged, OutboxLocked
 from comity._api.client.request_driver import TokenSigner
 from comity._api.client.responses import Event, Receipt, StatementRecord
 from comity._api.client.sdk import payloads, records
@@ -43,6 +42,7 @@ from comity._api.client.sdk.fields import UnsealedWarning
 from comity._api.client.sdk.handles import AsyncMovementHandle
 from comity._api.client.sdk.results import Certificate, Result
 from comity._api.client.sdk.signing import broken, intact
+from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
 from comity._api.client.sender.queue import Refusal
 from comity._api.documents.attachments.documents import Document, open_document, seal_document
 from comity._api.documents.attachments.sealing import proven_envelope_keys

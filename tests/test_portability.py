@@ -56,7 +56,7 @@ def test_a_device_keeps_its_outbox_across_restarts_and_locks_it(tmp_path):
     program = """
 import time
 from pathlib import Path
-from comity._api.client.outbox import OutboxLocked
+from comity._api.client.sender.database import OutboxLocked
 from comity.client import OnboardDevice, private_key
 def device():
     return OnboardDevice("kz/truck/t-001", private_key("truck.key"), Path("outbox"), clock_s=time.time)

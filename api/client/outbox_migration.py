@@ -13,7 +13,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from comity._api.client.errors import ProblemError, error_of
-from comity._api.client.outbox import LENGTH_BYTES, Outbox, OutboxDamaged, OutboxLocked
+from comity._api.client.old_outbox import LENGTH_BYTES, Outbox, OutboxDamaged, OutboxLocked
 from comity._api.client.sender.database import LOCK_WAIT_S
 from comity._api.client.sender.files import File
 from comity._api.client.sender.queue import NO_STATEMENT, SUFFIX, Queue, path_of

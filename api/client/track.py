@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from comity._api.client.outbox import OutboxLocked
+from comity._api.client.sender.database import OutboxLocked
 from comity._api.client.sender.files import with_files
 from comity._api.client.sender.queue import POSITION, Queue, path_of
 from comity._contracts.escort.base.fields import MAX_BATCH_FIXES

@@ -109,7 +109,7 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "MalformedStatement": "_api.client.exchange:MalformedStatement",
         "Misuse": "_ledger.errors:Misuse",
         "NotAuthenticated": "_api.client.exchange:NotAuthenticated",
-        "Outbox": "_api.client.outbox:Outbox",
+        "Outbox": "_api.client.old_outbox:Outbox",
         "Overloaded": "_api.client.exchange:Overloaded",
         "Policy": "_ledger.tlog.policy:Policy",
         "Unreachable": "_api.client.exchange:Unreachable",

@@ -59,6 +59,7 @@ MODULES: Final[dict[str, str]] = {
     "api.certificates.drawn": "_api.documents.certificates.graphics",
     "api.certificates.lettering": "_api.documents.certificates.typography",
     "api.certificates.words": "_api.documents.certificates.translations",
+    "api.client.outbox": "_api.client.old_outbox",
     "api.client.answers": "_api.client.responses",
     "api.client.driving": "_api.client.request_driver",
     "api.client.mirroring": "_api.client.attachment_mirror",
@@ -598,7 +599,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "NOBODY_THERE": "ROUND_ENDING_ERRORS",
         "Sent": "SendResult",
     },
-    "_api.client.outbox": {
+    "_api.client.old_outbox": {
         "OutboxTaken": "OutboxLocked",
         "signed_in": "read_signed_statements",
     },

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from comity._api.client.outbox import read_signed_statements
+from comity._api.client.old_outbox import read_signed_statements
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import Statement
 from comity._nodes.demo.authoring.scenario import Position

@@ -32,11 +32,10 @@ from comity._api.client.errors import (
 )
 from comity._api.client.exchange import Retry
 from comity._api.client.httpx_transport import REQUEST_TIMEOUT_S
-from comity._api.client.outbox import OutboxLocked
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sdk.results import add_advice, after_recording
 from comity._api.client.sdk.signing import Identity
-from comity._api.client.sender.database import LOCK_WAIT_S, waiting_at_most
+from comity._api.client.sender.database import LOCK_WAIT_S, OutboxLocked, waiting_at_most
 from comity._api.client.sender.dispatcher import Dispatcher, log
 from comity._api.client.sender.files import key_of
 from comity._api.client.sender.gateways import Gateways

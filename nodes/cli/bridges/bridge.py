@@ -354,7 +354,7 @@ def reserve_low_descriptors() -> Iterator[None]:
 @contextmanager
 def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
     from comity._api.client.onboard import OnboardDevice
-    from comity._api.client.outbox import OutboxDamaged, OutboxLocked
+    from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
     from comity._nodes.cli.bridges.check import load_bridge_key
     from comity._nodes.cli.offline import read_policy
 

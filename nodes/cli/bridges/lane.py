@@ -88,7 +88,7 @@ class _DryRunBarrier:
 async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, *, dry_run: bool) -> None:
     """Run a lane until the event `told` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
     from comity._api.client.onboard import OnboardDevice
-    from comity._api.client.outbox import OutboxDamaged, OutboxLocked
+    from comity._api.client.sender.database import OutboxDamaged, OutboxLocked
 
     if dry_run:
         with TemporaryDirectory() as folder:

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.client import outbox as module
-from comity._api.client.outbox import Outbox, OutboxDamaged, OutboxLocked
+from comity._api.client import old_outbox as module
+from comity._api.client.old_outbox import Outbox, OutboxDamaged, OutboxLocked
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, sign_statement

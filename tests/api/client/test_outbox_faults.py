@@ -14,7 +14,7 @@ from unittest import mock
 import pytest
 
 from comity._api.client.errors import error_of
-from comity._api.client.outbox import Outbox
+from comity._api.client.old_outbox import Outbox
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender.files import files_of, with_files
 from comity._api.client.sender.queue import Queue, State

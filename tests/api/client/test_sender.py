@@ -19,7 +19,7 @@ import pytest
 
 from comity._api.client.errors import error_of
 from comity._api.client.exchange import EventParser, Reply, problem_of
-from comity._api.client.outbox import Outbox
+from comity._api.client.old_outbox import Outbox
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender import queue as queue_module
 from comity._api.client.sender.commands import send_in_order

@@ -1,4 +1,7 @@
-"""The outbox format of releases up to 0.5.0. Comity only reads it, to migrate it (`api.client.outbox_migration`).
+"""The outbox format of releases up to 0.5.0. The present outbox is `api.client.sender.queue`.
+
+Comity opens this format only to migrate it (`api.client.outbox_migration`). `Outbox` can still write it, because those
+releases offered the class to other programs, as `comity.api.client.outbox.Outbox`.
 
 There are two append-only files: `<name>.signed` contains the statements, each with a four-byte length prefix, and
 `<name>.final` the ids of those that need no more sending. On opening, a tail that a power cut left partial or zeroed is
