@@ -24,7 +24,10 @@ from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import Script, write_script
 from comity._nodes.demo.authoring.story import ACCEPTED
 from comity._nodes.demo.authoring.toml_reader import ScenarioError
+from comity._nodes.demo.authority_outage import RECOVERY_TIMEOUT_S, SETTLES_WITHIN_S
+from comity._nodes.demo.network import READY_TIMEOUT_S
 from comity._nodes.demo.processes import comity_command
+from comity._nodes.demo.script_player import STATE_TIMEOUT_S
 from comity._nodes.demo.transition_coverage import COUNTED, TransitionCoverage, reachable_transitions
 from tests.nodes.everything_support import STEP_MS, Playing
 from tests.waiting import scaled
@@ -77,6 +80,25 @@ def test_replaying_the_log_reports_the_same_rows(played: tuple[Scenario, Script,
     again.follow(playing.log)
     assert again.taken == playing.rows.taken
     assert again.state == playing.rows.state
+
+
+def test_an_open_offer_outlasts_the_slowest_restart_that_the_demo_allows() -> None:
+    scenario = load_scenario(shipped_scenario("everything"))
+    script = write_script(scenario)
+    playing = Playing(scenario)
+    for story in script.declarations:
+        playing.play(story)
+    crossing = next(each for each in script.crossings if each.subject == "26CNEVR000000019J7")
+    after_offer = [step.kind for step in crossing.steps].index("escort.offer") + 1
+    playing.play(replace(crossing, steps=crossing.steps[:after_offer]))
+    outage_s = max(scenario.outage.seconds, SETTLES_WITHIN_S) + READY_TIMEOUT_S + RECOVERY_TIMEOUT_S
+    playing.now_ms += int(outage_s * 1000)
+    playing.play(replace(crossing, steps=crossing.steps[after_offer:]))
+    assert playing.state(crossing.subject) == "discharged"
+
+
+def test_a_story_can_wait_until_an_offer_lapses(played: tuple[Scenario, Script, Playing]) -> None:
+    assert played[0].parameters["offer_lapse_s"] < STATE_TIMEOUT_S
 
 
 def test_custom_stories_are_not_copied() -> None:
