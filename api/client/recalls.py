@@ -14,7 +14,7 @@ from comity._api.client.errors import ProblemError
 from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
 from comity._contracts.kernel.recall_notes import RECALL, citing_note, opening_note
-from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, merge_crossings
+from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, merge_crossings
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement
 
@@ -76,7 +76,9 @@ class RecallProcedure:
         if reviewed is None:
             return status | {"list": None, "unsigned": None}
         signed = {row["mrn"] for row in status["crossings"]}
-        return status | {"list": reviewed._asdict(), "unsigned": [mrn for mrn in reviewed.chosen if mrn not in signed]}
+        unsigned = [mrn for mrn in reviewed.chosen if mrn not in signed]
+        unsigned += [row["mrn"] for row in status["crossings"] if row["state"] == VOID]
+        return status | {"list": reviewed._asdict(), "unsigned": unsigned}
 
     def start(self, reliance: Mapping[str, Any], reason: str, mrns: Collection[str] | None, hold: bool) -> Document:
         """Recall crossings. This side's open recall of the same signer, key, period and reason is continued."""
@@ -134,6 +136,8 @@ class RecallProcedure:
             raise Misuse("an adverse result needs exactly one crossing, and what was found")
         wanted = "cleared" if findings is None else "adverse"
         for row in rows:
+            if row["state"] == VOID:
+                raise Misuse(f"{row['mrn']} was settled by the suspect: resume the recall first")
             if row["state"] not in ("open", wanted):
                 raise Misuse(f"{row['mrn']} is {row['state']} already: add or retract a note on that movement instead")
         result = {"result": "satisfactory"} if findings is None else {"result": "findings", "note": findings}
@@ -144,12 +148,15 @@ class RecallProcedure:
         status = self._finish(recall, errors)
         is_settled = status["unsigned"] == [] and not any(row["pending"] for row in status["crossings"])
         if status["open"] and is_settled and not status["incomplete"]:
-            self._note_on_signer(status, settles=bytes.fromhex(recall))
-            status["open"] = False
+            closing = {"settles": bytes.fromhex(recall)} if status["note_pending"] else {}
+            self._note_on_signer(status, **closing)
+            status |= {"open": False, "note_pending": False}
         return status
 
     def acknowledge(self, recall: str) -> Document:
         status = self.status(recall)
+        if status["signer"] == self._officer:
+            raise Misuse("this recall is about your own statements: a colleague must acknowledge it")
         if (authority := self._authority()) not in status["informed"]:
             self._note_on_signer(status)
             status["informed"] = sorted([*status["informed"], authority])
@@ -191,7 +198,7 @@ class RecallProcedure:
     def _recall_crossings(self, recall: str, mrns: Sequence[str]) -> Document:
         errors = []
         for batch, current in self._batches(recall, mrns):
-            signed = {row["mrn"] for row in current}
+            signed = {row["mrn"] for row in current if row["state"] != VOID}
             errors += self._send([(mrn, citing_note(recall, pending=True)) for mrn in batch if mrn not in signed])
         return self._finish(recall, errors)
 

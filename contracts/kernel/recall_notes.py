@@ -15,6 +15,20 @@ recall's id is the hash of the first statement below.
 
 Only a note of the same side that names a crossing's note in `settles` ends it. Another result, another recall and a
 ruling do not. If two officers retract an adverse result, that crossing is open again, and has a task of its own.
+So has an ended trip whose note cites no open recall of its side, as when somebody has closed the recall by hand. A
+side's queue shows up to 100 of those at a time.
+
+The contracts accept a suspect officer's notes until its key is suspended, so suspend it first. Certificates and the
+audit show such notes as signed, but the recall does not count them:
+
+- A crossing that the suspect has settled is `void`. Resuming the recall gives it a new pending note.
+- If the suspect closes the recall, it stays open until a colleague signs the closing note, without `settles`.
+- The suspect cannot acknowledge it for its side.
+
+A recall is no secret from its suspect, so keep an investigation's details out of the reason. The console shows a
+participant's notes only to customs and auditors, but a proof has the whole record. Through the API, a participant with
+a valid key can read its own, and a terminal can read those of the other side's terminals. The reviewed list is for
+customs and auditors only.
 """
 
 from __future__ import annotations
@@ -69,15 +83,31 @@ def recalls_in(notes: Sequence[Note]) -> list[Note]:
     return [note for note in notes if is_recalling(note) and note.kind == "legal"]
 
 
-def informed_sides(notes: Sequence[Note], recall: bytes) -> set[str]:
-    return {note.authority for note in notes if recall in (note.statement, note.sha256)}
+def open_recalls(notes: Sequence[Note], suspect: str) -> list[Note]:
+    return [recall for recall in recalls_in(notes) if _is_open(recall, notes, suspect)]
 
 
-def recall_tasks(notes: Sequence[Note], authorities: Sequence[str]) -> Iterator[Task]:
+def _is_open(recall: Note, notes: Sequence[Note], suspect: str) -> bool:
+    """The contract lets a suspect officer settle the note. The recall then stays open until a colleague cites it."""
+    awaits_colleague = False
+    for note in notes:
+        if note.by == suspect:
+            awaits_colleague |= note.settles == recall.statement
+        elif note.authority == recall.authority and note.sha256 == recall.statement:
+            awaits_colleague = False
+    return recall.status == "pending" or awaits_colleague
+
+
+def informed_sides(notes: Sequence[Note], recall: bytes, suspect: str) -> set[str]:
+    opening = {note.authority for note in notes if note.statement == recall}
+    return opening | {note.authority for note in notes if note.sha256 == recall and note.by != suspect}
+
+
+def recall_tasks(notes: Sequence[Note], suspect: str, authorities: Sequence[str]) -> Iterator[Task]:
     """A side has a task until it closes its recall, and the other side until it acknowledges it."""
     for recall in recalls_in(notes):
         name = f"{RECALL} {recall.statement.hex()}"
-        if recall.status == "pending":
+        if _is_open(recall, notes, suspect):
             yield Task("note", recall.authority, (OFFICER,), f"{name}: settle its crossings")
-        for authority in sorted(set(authorities) - informed_sides(notes, recall.statement)):
+        for authority in sorted(set(authorities) - informed_sides(notes, recall.statement, suspect)):
             yield Task("note", authority, (OFFICER,), f"{name}: acknowledge it")

@@ -28,6 +28,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, fields
 from functools import cache
+from hashlib import sha256
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -39,12 +40,13 @@ from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, active_terminal_authorities, movement_parties
 from comity._contracts.kernel.machine import Contract
-from comity._contracts.kernel.recall_notes import is_recalled
+from comity._contracts.kernel.recall_notes import RECALL, is_recalled, is_recalling
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.endings import has_ended
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, trade_lines
 from comity._contracts.queries.figures.trade import HEADING_DIGITS as HEADING_DIGITS
 from comity._contracts.queries.figures.trade import SEVERAL as SEVERAL
+from comity._contracts.queries.reliance import is_under_way
 from comity._contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity._contracts.registry.record import Participant
 
@@ -213,7 +215,22 @@ def _work_at_post(contract: str, post: str) -> tuple[str, ...]:
     return (f"{contract}@{post}", f"{contract}@") if post and contract == "declaration" else (contract,)
 
 
+def recall_order(recall: bytes) -> bytes:
+    """It is hashed, so that a note cannot join a recall's rows by citing only the beginning of its id."""
+    # A list is read only up to the first byte 0xff.
+    return _number(int.from_bytes(sha256(recall).digest()[:NUMBER_BYTES], "big") >> 1)
+
+
+def _rows_left_to_recalls(record: Movement) -> Iterator[Row]:
+    """These rows are in no role's queue. From them, a gateway finds the crossings whose recall is not open."""
+    for note in timeline_of(record).notes:
+        if note.sha256 and note.status == "pending" and is_recalling(note) and not is_under_way(record):
+            yield Row(WORK, (note.authority, RECALL, "escort"), recall_order(note.sha256))
+
+
 def _work_rows(contract: str, record: Any, working: WorkingSet, posts: Sequence[str]) -> Iterator[Row]:
+    if isinstance(record, Movement):
+        yield from _rows_left_to_recalls(record)
     work = work_of(contract, record, working)
     if not work.tasks:
         return

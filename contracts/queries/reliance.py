@@ -17,7 +17,8 @@ containers and seals that it read, and nobody found a difference. A weighing wit
 an intact seal stands for its container.
 
 It is `differs` after a finding, unless that was a misread number. Otherwise it is `not_seen`: no reading confirms a
-decision, a document or an attested tare, and a loaded truck's mass does not confirm its weigh-in.
+decision, a document or an attested tare, and a loaded truck's mass does not confirm its weigh-in. Nor is a
+signer confirmed that read nothing itself.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ END_OF_TIME_MS = 2**53
 SAME = "same"
 NOT_SEEN = "not_seen"
 DIFFERS = "differs"
+VOID = "void"
 _BEST_FIRST = (SAME, NOT_SEEN, DIFFERS)
 _LANE_EVENTS = ("load", "seal", "reach_border", "offer", "accept", "arrive", "read", "seen")
 
@@ -80,7 +82,7 @@ def other_side_view(movement: Movement, signer: str, authority: str, grounds: It
     claimed |= {("seal", f"{seal.id} intact") for seal in movement.seals if seal.by == signer}
     intact = [seal for seal in movement.seals if ("seal", f"{seal.id} intact") in confirmed]
     confirmed |= {("container", seal.container) for seal in intact if seal.container}
-    return SAME if confirmed and claimed <= confirmed else NOT_SEEN
+    return SAME if claimed and claimed <= confirmed else NOT_SEEN
 
 
 def merge_crossings(rows: Iterable[Mapping[str, Any]]) -> list[dict[str, Any]]:
@@ -131,7 +133,7 @@ def crossing_row(movement: Movement) -> dict[str, Any]:
     }
 
 
-def recalled_row(movement: Movement, recall: bytes, authority: str) -> dict[str, Any] | None:
+def recalled_row(movement: Movement, recall: bytes, authority: str, suspect: str) -> dict[str, Any] | None:
     """Return how a crossing stands in one side's recall, or None if its record has no such note."""
     notes = [note for note in timeline_of(movement).notes if note.authority == authority]
     recalling = {note.statement: note for note in notes if is_recalling(note) and note.sha256 == recall}
@@ -142,8 +144,10 @@ def recalled_row(movement: Movement, recall: bytes, authority: str) -> dict[str,
     if pending:
         return row
     results = [note for note in notes if note.settles in recalling and note.status != RETRACTED]
-    result = max(results, key=lambda note: note.result == "findings", default=None)
+    result = max(results, key=lambda note: (note.by != suspect, note.result == "findings"), default=None)
     if result is None:
         return row | {"state": "settled"}
     state = {"satisfactory": "cleared", "findings": "adverse"}.get(result.result, "settled")
+    if result.by == suspect:
+        state = VOID
     return row | {"state": state, "settled_by": result.by, "settled_ms": result.recorded_ms}

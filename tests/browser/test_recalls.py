@@ -2,8 +2,9 @@
 
 from playwright.sync_api import expect
 
+from comity._contracts.kernel.recall_notes import citing_note
 from tests.browser.console_support import accessibility_faults, go
-from tests.browser.corridor import CN
+from tests.browser.corridor import CN, KZ
 
 
 def press(page, *labels):
@@ -30,6 +31,12 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     press(page, "Choose all", "Recall the crossings")
     expect(page.locator(".review")).to_contain_text("closes no barrier")
     page.check("[name=hold]")
+    page.route("**/v1/recalls/*among=*", lambda route: route.abort())
+    with page.expect_event("requestfailed", lambda request: "among=" in request.url):
+        page.click("[data-sign]")
+    go(page, "#/decide")
+    page.unroute("**/v1/recalls/*among=*")
+    press(page, "Show the recall", "Resume the recall")
     page.click("[data-sign]")
     expect(page.locator("#recalled")).to_contain_text("Still open: 3 of 3")
     press(page, "Add crossings")
@@ -60,3 +67,13 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     page.click("[data-sign]")
     expect(page.locator("h1")).to_have_text("Closed recall")
     expect(page.locator("#recalled")).to_contain_text("Adverse result")
+
+
+def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corridor, computers):
+    trip = corridor.trip()
+    corridor.crossed(trip)
+    note = citing_note("00" * 32, pending=True, note="Marked by hand")
+    corridor.do(corridor.running.traffic.say(f"{KZ}/officer", KZ, "escort.note", trip.mrn, note))
+    page = computers.enter(corridor)
+    go(page, f"#/sign/escort.note/{trip.mrn}")
+    expect(page.locator("[name=settles]")).to_contain_text("Marked by hand")

@@ -34,7 +34,9 @@ class ReliancePage(Model):
 
 
 class RecalledCrossing(AffectedTrip):
-    state: Literal["open", "cleared", "adverse", "settled"] = Field(description="`settled` is without a result.")
+    state: Literal["open", "cleared", "adverse", "settled", "void"] = Field(
+        description="`settled` is without a result. `void` was settled by the suspect, and must be recalled again."
+    )
     pending: list[str] = Field(description="The statements that a result must settle.")
     settled_by: str | None
     settled_ms: int | None
@@ -48,6 +50,7 @@ class RecallPage(Model):
     reason: str
     list_sha256: str = Field(description="The attachment that has the period and the reviewed list.")
     open: bool
+    note_pending: bool = Field(description="Its own note is pending, so the closing note names it in `settles`.")
     informed: list[str] = Field(description="The authorities that have made or acknowledged it.")
     crossings: list[RecalledCrossing]
     incomplete: bool = Field(description="A record is set aside, so a crossing may be missing.")

@@ -61,7 +61,8 @@ function noteTitle(note) {
 
 /** A participant's notes, without those that only close or acknowledge a recall. */
 export function ParticipantNotes({ notes = [] }) {
-  const rows = notes.filter((note) => isRecall(note) || note.ledger !== "recall").toReversed();
+  const saysMore = (note) => note.pending || note.result || note.note;
+  const rows = notes.filter((note) => isRecall(note) || note.ledger !== "recall" || saysMore(note)).toReversed();
   const columns = [
     { title: t("entry.time"), type: "time", value: (note) => note.recorded_ms },
     { title: t("field.kind"), cell: noteTitle },

@@ -14,6 +14,7 @@ const BEST_FIRST = ["same", "not_seen", "differs"];
 const FILE_IS_ABSENT = ["not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept"];
 
 export const isRecall = ({ ledger, kind }) => ledger === RECALL && kind === "legal";
+const isVoid = ({ state }) => state === "void";
 const citing = (id, fields) => ({ kind: "reference", ledger: RECALL, sha256: fromHex(id), ...fields });
 const onMovement = (mrn, payload) => ({ kind: "escort.note", subject: mrn, payload });
 const onSigner = (signer, payload) => ({ kind: "registry.note", subject: signer, payload });
@@ -47,7 +48,8 @@ export async function loadRecall(id) {
     if (!FILE_IS_ABSENT.includes(error.code)) throw error;
   });
   const signed = new Set(recall.crossings.map(({ mrn }) => mrn));
-  return { ...recall, list, unsigned: list?.chosen.filter((mrn) => !signed.has(mrn)) };
+  const voided = recall.crossings.filter(isVoid).map(({ mrn }) => mrn);
+  return { ...recall, list, unsigned: list?.chosen.filter((mrn) => !signed.has(mrn)).concat(voided) };
 }
 
 /** Send signed statements, and return the reason for each that is not final. */
@@ -67,7 +69,7 @@ async function signMissing(id, mrns, statementsOf, onProgress) {
   for (let first = 0; first < mrns.length; first += BATCH_NOTES) {
     const batch = mrns.slice(first, first + BATCH_NOTES);
     const { crossings } = await get(query(`v1/recalls/${id}`, { among: batch.join(",") }));
-    const rows = new Map(crossings.map((row) => [row.mrn, row]));
+    const rows = new Map(crossings.filter((row) => !isVoid(row)).map((row) => [row.mrn, row]));
     const statements = batch.flatMap((mrn) => statementsOf(mrn, rows.get(mrn)));
     failures.push(...(await send(await Promise.all(statements.map(sign)))));
     onProgress(first + batch.length);
@@ -105,7 +107,8 @@ export async function settle(id, mrns, result, onProgress) {
   };
   await signMissing(id, mrns, answers, onProgress);
   const recall = await loadRecall(id);
-  if (mayClose(recall)) await sendNote(await sign(onSigner(recall.signer, citing(id, { settles: fromHex(id) }))));
+  const closing = citing(id, recall.note_pending ? { settles: fromHex(id) } : {});
+  if (mayClose(recall)) await sendNote(await sign(onSigner(recall.signer, closing)));
 }
 
 export const acknowledge = async ({ id, signer }) => sendNote(await sign(onSigner(signer, citing(id, {}))));

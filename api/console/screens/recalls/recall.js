@@ -27,7 +27,7 @@ import { BatchReview, crossingColumns, Incomplete, periodText, useChoice } from 
 import { acknowledge, loadRecall, mayClose, recallCrossings, settle } from "./procedure.js";
 
 const REFRESH_MS = 60_000;
-const TONES = { open: "warning", cleared: "success", adverse: "danger", settled: "neutral" };
+const TONES = { open: "warning", cleared: "success", adverse: "danger", settled: "neutral", void: "danger" };
 // By step: its name, what it does, and the function that signs it.
 const STEPS = {
   clear: [
@@ -109,7 +109,8 @@ function Crossings({ recall, caller, reload }) {
     ${maySettle && html`${buttons}${button("clear", chosen, { variant: "primary", disabled: !chosen.length })}`}
     ${isOwn && mayClose(recall) && button("close", [])}
   `;
-  const mustAcknowledge = caller.isOfficer && !recall.informed.includes(caller.authority);
+  const mustAcknowledge =
+    caller.isOfficer && caller.id !== recall.signer && !recall.informed.includes(caller.authority);
   const rows = [...open, ...recall.crossings.filter(({ state }) => state !== "open")];
   return html`
     ${mustAcknowledge && html`<${Notice} action=${button("acknowledge", [])}>${t("recall.acknowledge.about")}<//>`}

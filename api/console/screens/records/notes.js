@@ -1,6 +1,8 @@
 // The forms that add a note to a movement or a declaration, and that retract one. Nobody has to type a note's hash.
 
+import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
+import { get, query } from "../../core/gateway.js";
 import { pair, t, word } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
@@ -36,10 +38,28 @@ function MistakenNote(context) {
   return html`<${RadioField} form=${context.form} name="retracts" label=${t("field.retracts")} options=${options} />`;
 }
 
+/** The caller's pending notes that a recall lists. Any other note may bear the mark too, so the gateway is asked. */
+function useRecallNotes(context) {
+  const { mrn } = context.record;
+  const marked = ownNotes(context).filter(
+    ({ pending, ledger, sha256 }) => mrn && pending && ledger === "recall" && sha256,
+  );
+  const pendingIn = async ({ sha256 }) => {
+    const recall = await get(query(`v1/recalls/${sha256}`, { among: mrn })).catch((error) => {
+      if (error.code !== "not_found") throw error;
+    });
+    return recall?.crossings[0]?.pending ?? [];
+  };
+  const key = marked.length ? `recall-notes/${marked.map(({ statement }) => statement)}` : null;
+  const { data } = useData(key, { load: () => Promise.all(marked.map(pendingIn)) });
+  return data ? marked.filter(({ statement }) => data.flat().includes(statement)) : marked;
+}
+
 /** A recall's note is settled on the recall's page, so that no other result is taken for its answer. */
 function SettledNote(context) {
+  const recalling = useRecallNotes(context);
   const options = ownNotes(context)
-    .filter(({ pending, ledger }) => pending && ledger !== "recall")
+    .filter((note) => note.pending && !recalling.includes(note))
     .map((note) => ({ value: note.statement, label: noteText(note) }));
   return (
     options.length > 0 &&
@@ -49,15 +69,15 @@ function SettledNote(context) {
 
 function OpenRecalls(context) {
   const link = ({ sha256 }) => html`<${Button} small href=${href("recall", sha256)}>${t("help.open")}<//>`;
-  return ownNotes(context)
-    .filter(({ pending, ledger }) => pending && ledger === "recall")
-    .map((note) => html`<${Notice} action=${link(note)}>${t("recall.settled_elsewhere")}<//>`);
+  return useRecallNotes(context).map(
+    (note) => html`<${Notice} action=${link(note)}>${t("recall.settled_elsewhere")}<//>`,
+  );
 }
 
 /** @type {Record<string, import("./profiles.js").FormDesign>} */
 export const NOTE_FORMS = {
   note: {
-    intro: OpenRecalls,
+    intro: (context) => html`<${OpenRecalls} ...${context} />`,
     fields: { kind: {}, result: {}, pending: {}, settles: SettledNote, sha256: {}, note: {} },
     review: (_, context) => spelled("settles", context),
   },

@@ -16,6 +16,7 @@ from comity._api.gateway.counts import COUNT_LIMIT
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import RecordPage, RecordView, StateCounts, WorkCounts
 from comity._api.gateway.records.lists import BATCH_MAX_RECORDS, listed_records, viewers_of
+from comity._api.gateway.records.orphaned_crossings import orphaned_crossings
 from comity._api.gateway.records.scales import scales_behind_stop
 from comity._api.gateway.records.summaries import Found, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post
@@ -163,6 +164,7 @@ async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
         for name in LISTINGS
     )
     counts = dict(zip(LISTINGS, await asyncio.gather(*queries), strict=True))
+    counts["escort"] += len(await orphaned_crossings(gateway, caller, post))
     counts["registry"] += len(await scales_to_check(gateway, caller))
     return json_response({"work": counts, "counted_to": COUNT_LIMIT}, 200, NO_STORE)
 

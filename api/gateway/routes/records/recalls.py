@@ -28,7 +28,7 @@ from comity._api.gateway.upstream.set_aside import may_lack_records
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.kernel.notes import notes_of
-from comity._contracts.kernel.recall_notes import RECALL, informed_sides, opens_recall
+from comity._contracts.kernel.recall_notes import RECALL, informed_sides, open_recalls, opens_recall
 from comity._contracts.queries.lists import RECALLED
 from comity._contracts.queries.reliance import crossing_row, recalled_row
 from comity._contracts.registry.record import decode_participant, participant_key
@@ -50,6 +50,7 @@ _RECALL = {
     "reason": "It read 2 % low",
     "list_sha256": EXAMPLE_ID,
     "open": True,
+    "note_pending": True,
     "informed": ["kz-kgd"],
 }
 
@@ -103,8 +104,9 @@ async def _describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
         "authority": decode_participant(stored[participant_key(statement.iss)]).authority,
         "reason": payload.get("note", ""),
         "list_sha256": payload["sha256"].hex(),
-        "open": any(note.statement == recall and note.status == "pending" for note in notes),
-        "informed": sorted(informed_sides(notes, recall)),
+        "open": any(note.statement == recall for note in open_recalls(notes, statement.sub)),
+        "note_pending": any(note.statement == recall and note.status == "pending" for note in notes),
+        "informed": sorted(informed_sides(notes, recall, statement.sub)),
     }
 
 
@@ -142,7 +144,7 @@ async def get_recall(
         following = reply.found[-1].position if reply.more else None
     stored = await gateway.pool.records(keys) if keys else {}
     rows = gateway.unreadable.map(
-        stored, lambda raw: recalled_row(decode_movement(raw), recall, described["authority"])
+        stored, lambda raw: recalled_row(decode_movement(raw), recall, described["authority"], described["signer"])
     )
     page = _page(gateway, [row for row in rows.values() if row], following, filters)
     return json_response(described | page, 200, NO_STORE)

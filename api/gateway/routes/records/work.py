@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 from functools import partial
 from typing import Annotated, Any, Literal
 
@@ -27,6 +28,7 @@ from comity._api.gateway.models.records import (
     WorkPage,
 )
 from comity._api.gateway.records.lists import ListedRecords, listed_records, viewers_of
+from comity._api.gateway.records.orphaned_crossings import orphan_task, orphaned_crossings
 from comity._api.gateway.records.summaries import Found, bare_row, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.totals import onward_loads_of
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
@@ -285,11 +287,18 @@ async def get_work(
         listed_records(gateway, WORK, facets, after, limit, partial(concerns_post, post=post)),
         _AllowedActions.of(gateway, caller),
     )
+    orphans: list[Found] = []
+    if page.next is None and contract in (None, "", "escort"):
+        orphans = await orphaned_crossings(gateway, caller, post)
+        page = _continued(page, orphans, after, limit)
     if page.next is None and contract in (None, "", "registry"):
-        page = await _with_scales(gateway, caller, page, after, limit)
+        page = _continued(page, await scales_to_check(gateway, caller), after, limit)
     found = await visible_to(gateway, caller, page.found)
     work = await _queue_rows(gateway, caller, actions, found, page.dependencies)
+    orphaned = found_by_key(orphans)
     for item in work:
+        if item["key"] in orphaned:
+            item["tasks"].append({**asdict(orphan_task(caller.authority)), "mine": True})
         if OFFICER in caller.roles and item["key"] in page.set_aside:
             item["set_aside_in"] = [*page.set_aside[item["key"]], *item.get("set_aside_in", ())]
     if needs_me:
@@ -329,14 +338,12 @@ async def _queue_rows(
     return [described.get(each[0]) or bare_row(each) for each in found]
 
 
-async def _with_scales(
-    gateway: Gateway, caller: Principal, page: ListedRecords, after: str, limit: int
-) -> ListedRecords:
-    """Continue the last page of the work list with the scales to check."""
-    scales = [found for found in await scales_to_check(gateway, caller) if _AFTER_WORK_LIST + found[0] >= after]
+def _continued(page: ListedRecords, further: Sequence[Found], after: str, limit: int) -> ListedRecords:
+    """Continue the last page of the work list with records that it lacks. They must come in the order of their keys."""
+    rest = [found for found in further if _AFTER_WORK_LIST + found[0] >= after]
     room = limit - len(page.found)
-    following = _AFTER_WORK_LIST + scales[room][0] if len(scales) > room else None
-    return ListedRecords([*page.found, *scales[:room]], following, page.dependencies, page.set_aside)
+    following = _AFTER_WORK_LIST + rest[room][0] if len(rest) > room else None
+    return ListedRecords([*page.found, *rest[:room]], following, page.dependencies, page.set_aside)
 
 
 def _work_facets(caller: Principal, contract: str | None, post: str) -> tuple[tuple[str, ...], ...]:

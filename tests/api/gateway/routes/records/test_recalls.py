@@ -9,7 +9,9 @@ from comity._api.client import recalls
 from comity._api.client.recalls import RecallProcedure, fetch_reliance
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
 from comity._api.gateway.records import reliance
-from comity._contracts.queries.reliance import END_OF_TIME_MS, RegisterEvent, tare_periods
+from comity._contracts.escort.record import decode_movement, movement_key
+from comity._contracts.kernel.recall_notes import citing_note
+from comity._contracts.queries.reliance import END_OF_TIME_MS, Ground, RegisterEvent, other_side_view, tare_periods
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import parse_statement, sign_statement
 from comity._nodes.cli.subjects import mrn_of
@@ -205,6 +207,81 @@ def test_a_retracted_result_gives_the_crossing_a_task_after_its_recall_has_close
         desk.border.do("retract_note", officer, mrn, {"retracts": adverse, "reason": "wrong truck"})
     assert desk.queue() == [mrn]
     assert desk.of(COLLEAGUE).settle(recall, [mrn])["crossings"][0]["settled_by"] == COLLEAGUE
+
+
+def test_closing_a_recall_by_hand_gives_each_open_crossing_a_task(desk):
+    mrns = [desk.trip() for _ in range(3)]
+    recall = desk.recall(mrns[:2])
+    desk.recall(mrns[1:], AGRO)
+    desk.border.do("registry.note", KZ, GATE, {"kind": "remark", "settles": bytes.fromhex(recall)})
+    assert sorted(desk.queue()) == sorted([AGRO, *mrns[:2]])
+    assert desk.post.ask("counts")["work"]["escort"] == 2
+    first = desk.post.ask("work?contract=escort&needs_me=true&limit=1")
+    second = desk.post.ask(f"work?contract=escort&needs_me=true&limit=1&cursor={first['next']}")
+    assert [row["subject"] for row in first["work"] + second["work"]] == sorted(mrns[:2])
+    desk.of().settle(recall, mrns[:2])
+    assert desk.queue() == [AGRO]
+
+
+def test_a_marked_note_has_a_task_unless_its_own_side_has_that_recall_open(desk):
+    mrns = [desk.trip() for _ in range(2)]
+    recall = desk.recall(mrns[:1])
+    desk.border.do("note", KZ, mrns[1], citing_note(recall[:32] + "0" * 32, pending=True))
+    desk.border.do("note", CN, mrns[0], citing_note(recall, pending=True))
+    assert desk.queue() == [GATE, mrns[1]]
+    assert desk.queue(CN) == [GATE, mrns[0]]
+    desk.border.do("note", KZ, mrns[1], {"kind": "laboratory", "pending": True})
+    assert desk.queue().count(mrns[1]) == 1
+
+
+def test_the_mark_hides_no_statement_from_its_signers_list(desk):
+    mrn = desk.trip()
+    desk.border.do("note", KZ, mrn, {"kind": "laboratory", "pending": True})
+    answer = citing_note("00" * 32, pending=True, settles=desk.border.last_statement.id)
+    desk.border.do("note", COLLEAGUE, mrn, answer)
+    assert list(desk.relying(COLLEAGUE)) == [mrn]
+
+
+def test_a_step_without_a_reading_is_not_confirmed(desk):
+    lane = "kz/terminal/approach"
+    mrn = desk.trip()
+    movement = decode_movement(desk.border.chain.state.get(movement_key(mrn)))
+    assert other_side_view(movement, lane, "kz-kgd", [Ground("escort", mrn, "reach_border")]) == "not_seen"
+
+
+def test_a_crossing_that_the_suspect_has_cleared_must_be_recalled_again(desk):
+    mrns = [desk.trip() for _ in range(2)]
+    for mrn in mrns:
+        desk.border.do("note", COLLEAGUE, mrn, {"kind": "remark"})
+    recall = desk.recall(mrns[:1], COLLEAGUE)
+    desk.of().resume(recall, mrns[1:])
+    clearance = citing_note(recall, result="satisfactory", settles=desk.border.last_statement.id)
+    desk.border.do("note", COLLEAGUE, mrns[1], clearance)
+    status = desk.of().settle(recall, mrns[:1])
+    assert status["open"]
+    assert status["unsigned"] == mrns[1:]
+    desk.of().resume(recall)
+    assert desk.states(recall)[mrns[1]] == "open"
+    status = desk.of().settle(recall, mrns[1:])
+    assert not status["open"]
+    assert {row["settled_by"] for row in status["crossings"]} == {KZ}
+
+
+def test_the_suspect_cannot_take_its_recall_out_of_a_queue(desk):
+    mrn = desk.trip("started")
+    desk.border.do("note", COLLEAGUE, mrn, {"kind": "remark"})
+    foreign = desk.of(CN).start(fetch_reliance(desk, COLLEAGUE, "", 0, None), "a bribe", None, False)["id"]
+    desk.border.do("registry.note", COLLEAGUE, COLLEAGUE, citing_note(foreign))
+    assert COLLEAGUE in desk.queue()
+    with pytest.raises(Misuse, match="a colleague"):
+        desk.of(COLLEAGUE).acknowledge(foreign)
+    desk.of().acknowledge(foreign)
+    own = desk.recall([mrn], COLLEAGUE)
+    desk.border.do("registry.note", COLLEAGUE, COLLEAGUE, citing_note(own, settles=bytes.fromhex(own)))
+    assert COLLEAGUE in desk.queue()
+    assert desk.of().resume(own)["open"]
+    desk.of().settle(own, [mrn])
+    assert COLLEAGUE not in desk.queue()
 
 
 def test_a_wrong_request_signs_nothing(desk):
