@@ -13,7 +13,7 @@ from typing import Any
 from comity._api.client.errors import ProblemError
 from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
-from comity._contracts.kernel.recall_notes import RECALL, citing_note, opening_note
+from comity._contracts.kernel.recall_notes import RECALL, citing_note, has_opening_form, opening_note, recalling_note
 from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, merge_crossings
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement
@@ -68,7 +68,24 @@ class RecallProcedure:
         self._sign = sign
 
     def status(self, recall: str) -> Document:
-        """Return a recall. Its `list` and its `unsigned` crossings are None while the gateway lacks its file."""
+        """Return a recall. Its `list`, `unsigned` and `unreviewed` are None while the gateway lacks its file.
+
+        `unreviewed` are the unconfirmed crossings that have come to rely on the signer since the review.
+        """
+        status = self._recorded_status(recall)
+        if status["list"] is None:
+            return status | {"unreviewed": None}
+        known = {*status["unsigned"], *status["list"]["left_out"], *(row["mrn"] for row in status["crossings"])}
+        try:
+            relying = choose_crossings(self.reliance_of(status), None)
+        except ProblemError as error:
+            # A handwritten list may name no real key or period. Its recall must stay readable.
+            if error.code != "bad_request":
+                raise
+            return status | {"unreviewed": None}
+        return status | {"unreviewed": [row["mrn"] for row in relying if row["mrn"] not in known]}
+
+    def _recorded_status(self, recall: str) -> Document:
         if len(recall) != 64 or recall.strip("0123456789abcdef"):
             raise Misuse(f"recall: expected an id of 64 hexadecimal digits, got {recall!r:.80}")
         status = _all_pages(self._client, f"/v1/recalls/{recall}", {})
@@ -89,19 +106,34 @@ class RecallProcedure:
             raise Misuse("reason: expected why the crossings are recalled, got nothing")
         chosen = [row["mrn"] for row in rows]
         reviewed = RecallList(
-            **{name: reliance[name] for name in ("signer", "kid", "from_ms", "until_ms", "incomplete")},
+            **{name: reliance[name] for name in ("signer", "from_ms", "until_ms", "incomplete")},
+            kid=self._whole_kid(reliance["signer"], reliance["kid"]),
+            hold=bool(hold),
             chosen=chosen,
             left_out=sorted({row["mrn"] for row in reliance["crossings"]}.difference(chosen)),
         )
         recall = self._open_recall_like(reviewed, reason)
         if recall is None:
             file = reviewed.encode()
-            opening = self._sign("registry.note", reviewed.signer, opening_note(reason, hashlib.sha256(file).digest()))
+            note = opening_note(reviewed.signer, reason, hashlib.sha256(file).digest())
+            opening = self._sign("registry.note", reviewed.signer, note)
             self._client.put_attachment(RECALL_LIST.media_type, file)
             self._client.submit(opening.raw, wait="final")
             recall = opening.id_hex
+        return self._hold_and_recall(recall, rows if hold else (), chosen)
+
+    def _whole_kid(self, signer: str, typed: str) -> str:
+        if not typed:
+            return ""
+        keys = self._client.participant(signer)["record"]["keys"]
+        kids = {str(key["kid"]) for key in keys if key["kid"].startswith(typed.lower())}
+        if len(kids) != 1:
+            raise Misuse(f"kid: expected one of the keys of {signer}, got {typed!r:.70}")
+        return kids.pop()
+
+    def _hold_and_recall(self, recall: str, held: Sequence[Document], chosen: Sequence[str]) -> Document:
         try:
-            self.hold_trucks(recall, rows if hold else ())
+            self.hold_trucks(recall, held)
         finally:  # holds are the more urgent, but one that fails must not stop the recall
             status = self._recall_crossings(recall, chosen)
         return status
@@ -109,7 +141,7 @@ class RecallProcedure:
     def hold_trucks(self, recall: str, rows: Sequence[Document]) -> None:
         for row in rows:
             if row["under_way"]:
-                self._client._set_truck_hold(row["mrn"], held=True, reason=f"{RECALL} {recall[:8]}")
+                self._client._set_truck_hold(row["mrn"], held=True, reason=f"{RECALL} {recall}")
 
     def reliance_of(self, status: Document) -> Document:
         """Return what relies by now on the statements that a recall is about."""
@@ -122,9 +154,12 @@ class RecallProcedure:
         status = self._own_recall(recall)
         if not status["open"]:
             raise Misuse("this recall is closed: start a new one")
-        if add or status["list"] is None:
-            choose_crossings(self.reliance_of(status), add)
-        return self._recall_crossings(recall, list(dict.fromkeys([*status["unsigned"], *add])))
+        reliance = self.reliance_of(status)
+        choose_crossings(reliance, add)
+        # A truck that has its note is not held again, because an officer may have released it on purpose.
+        due = set(add).difference(row["mrn"] for row in status["crossings"]).union(status["unsigned"])
+        held = [row for row in reliance["crossings"] if row["mrn"] in due and status["list"]["hold"]]
+        return self._hold_and_recall(recall, held, list(dict.fromkeys([*status["unsigned"], *add])))
 
     def settle(self, recall: str, mrns: Collection[str], findings: str | None = None) -> Document:
         """Clear crossings, or record the `findings` of one. Close the recall if that leaves nothing open."""
@@ -166,7 +201,7 @@ class RecallProcedure:
         return str(self._client.participant(self._officer)["record"]["authority"])
 
     def _own_recall(self, recall: str) -> Document:
-        status = self.status(recall)
+        status = self._recorded_status(recall)
         if status["authority"] != self._authority():
             raise Misuse(f"only an officer of {status['authority']} can continue or settle its recall")
         return status
@@ -180,9 +215,14 @@ class RecallProcedure:
             return None
 
     def _open_recall_like(self, reviewed: RecallList, reason: str) -> str | None:
-        wanted = {"ledger": RECALL, "pending": True, "authority": self._authority(), "note": reason}
-        for note in self._client.participant(reviewed.signer)["record"].get("notes", ()):
-            if wanted.items() <= note.items() and note["sha256"]:
+        wanted = {"authority": self._authority(), "note": reason}
+        notes = self._client.participant(reviewed.signer)["record"].get("notes", ())
+        settled_by_suspect = {note["settles"] for note in notes if note["by"] == reviewed.signer}
+        for note in filter(has_opening_form, notes):
+            is_open = note["pending"]
+            if note["statement"] in settled_by_suspect:
+                is_open = self._recorded_status(note["statement"])["open"]
+            if is_open and wanted.items() <= note.items():
                 earlier = self._reviewed(note["statement"], note["sha256"])
                 scope = None if earlier is None else (earlier.kid, earlier.from_ms, earlier.until_ms)
                 if scope == (reviewed.kid, reviewed.from_ms, reviewed.until_ms):
@@ -199,7 +239,7 @@ class RecallProcedure:
         errors = []
         for batch, current in self._batches(recall, mrns):
             signed = {row["mrn"] for row in current if row["state"] != VOID}
-            errors += self._send([(mrn, citing_note(recall, pending=True)) for mrn in batch if mrn not in signed])
+            errors += self._send([(mrn, recalling_note(recall, mrn)) for mrn in batch if mrn not in signed])
         return self._finish(recall, errors)
 
     def _send(self, notes: Sequence[tuple[str, Document]]) -> list[ProblemError]:

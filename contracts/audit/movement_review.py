@@ -131,7 +131,7 @@ def _review(
             verdicts[verdict_of(summary.remarks)] += 1
             if any(remark.topic == "dismissal" for remark in summary.remarks):
                 unconfirmed.append(record.plan.mrn)
-            if is_recalled(timeline_of(record).notes):
+            if is_recalled(timeline_of(record).notes, record.plan.mrn):
                 recalled.append(record.plan.mrn)
             closing_g.update(_loaded_g(summary))
             if adverse := summary.adverse:

@@ -33,7 +33,7 @@ def recall_notices(working: WorkingSet, statement: Statement) -> Iterator[Notice
         return
     notes = timeline_of(cast(Movement, load_movement(working, statement.sub))).notes
     reopened = [note.settles for note in notes if (note.statement, note.status) == (payload.get("retracts"), RETRACTED)]
-    for note in filter(is_recalling, notes):
+    for note in (each for each in notes if is_recalling(each, statement.sub)):
         if note.statement in (statement.id, *reopened):
             yield notice("crossing_recalled", note.sha256)
         elif note.statement == payload.get("settles"):

@@ -51,7 +51,7 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
             yield task
     yield from retraction_tasks(timeline_of(record).notes, working)
     if timeline_of(record).phase in (ENDED, CLOSED):
-        yield from note_tasks(notes_with_own_task(timeline_of(record).notes))
+        yield from note_tasks(notes_with_own_task(timeline_of(record).notes, record.plan.mrn))
 
 
 def explain_withdrawal(withdrawal: Withdrawal, working: WorkingSet) -> str:

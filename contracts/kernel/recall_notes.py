@@ -2,8 +2,8 @@
 
 ### Recalls
 
-A recall is made of ordinary notes, so no contract knows of it. Each has the word `recall` in its field `ledger`. The
-recall's id is the hash of the first statement below.
+A recall is made of ordinary notes, so no contract knows of it. Its pending notes name their own subject in `record`,
+which tells them from other notes that have a file. The recall's id is the hash of the first statement below.
 
 | note | on | fields |
 | --- | --- | --- |
@@ -41,46 +41,60 @@ from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.notes import RETRACTED, Note
 
 RECALL = "recall"
+_SIGNED_AS_PENDING = ("pending", "settled")
 
 
-def opening_note(reason: str, list_sha256: bytes) -> dict[str, Any]:
-    return {"kind": "legal", "pending": True, "ledger": RECALL, "sha256": list_sha256, "note": reason}
+def opening_note(suspect: str, reason: str, list_sha256: bytes) -> dict[str, Any]:
+    return {"kind": "legal", "pending": True, "record": f"registry/{suspect}", "sha256": list_sha256, "note": reason}
 
 
 def citing_note(recall: str, **fields: object) -> dict[str, Any]:
-    return {"kind": "reference", "ledger": RECALL, "sha256": bytes.fromhex(recall), **fields}
+    return {"kind": "reference", "sha256": bytes.fromhex(recall), **fields}
+
+
+def recalling_note(recall: str, mrn: str) -> dict[str, Any]:
+    return citing_note(recall, pending=True, record=f"escort/{mrn}")
+
+
+def has_opening_form(note: Mapping[Any, Any]) -> bool:
+    """`note` is a payload or a view, on a participant."""
+    names_participant = str(note.get("record")).startswith("registry/") and not note.get("ledger")
+    return names_participant and note.get("kind") == "legal" and bool(note.get("sha256"))
+
+
+def _has_recalling_form(note: Mapping[Any, Any], mrn: str) -> bool:
+    names_itself = note.get("record") == f"escort/{mrn}" and not note.get("ledger")
+    return names_itself and note.get("kind") == "reference" and isinstance(note.get("sha256"), bytes)
 
 
 def opens_recall(kind: str, payload: Mapping[Any, Any]) -> bool:
-    is_marked = kind == "registry.note" and payload.get("ledger") == RECALL
-    return is_marked and payload.get("kind") == "legal" and bool(payload.get("pending")) and "sha256" in payload
+    return kind == "registry.note" and bool(payload.get("pending")) and has_opening_form(payload)
 
 
-def recalling_id(kind: str, payload: Mapping[Any, Any]) -> str | None:
+def recalling_id(kind: str, subject: str, payload: Mapping[Any, Any]) -> str | None:
     """Return the id of the recall under which a statement recalls its movement, if it does."""
-    is_marked = kind == "escort.note" and payload.get("ledger") == RECALL and payload.get("pending")
-    cited = payload.get("sha256") if is_marked else None
-    return cited.hex() if isinstance(cited, bytes) else None
+    recalls = kind == "escort.note" and payload.get("pending") and _has_recalling_form(payload, subject)
+    return payload["sha256"].hex() if recalls else None
 
 
-def is_recalling(note: Note) -> bool:
-    """Return whether a stored note has opened a recall, or recalled a movement. It may be settled by now."""
-    return note.ledger == RECALL and note.sha256 is not None and note.status in ("pending", "settled")
+def is_recalling(note: Note, mrn: str) -> bool:
+    """Return whether a stored note has recalled its movement. It may be settled by now."""
+    return note.status in _SIGNED_AS_PENDING and _has_recalling_form(note._asdict(), mrn)
 
 
-def is_recalled(notes: Sequence[Note]) -> bool:
-    return any(is_recalling(note) and note.status == "pending" for note in notes)
+def is_recalled(notes: Sequence[Note], mrn: str) -> bool:
+    return any(is_recalling(note, mrn) and note.status == "pending" for note in notes)
 
 
-def notes_with_own_task(notes: Sequence[Note]) -> list[Note]:
+def notes_with_own_task(notes: Sequence[Note], mrn: str) -> list[Note]:
     """Leave out the notes for which their recall has the task. One that is reopened may have outlived its recall."""
     reopened = {note.settles for note in notes if note.status == RETRACTED}
-    return [note for note in notes if not is_recalling(note) or note.statement in reopened]
+    return [note for note in notes if not is_recalling(note, mrn) or note.statement in reopened]
 
 
 def recalls_in(notes: Sequence[Note]) -> list[Note]:
     """Return those of a participant's notes that have opened a recall."""
-    return [note for note in notes if is_recalling(note) and note.kind == "legal"]
+    return [note for note in notes if note.status in _SIGNED_AS_PENDING and has_opening_form(note._asdict())]
 
 
 def open_recalls(notes: Sequence[Note], suspect: str) -> list[Note]:

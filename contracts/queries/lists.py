@@ -167,7 +167,7 @@ def _movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]
 
 def _dated_movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
     plan = record.plan
-    awaits_result = is_recalled(timeline_of(record).notes)
+    awaits_result = is_recalled(timeline_of(record).notes, record.plan.mrn)
     for viewer in filter(None, (ALL, plan.carrier, plan.receiver, *map(declarant_of, record.came_with()))):
         yield Row(TRIPS, (viewer,), _number(plan.planned_ms))
         if awaits_result:
@@ -224,7 +224,12 @@ def recall_order(recall: bytes) -> bytes:
 def _rows_left_to_recalls(record: Movement) -> Iterator[Row]:
     """These rows are in no role's queue. From them, a gateway finds the crossings whose recall is not open."""
     for note in timeline_of(record).notes:
-        if note.sha256 and note.status == "pending" and is_recalling(note) and not is_under_way(record):
+        if (
+            note.sha256
+            and note.status == "pending"
+            and is_recalling(note, record.plan.mrn)
+            and not is_under_way(record)
+        ):
             yield Row(WORK, (note.authority, RECALL, "escort"), recall_order(note.sha256))
 
 

@@ -17,8 +17,12 @@ containers and seals that it read, and nobody found a difference. A weighing wit
 an intact seal stands for its container.
 
 It is `differs` after a finding, unless that was a misread number. Otherwise it is `not_seen`: no reading confirms a
-decision, a document or an attested tare, and a loaded truck's mass does not confirm its weigh-in. Nor is a
-signer confirmed that read nothing itself.
+decision, a document or an attested tare. Nor is a signer confirmed that read nothing itself. A loaded truck's mass
+does not confirm the tare that the signer stated: the certificate must show that as attested, or the other side's
+customs must state it in a `read` or at the unloading.
+
+A reading confirms nothing if its own signer has an open recall, or one that includes this crossing. The same holds if
+that signer has since been recalled, got an adverse note, or had a key of that time suspended or revoked.
 """
 
 from __future__ import annotations
@@ -26,12 +30,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
+from comity._contracts.escort.additions import ATTESTED
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, observations_of
+from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, observations_of, unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, ENDED, MAX_READINGS_KEPT, MISREAD, Reading
-from comity._contracts.kernel.notes import RETRACTED
-from comity._contracts.kernel.recall_notes import is_recalling
+from comity._contracts.kernel.notes import RETRACTED, notes_of
+from comity._contracts.kernel.recall_notes import is_recalling, open_recalls, recalls_in
+from comity._contracts.registry.record import ACTIVE, Participant
 
 END_OF_TIME_MS = 2**53
 SAME = "same"
@@ -40,6 +46,8 @@ DIFFERS = "differs"
 VOID = "void"
 _BEST_FIRST = (SAME, NOT_SEEN, DIFFERS)
 _LANE_EVENTS = ("load", "seal", "reach_border", "offer", "accept", "arrive", "read", "seen")
+# At any other step the truck is loaded, so the other side could only repeat a tare.
+_EMPTY_WEIGHINGS = ("read", "unload")
 
 
 class Ground(NamedTuple):
@@ -54,31 +62,53 @@ def is_under_way(movement: Movement) -> bool:
     return timeline_of(movement).phase not in (ENDED, CLOSED)
 
 
-def _parts_read(reading: Reading, is_weighed: bool) -> set[tuple[str, str]]:
+def _parts_read(reading: Reading, is_weighed: bool, counts_tare: bool) -> set[tuple[str, str]]:
     parts = {("seal", f"{seal} {state}") for seal, state in reading.seals or ()}
     parts |= {("plate", plate) for plate in (reading.vehicle, reading.trailer) if plate}
     parts |= {("container", number) for number in reading.containers or ()}
-    if reading.event in ("weigh_in", "weigh_out"):
+    if counts_tare and reading.tare_g is not None:
         parts.add(("mass", "empty"))
-    elif is_weighed:
+    if is_weighed:
         parts.add(("mass", "loaded"))
     return parts
 
 
-def other_side_view(movement: Movement, signer: str, authority: str, grounds: Iterable[Ground]) -> str:
+def _has_attested_tare(movement: Movement) -> bool:
+    is_registered = timeline_of(movement).supplement.additions.tare_basis == ATTESTED
+    return is_registered and all(remark.topic != "unread" for remark in unwitnessed_remarks(movement))
+
+
+def _is_in_doubt(reading: Reading, witness: Participant, movement: Movement) -> bool:
+    # A reading does not name its key, so each key that could have signed it counts.
+    if any(key.state != ACTIVE and key.valid_from_ms <= reading.recorded_ms <= key.since_ms for key in witness.keys):
+        return True
+    notes = notes_of(witness.notes)
+    if open_recalls(notes, witness.id):
+        return True
+    cited = {note.sha256 for note in timeline_of(movement).notes}
+    doubts = [*recalls_in(notes), *(note for note in notes if note.result == "findings")]
+    return any(note.recorded_ms >= reading.recorded_ms or note.statement in cited for note in doubts)
+
+
+def other_side_view(
+    movement: Movement, signer: str, witnesses: Mapping[str, Participant], grounds: Iterable[Ground]
+) -> str:
+    """`witnesses` are the other side's participants that have a reading of this movement, by id."""
     timeline = timeline_of(movement)
     if any(finding.verdict != MISREAD or finding.kind in ("mass", "tare") for finding in timeline.findings):
         return DIFFERS
     has_decided = any(ground.through != "escort" or ground.event not in _LANE_EVENTS for ground in grounds)
     if has_decided or len(timeline.readings) >= MAX_READINGS_KEPT:
         return NOT_SEEN
+    needs_tare = not _has_attested_tare(movement)
     claimed: set[tuple[str, str]] = set()
     confirmed: set[tuple[str, str]] = set()
     for reading, source, goods_g in observations_of(movement):
+        witness = witnesses.get(reading.by)
         if reading.by == signer:
-            claimed |= _parts_read(reading, reading.mass_g is not None)
-        elif reading.authority != authority and source in BY_CUSTOMS:
-            confirmed |= _parts_read(reading, goods_g is not None)
+            claimed |= _parts_read(reading, reading.mass_g is not None, needs_tare)
+        elif witness and source in BY_CUSTOMS and not _is_in_doubt(reading, witness, movement):
+            confirmed |= _parts_read(reading, goods_g is not None, reading.event in _EMPTY_WEIGHINGS)
     claimed |= {("seal", f"{seal.id} intact") for seal in movement.seals if seal.by == signer}
     intact = [seal for seal in movement.seals if ("seal", f"{seal.id} intact") in confirmed]
     confirmed |= {("container", seal.container) for seal in intact if seal.container}
@@ -136,7 +166,9 @@ def crossing_row(movement: Movement) -> dict[str, Any]:
 def recalled_row(movement: Movement, recall: bytes, authority: str, suspect: str) -> dict[str, Any] | None:
     """Return how a crossing stands in one side's recall, or None if its record has no such note."""
     notes = [note for note in timeline_of(movement).notes if note.authority == authority]
-    recalling = {note.statement: note for note in notes if is_recalling(note) and note.sha256 == recall}
+    recalling = {
+        note.statement: note for note in notes if is_recalling(note, movement.plan.mrn) and note.sha256 == recall
+    }
     if not recalling:
         return None
     pending = [statement.hex() for statement, note in recalling.items() if note.status == "pending"]

@@ -42,7 +42,7 @@ def statement_rows(statement: Statement, terms: Terms, time_ms: int, entry: int)
     signature = f"{event} {statement.kid[:KID_PREFIX_BYTES].hex()}"
     if event == "position":
         return [(SIGNER, statement.iss, time_ms - time_ms % POSITION_INTERVAL_MS, f"{key} {signature}", entry)]
-    if recall := recalling_id(statement.kind, statement.payload):
+    if recall := recalling_id(statement.kind, statement.sub, statement.payload):
         return [(RECALL, recall, 0, key, entry), (SIGNER, statement.iss, time_ms, f"{key} {signature}", entry)]
     if contract == "equipment":
         # The register is replayed from these rows, so two like statements in one block must not share one.

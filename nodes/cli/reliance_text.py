@@ -29,7 +29,10 @@ def reliance_lines(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:
 
 
 def reliance_csv(reliance: Mapping[str, Any]) -> str:
+    from comity._api.tables.files import _FORMULA_START
+
+    rows = [[_FORMULA_START.sub("'", cell) for cell in _cells(row)] for row in reliance["crossings"]]
     text = io.StringIO()
     warning = [[INCOMPLETE]] if reliance["incomplete"] else []
-    csv.writer(text, lineterminator="\n").writerows([_HEADINGS, *map(_cells, reliance["crossings"]), *warning])
+    csv.writer(text, lineterminator="\n").writerows([_HEADINGS, *rows, *warning])
     return text.getvalue()

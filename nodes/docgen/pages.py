@@ -37,9 +37,6 @@ by the time of a block, it takes effect before the first statement of that block
 In the tables, the state `-` means that there is no record yet. *Who* is a role, and the authority to which the
 participant must belong. Every payload has a [JSON Schema](../schemas). [Outcomes](outcomes.md) says what each outcome
 means and what to do. [Writing a contract](../contribute/writing-a-contract.md) builds one step by step.
-
-In a note, the value `recall` of the field `ledger` names no ledger. It marks a part of a
-[recall](border-rules.md#recalls). The contracts give it no meaning, but queues and the audit do.
 """
 
 _EARLIER_INTRODUCTION = """# Earlier contract versions

@@ -23,7 +23,7 @@ from comity._api.documents.attachments.documents import Document
 from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.kernel.recall_notes import citing_note, opening_note
+from comity._contracts.kernel.recall_notes import opening_note, recalling_note
 from comity._contracts.reference.json_schema import payload_schema
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.browser import scenes
@@ -104,9 +104,9 @@ def recall_screens(corridor: Corridor) -> dict[str, str]:
         signer = TokenSigner(corridor.running.keys[officer], participant=officer, origin=anonymous.status()["origin"])
     with Client(url, signer=signer) as client:
         client.put_attachment(RECALL_LIST.media_type, reviewed)
-    opening = opening_note("It read low", hashlib.sha256(reviewed).digest())
+    opening = opening_note(scale, "It read low", hashlib.sha256(reviewed).digest())
     recall = corridor.do(corridor.running.traffic.say(officer, KZ, "registry.note", scale, opening))
-    scenes.say(corridor, officer, "escort.note", first.mrn, citing_note(recall, pending=True))
+    scenes.say(corridor, officer, "escort.note", first.mrn, recalling_note(recall, first.mrn))
     return {
         "recalled-scale": address("participant", scale),
         "reliance": address("reliance", scale),

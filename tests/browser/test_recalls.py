@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from comity._contracts.kernel.recall_notes import citing_note
+from comity._contracts.kernel.recall_notes import recalling_note
 from tests.browser.console_support import accessibility_faults, go
 from tests.browser.corridor import CN, KZ
 
@@ -31,10 +31,12 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     press(page, "Choose all", "Recall the crossings")
     expect(page.locator(".review")).to_contain_text("closes no barrier")
     page.check("[name=hold]")
+    page.route("**/hold", lambda route: route.abort())
     page.route("**/v1/recalls/*among=*", lambda route: route.abort())
     with page.expect_event("requestfailed", lambda request: "among=" in request.url):
         page.click("[data-sign]")
     go(page, "#/decide")
+    page.unroute("**/hold")
     page.unroute("**/v1/recalls/*among=*")
     press(page, "Show the recall", "Resume the recall")
     page.click("[data-sign]")
@@ -56,7 +58,12 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
 
     go(page, "#/decide")
     expect(page.locator("#holds")).to_contain_text(under_way.mrn)
+    corridor.offered()
+    go(page, f"#/movement/{trips[0].mrn}")
+    expect(page.locator("main")).to_contain_text("checking this crossing again")
+    expect(page.locator("main")).not_to_contain_text("No decision pending")
     press(page, "Show the recall", "Choose all")
+    expect(page.locator("main")).to_contain_text("since the review: 1")
     page.get_by_label(trips[0].mrn).uncheck()
     press(page, "Clear the chosen")
     page.click("[data-sign]")
@@ -66,13 +73,14 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     page.click("[data-review]")
     page.click("[data-sign]")
     expect(page.locator("h1")).to_have_text("Closed recall")
+    expect(page.locator("main")).to_contain_text("may still be held")
     expect(page.locator("#recalled")).to_contain_text("Adverse result")
 
 
 def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corridor, computers):
     trip = corridor.trip()
     corridor.crossed(trip)
-    note = citing_note("00" * 32, pending=True, note="Marked by hand")
+    note = recalling_note("00" * 32, trip.mrn) | {"note": "Marked by hand"}
     corridor.do(corridor.running.traffic.say(f"{KZ}/officer", KZ, "escort.note", trip.mrn, note))
     page = computers.enter(corridor)
     go(page, f"#/sign/escort.note/{trip.mrn}")

@@ -18,7 +18,7 @@ from comity._api.connect.routine import clerk
 from comity._api.gateway.cache.reports import ReportCache
 from comity._api.gateway.records.trips import BoardRows, board_row
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._contracts.kernel.recall_notes import citing_note, opening_note
+from comity._contracts.kernel.recall_notes import opening_note, recalling_note
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.validator.indexes import log_index
 from tests.api.conftest import bearer
@@ -103,10 +103,10 @@ def world():
             ]
         )
         pairs["proposals"].append(f"governance/kz-kgd/{number}")
-    border.do("registry.note", KZ, FAR, opening_note("it read low", bytes(32)))
+    border.do("registry.note", KZ, FAR, opening_note(FAR, "it read low", bytes(32)))
     recall = border.last_statement.id_hex
     for key in pairs["handed_over"]:
-        border.do("note", KZ, subject_of(key), citing_note(recall, pending=True))
+        border.do("note", KZ, subject_of(key), recalling_note(recall, subject_of(key)))
     return SimpleNamespace(border=border, lot=lot, pairs=pairs, recall=recall)
 
 

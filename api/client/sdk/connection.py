@@ -644,11 +644,17 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         return await self._recalling(lambda procedure: procedure.start(reliance, reason, mrns, hold))
 
     async def recall(self, recall_id: str) -> dict[str, Any]:
-        """Return a recall: its `id`, whether it is `open`, its `crossings`, and those that are still `unsigned`."""
+        """Return a recall: its `id`, whether it is `open`, its `crossings`, and those that are still `unsigned`.
+
+        `unreviewed` are the unconfirmed crossings that have come to rely on the signer since the review.
+        """
         return await self._recalling(lambda procedure: procedure.status(recall_id))
 
     async def resume_recall(self, recall_id: str, *, add: Sequence[str] = ()) -> dict[str, Any]:
-        """Sign the notes that a recall of your side still lacks, and recall the crossings in `add` too."""
+        """Sign the notes that a recall of your side still lacks, and recall the crossings in `add` too.
+
+        If the recall was started with `hold`, those of them that are under way are held.
+        """
         return await self._recalling(lambda procedure: procedure.resume(recall_id, add))
 
     async def settle_recall(

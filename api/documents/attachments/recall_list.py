@@ -19,6 +19,7 @@ class RecallList(NamedTuple):
     chosen: list[str]
     left_out: list[str]
     incomplete: bool  # a record was set aside during the review
+    hold: bool = False  # the trucks under way are to be held
 
     def encode(self) -> bytes:
         return json.dumps(self._asdict(), separators=(",", ":")).encode()
@@ -30,7 +31,7 @@ def parse_recall_list(data: bytes) -> RecallList:
         raise Malformed("bad_recall_list", f"expected at most {MAX_RECALL_LIST_BYTES} bytes, got {len(data)}")
     try:
         parsed = RecallList(**json.loads(data))
-        if tuple(map(type, parsed)) != (str, str, int, int, list, list, bool):
+        if tuple(map(type, parsed)) != (str, str, int, int, list, list, bool, bool):
             raise TypeError("a member has the wrong type")
         parse_participant_id(parsed.signer)
         for mrn in (*parsed.chosen, *parsed.left_out):

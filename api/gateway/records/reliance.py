@@ -60,7 +60,9 @@ async def reliance_page(
             movement = search.movements[key]
             row = reliance.crossing_row(movement)
             row["grounds"] = [ground._asdict() for ground in sorted(found)]
-            row["other_side"] = reliance.other_side_view(movement, signer.id, signer.authority, found)
+            readers = {each.by for each in timeline_of(movement).readings if each.authority != signer.authority}
+            witnesses = {name: await search.participant(name) for name in readers if name}
+            row["other_side"] = reliance.other_side_view(movement, signer.id, witnesses, found)
             rows.append(row)
     return rows, following
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from comity._contracts.kernel.recall_notes import RECALL
+from comity._contracts.kernel.recall_notes import has_opening_form
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.verdicts import fetch_verdicts
 from comity._nodes.cli.record_text import View, fact_lines, fields_text, flattened, state_text
@@ -64,12 +64,19 @@ def _note_lines(session: Session, contract: str, view: View) -> Iterator[str]:
     record = view["record"]
     if contract != "registry" or record["id"] == session.participant:
         return
-    for note in record.get("notes", ()):
+    notes = record.get("notes", ())
+    settled_by = {note["settles"]: note["by"] for note in notes}
+    awaited = (note for note in notes if note["pending"] or note["statement"] in settled_by)
+    recalls = {note["statement"] for note in awaited if has_opening_form(note)}
+    for note in notes:
         signed = f"{note['note'] or ''} ({note['by']}, {local_time(note['recorded_ms'])})"
-        if note["ledger"] != RECALL:
+        if note["statement"] in recalls:
+            title = "open recall" if note["pending"] else "closed recall"
+            if settled_by.get(note["statement"]) == record["id"]:
+                title = "recall"  # the suspect cannot close it
+            yield f"  {title} {note['statement']}: {signed}"
+        elif note["sha256"] not in recalls or note["pending"] or note["result"] or note["note"]:
             yield f"  note, {note['result'] or note['kind']}: {signed}"
-        elif note["kind"] == "legal":
-            yield f"  {'open' if note['pending'] else 'closed'} recall {note['statement']}: {signed}"
         if note["result"] == "findings":
             yield f"    what it has signed still counts: see `comity find {record['id']} --relied-on`"
 

@@ -92,6 +92,22 @@ def _review(reliance: Document, rows: Sequence[Document], hold: bool) -> Iterato
     yield f"trips under way: {sum(row['under_way'] for row in rows)}; {holding}"
 
 
+def _unreviewed_lines(status: Document) -> Iterator[str]:
+    if mrns := status["unreviewed"]:
+        yield f"warning: crossings that have relied on the signer since the review: {len(mrns)}, such as {mrns[0]}"
+        remedy = f"add them first: comity recall resume {status['id']}" if status["open"] else "start a new recall"
+        yield f"they are not recalled, so {remedy}"
+
+
+def _hold_lines(status: Document) -> Iterator[str]:
+    under_way = [row for row in status["crossings"] if row["under_way"]]
+    is_unfinished = status["unsigned"] or any(row["pending"] for row in under_way)
+    if not status["open"] and under_way:
+        yield "its trucks may still be held: see `comity movement holds`"
+    elif is_unfinished and status["list"] and status["list"]["hold"]:
+        yield "its trucks are meant to be held: if `comity movement holds` lacks one, resume the recall with --hold"
+
+
 def _status_lines(status: Document) -> Iterator[str]:
     yield f"recall {status['id']}: {'open' if status['open'] else 'closed'}"
     yield f"{status['signer']}, recalled by {status['by']}: {status['reason']}"
@@ -103,6 +119,8 @@ def _status_lines(status: Document) -> Iterator[str]:
         yield f"{len(status['unsigned'])} still lack their note: comity recall resume {status['id']}"
     if status["incomplete"]:
         yield INCOMPLETE
+    yield from _unreviewed_lines(status)
+    yield from _hold_lines(status)
 
 
 def _report(session: Session, status: Document) -> None:
@@ -170,6 +188,7 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
     """Finish an interrupted recall, and add crossings to it.
 
     Without an MRN, it adds the unconfirmed crossings that have come to rely on the signer since the review.
+    If the recall was started with --hold, it holds the trucks whose notes it signs.
     """
     from comity._api.client.recalls import choose_crossings
 
@@ -182,7 +201,7 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
         due.update(status["unsigned"])
         rows = [row for row in reliance["crossings"] if row["mrn"] in due]
         if due:
-            _confirm(_review(reliance, rows, hold), "Recall them?", yes)
+            _confirm(_review(reliance, rows, hold or status["list"]["hold"]), "Recall them?", yes)
             status = procedure.resume(recall_id, [row["mrn"] for row in rows])
         if hold:
             procedure.hold_trucks(recall_id, [row for row in status["crossings"] if row["pending"]])
@@ -203,11 +222,12 @@ def clear(session: Session, recall_id: str, mrns: Sequence[str], every: bool, ke
     if every == bool(mrns):
         raise click.UsageError("expected either MRNs or --all")
     with _procedure(session) as procedure:
-        rows = procedure.status(recall_id)["crossings"]
+        status = procedure.status(recall_id)
+        rows = status["crossings"]
         named_rows(rows, [*mrns, *kept], "of this recall")
         named = mrns or [row["mrn"] for row in rows if row["pending"]]
         chosen = [mrn for mrn in named if mrn not in kept]
-        _confirm(chosen, f"Clear {len(chosen)} crossings?", yes)
+        _confirm([*chosen, *_unreviewed_lines(status)], f"Clear {len(chosen)} crossings?", yes)
         _report(session, procedure.settle(recall_id, chosen))
 
 

@@ -143,7 +143,12 @@ class Story(Generic[B]):
         self.say(
             ("declaration.attach", DECLARANT, UCR, {"attachments": [sha256(self.document).digest()]}),
             ("declaration.name_carrier", DECLARANT, UCR, {"carrier": CARRIER, **BECAUSE}),
-            ("registry.note", "kz-kgd/officer", DECLARANT, opening_note("its key was stolen", bytes(range(32)))),
+            (
+                "registry.note",
+                "kz-kgd/officer",
+                DECLARANT,
+                opening_note(DECLARANT, "its key was stolen", bytes(range(32))),
+            ),
             ("registry.succeed", "kz-kgd/registrar", DECLARANT, {"successor": SUCCESSOR, **BECAUSE}),
         )
 

@@ -34,7 +34,12 @@ BORROWERS = {
         {"content": {"goods_list": {"sha256": digest}}},
     ),
     DOCUMENT: lambda digest: (OTHER_DECLARANT, "declaration.attach", OTHER_UCR, {"attachments": [digest]}),
-    RECALL_LIST: lambda digest: (KZ_OFFICER, "registry.note", OTHER_TRUCK, opening_note("stolen", digest)),
+    RECALL_LIST: lambda digest: (
+        KZ_OFFICER,
+        "registry.note",
+        OTHER_TRUCK,
+        opening_note(OTHER_DECLARANT, "stolen", digest),
+    ),
 }
 
 
@@ -48,7 +53,7 @@ async def evidence(corridor, side):
         files[kind] = data
     files[RECALL_LIST] = RecallList(OTHER_DECLARANT, "", 0, 1, [], [], False).encode()
     await side.put(KZ_OFFICER, RECALL_LIST, files[RECALL_LIST])
-    recall = opening_note("stolen", hashlib.sha256(files[RECALL_LIST]).digest())
+    recall = opening_note(OTHER_DECLARANT, "stolen", hashlib.sha256(files[RECALL_LIST]).digest())
     corridor.record(KZ_OFFICER, "registry.note", OTHER_DECLARANT, recall)
     assert set(files) == set(KINDS.values()), "add the new kind of attachment to this test"
     return files

@@ -28,6 +28,7 @@ import { TruckImports } from "../clearance/trucks.js";
 import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
 import { HoldDialog } from "../lanes/hold-dialog.js";
+import { RecallNotices, recalledTitle } from "../recalls/parts.js";
 import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
@@ -136,6 +137,7 @@ function Body({ view, caller }) {
   const breach = (each) => html`<div>${breachText(each)}</div>`;
   return html`
     <${HoldNotice} view=${view} />
+    <${RecallNotices} record=${record} caller=${caller} />
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
@@ -306,7 +308,7 @@ profiles.set("escort", {
       .slice(0, 1)
       .map(([id]) => acknowledgeButton(id)),
   headline: movementHeadline,
-  turn: holdTitle,
+  turn: (view) => holdTitle(view) ?? recalledTitle(view),
   useInstructions,
   suggested,
   purposes: {

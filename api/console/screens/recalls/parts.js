@@ -9,7 +9,7 @@ import { href } from "../../core/router.js";
 import { Button, Card, ErrorNotice, html, Notice, Review, Table } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { tripColumns } from "../fleet/trips.js";
-import { isRecall } from "./procedure.js";
+import { isRecall, recallingNotes } from "./procedure.js";
 
 export function crossingColumns() {
   const { vehicle, mrn, planned } = tripColumns();
@@ -51,9 +51,12 @@ export function BatchReview({ action, rows, danger, onSign, onBack, children }) 
   `;
 }
 
-function noteTitle(note) {
-  if (isRecall(note)) {
-    return html`<a class="record-link" href=${href("recall", note.statement)}>${t(note.pending ? "recall.open" : "recall.closed")}</a>`;
+function noteTitle(note, notes) {
+  const closing = notes.find(({ settles }) => settles === note.statement);
+  if (isRecall(note) && (note.pending || closing)) {
+    // The suspect cannot close its own recall.
+    const settledTitle = `registry/${closing?.by}` === note.record ? "recall.title" : "recall.closed";
+    return html`<a class="record-link" href=${href("recall", note.statement)}>${t(note.pending ? "recall.open" : settledTitle)}</a>`;
   }
   const result = note.pending ? "pending" : note.result;
   return [word("timeline.note", note.kind), result && word("remark.note", result)].filter(Boolean).join(": ");
@@ -62,10 +65,11 @@ function noteTitle(note) {
 /** A participant's notes, without those that only close or acknowledge a recall. */
 export function ParticipantNotes({ notes = [] }) {
   const saysMore = (note) => note.pending || note.result || note.note;
-  const rows = notes.filter((note) => isRecall(note) || note.ledger !== "recall" || saysMore(note)).toReversed();
+  const recalls = new Set(notes.filter(isRecall).map(({ statement }) => statement));
+  const rows = notes.filter((note) => !recalls.has(note.sha256) || saysMore(note)).toReversed();
   const columns = [
     { title: t("entry.time"), type: "time", value: (note) => note.recorded_ms },
-    { title: t("field.kind"), cell: noteTitle },
+    { title: t("field.kind"), cell: (note) => noteTitle(note, notes) },
     { title: t("field.note"), value: (note) => note.note },
     { title: t("entry.by"), value: (note) => participantLabel(note.by) },
   ];
@@ -73,6 +77,17 @@ export function ParticipantNotes({ notes = [] }) {
   return (
     rows.length > 0 &&
     html`<${Card} id="notes" title=${t("field.notes")} flush><${Table} plain label=${t("field.notes")} columns=${columns} rows=${rows} rowTone=${tone} /><//>`
+  );
+}
+
+/** A recalled truck has no task of its own, although a decision is pending. */
+export const recalledTitle = ({ record, tasks }) =>
+  tasks.length === 0 && recallingNotes(record).length > 0 ? t("recall.open") : undefined;
+
+export function RecallNotices({ record, caller }) {
+  const link = ({ sha256 }) => html`<${Button} small href=${href("recall", sha256)}>${t("recall.show")}<//>`;
+  return recallingNotes(record).map(
+    (note) => html`<${Notice} tone="warning" action=${caller.seesAll && link(note)}>${t("recall.of_truck")}<//>`,
   );
 }
 

@@ -13,9 +13,16 @@ const TIMEOUT_MS = 120_000;
 const BEST_FIRST = ["same", "not_seen", "differs"];
 const FILE_IS_ABSENT = ["not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept"];
 
-export const isRecall = ({ ledger, kind }) => ledger === RECALL && kind === "legal";
+export const isRecall = ({ kind, record, ledger, sha256 }) =>
+  kind === "legal" && record?.startsWith("registry/") && !ledger && sha256;
+/** A movement's notes that are still open in a recall. */
+export const recallingNotes = ({ mrn, notes }) =>
+  (notes ?? []).filter(
+    ({ kind, pending, record, ledger, sha256 }) =>
+      kind === "reference" && pending && record === `escort/${mrn}` && !ledger && sha256,
+  );
 const isVoid = ({ state }) => state === "void";
-const citing = (id, fields) => ({ kind: "reference", ledger: RECALL, sha256: fromHex(id), ...fields });
+const citing = (id, fields) => ({ kind: "reference", sha256: fromHex(id), ...fields });
 const onMovement = (mrn, payload) => ({ kind: "escort.note", subject: mrn, payload });
 const onSigner = (signer, payload) => ({ kind: "registry.note", subject: signer, payload });
 
@@ -82,18 +89,45 @@ export async function signOpening(list, reason) {
   const body = new TextEncoder().encode(JSON.stringify(list));
   const hash = await sha256(body);
   await get(`v1/attachments/${hex(hash)}`, { method: "PUT", body, type: LIST_TYPE, timeout_ms: TIMEOUT_MS });
-  return sign(onSigner(list.signer, { kind: "legal", pending: true, ledger: RECALL, sha256: hash, note: reason }));
+  return sign(
+    onSigner(list.signer, {
+      kind: "legal",
+      pending: true,
+      record: `registry/${list.signer}`,
+      sha256: hash,
+      note: reason,
+    }),
+  );
 }
 
 export const sendNote = async (signed) => throwIfAny(await send([signed]));
 
 export async function holdTrucks(id, rows) {
-  const json = { held: true, reason: `${RECALL} ${id.slice(0, 8)}` };
+  const json = { held: true, reason: `${RECALL} ${id}` };
   for (const { mrn, under_way } of rows) if (under_way) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
 }
 
 export const recallCrossings = (id, mrns, onProgress) =>
-  signMissing(id, mrns, (mrn, row) => (row ? [] : [onMovement(mrn, citing(id, { pending: true }))]), onProgress);
+  signMissing(
+    id,
+    mrns,
+    (mrn, row) => (row ? [] : [onMovement(mrn, citing(id, { pending: true, record: `escort/${mrn}` }))]),
+    onProgress,
+  );
+
+const relyingNow = async ({ signer, list }) => (await loadReliance({ ...list, signer })).crossings;
+
+/** The unconfirmed crossings that have come to rely on the signer since the review. */
+export async function loadUnreviewed(recall) {
+  const known = new Set([...recall.list.chosen, ...recall.list.left_out, ...recall.crossings.map(({ mrn }) => mrn)]);
+  return (await relyingNow(recall)).filter(({ mrn, other_side }) => other_side !== "same" && !known.has(mrn));
+}
+
+export async function resume(recall, mrns, onProgress) {
+  const due = new Set(mrns);
+  const held = recall.list.hold ? (await relyingNow(recall)).filter(({ mrn }) => due.has(mrn)) : [];
+  await holdTrucks(recall.id, held).finally(() => recallCrossings(recall.id, mrns, onProgress));
+}
 
 export const mayClose = ({ open, unsigned, incomplete, crossings }) =>
   open && unsigned?.length === 0 && !incomplete && crossings.every(({ state }) => state !== "open");

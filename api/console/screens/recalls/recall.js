@@ -11,6 +11,7 @@ import {
   Button,
   Card,
   Dialog,
+  ErrorNotice,
   Facts,
   Form,
   html,
@@ -24,7 +25,7 @@ import {
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { BatchReview, crossingColumns, Incomplete, periodText, useChoice } from "./parts.js";
-import { acknowledge, loadRecall, mayClose, recallCrossings, settle } from "./procedure.js";
+import { acknowledge, loadRecall, loadUnreviewed, mayClose, resume, settle } from "./procedure.js";
 
 const REFRESH_MS = 60_000;
 const TONES = { open: "warning", cleared: "success", adverse: "danger", settled: "neutral", void: "danger" };
@@ -40,7 +41,7 @@ const STEPS = {
     "recall.adverse.about",
     ({ id }, mrns, report, note) => settle(id, mrns, { result: "findings", note }, report),
   ],
-  resume: ["recall.resume", "recall.effect", ({ id }, mrns, report) => recallCrossings(id, mrns, report)],
+  resume: ["recall.resume", "recall.effect", resume],
   close: ["recall.close", "recall.close.about", ({ id }, _, report) => settle(id, [], {}, report)],
   acknowledge: ["recall.acknowledge", "recall.acknowledge.about", acknowledge],
 };
@@ -122,6 +123,14 @@ function Crossings({ recall, caller, reload }) {
   `;
 }
 
+function Unreviewed({ recall }) {
+  const key = `recall-unreviewed/${recall.id}/${recall.crossings.length}/${recall.open}`;
+  const { data, error } = useData(key, { load: () => loadUnreviewed(recall), every_ms: REFRESH_MS });
+  if (!data?.length) return html`<${ErrorNotice} error=${error} />`;
+  const action = html`<${Button} small href=${href("add-to-recall", recall.id)}>${t("recall.reliance")}<//>`;
+  return html`<${Notice} tone="warning" action=${action}>${t("recall.unreviewed", { n: decimal(data.length) })}<//>`;
+}
+
 export function Recall({ params: [id], caller }) {
   const result = useData(`recall/${id}`, { load: () => loadRecall(id), every_ms: REFRESH_MS });
   const recall = result.data;
@@ -140,6 +149,9 @@ export function Recall({ params: [id], caller }) {
     <${Page} title=${t(recall.open ? "recall.open" : "recall.closed")}>
       ${(recall.incomplete || recall.list?.incomplete) && html`<${Incomplete} />`}
       ${!recall.list && html`<${Notice} tone="warning">${t("recall.no_list")}<//>`}
+      ${recall.list && html`<${Unreviewed} recall=${recall} />`}
+      ${recall.open && recall.list?.hold && html`<${Notice}>${t("recall.with_holds")}<//>`}
+      ${!recall.open && recall.crossings.some((row) => row.under_way) && html`<${Notice} tone="warning">${t("recall.still_held")}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
       <${Crossings} key=${id} recall=${recall} caller=${caller} reload=${result.reload} />
     <//>

@@ -39,12 +39,12 @@ function groundsText({ grounds }) {
 }
 
 function RecallReview({ list, rows, reason, recall, onBack }) {
-  const form = useForm({ hold: false });
+  const form = useForm({ hold: Boolean(recall?.list.hold) });
   const opening = useRef(/** @type {any} */ (null));
   const underWay = rows.filter((row) => row.under_way).length;
   const signAll = async (onProgress) => {
     if (!recall) {
-      opening.current ??= await signOpening(list, reason);
+      opening.current ??= await signOpening({ ...list, hold: Boolean(form.get("hold")) }, reason);
       await sendNote(opening.current);
     }
     const { id } = recall ?? opening.current;

@@ -8,6 +8,7 @@ import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { Button, html, Notice, RadioField, SelectField } from "../../ui/index.js";
+import { recallingNotes } from "../recalls/procedure.js";
 
 const ownNotes = ({ record, caller }) => record.notes.filter(({ authority }) => authority === caller.authority);
 const adverseNotes = (context) =>
@@ -38,12 +39,10 @@ function MistakenNote(context) {
   return html`<${RadioField} form=${context.form} name="retracts" label=${t("field.retracts")} options=${options} />`;
 }
 
-/** The caller's pending notes that a recall lists. Any other note may bear the mark too, so the gateway is asked. */
+/** The caller's pending notes that a recall lists. Any other note may have that form too, so the gateway is asked. */
 function useRecallNotes(context) {
   const { mrn } = context.record;
-  const marked = ownNotes(context).filter(
-    ({ pending, ledger, sha256 }) => mrn && pending && ledger === "recall" && sha256,
-  );
+  const marked = recallingNotes({ mrn, notes: ownNotes(context) });
   const pendingIn = async ({ sha256 }) => {
     const recall = await get(query(`v1/recalls/${sha256}`, { among: mrn })).catch((error) => {
       if (error.code !== "not_found") throw error;

@@ -29,6 +29,7 @@ from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.subjects import unescape_plate
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.queries import search
 from comity._contracts.queries.reliance import is_under_way
@@ -181,7 +182,7 @@ async def _backwards(gateway: Gateway, start: int, stop: int) -> AsyncIterator[w
 
 
 async def _trips_of(gateway: Gateway, caller: Principal, subject: str, period: Period) -> list[str]:
-    """Return the trips of a plate that were under way in a period."""
+    """Return the trips of a plate that were under way in a period, or may have got a note or a reading in it."""
     plate = unescape_plate(subject)
     mrns: list[str] = []
     if not search.is_searchable(search.fold(plate)):
@@ -190,7 +191,9 @@ async def _trips_of(gateway: Gateway, caller: Principal, subject: str, period: P
         if listed is None:
             continue
         trip = decode_movement(listed.value)
-        if is_under_way(trip) or trip.since_ms >= period.from_ms:
+        timeline = timeline_of(trip)
+        added_ms = [note.recorded_ms for note in timeline.notes] + [each.recorded_ms for each in timeline.readings]
+        if is_under_way(trip) or max([trip.since_ms, *added_ms]) >= period.from_ms:
             mrns.append(trip.plan.mrn)
         if len(mrns) > MAX_TRIPS_OF_PLATE:
             raise Problem("bad_request", f"it has made more than {MAX_TRIPS_OF_PLATE} trips: name a shorter period")

@@ -9,17 +9,33 @@ from comity._api.client import recalls
 from comity._api.client.recalls import RecallProcedure, fetch_reliance
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
 from comity._api.gateway.records import reliance
+from comity._contracts.declaration.citations import noted_citation
 from comity._contracts.escort.record import decode_movement, movement_key
-from comity._contracts.kernel.recall_notes import citing_note
+from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._contracts.queries.reliance import END_OF_TIME_MS, Ground, RegisterEvent, other_side_view, tare_periods
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import parse_statement, sign_statement
+from comity._nodes.cli.reliance_text import reliance_csv
+from comity._nodes.cli.statements.recalls import _status_lines
 from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.validator.indexes import log_index
 from tests.api.gateway.local_post_support import local_post
 from tests.api.tales import key_of
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, SILK, STEPPE, T1, WHY, grams
+from tests.contracts.escort.v4.post_support import (
+    AGRO,
+    CN,
+    CN_REGISTRAR,
+    FAR,
+    GATE,
+    KZ,
+    KZ_SYSTEM,
+    SILK,
+    STEPPE,
+    T1,
+    WHY,
+    grams,
+)
 from tests.contracts.escort.v5.border_support import AGV, PLANTS, WHEAT
 from tests.contracts.today import NEWEST_ESCORT
 from tests.figures.ledger_support import ChainedBorder
@@ -35,6 +51,8 @@ class Desk:
         self.post = post
         self.border = post.border
         self.files = {}
+        self.holds = {}
+        self.payloads = []
         self.notes_until_outage = -1
         self.border.enrol(COLLEAGUE, "customs.officer")
 
@@ -43,6 +61,12 @@ class Desk:
 
     def participant(self, name):
         return self.post.ask(f"participants/{name}")
+
+    def _set_truck_hold(self, mrn, held, reason):
+        if self.notes_until_outage == 0:
+            raise ConnectionError
+        self.post.client()._set_truck_hold(mrn, held=held, reason=reason)
+        self.holds[mrn] = reason
 
     def put_attachment(self, _, data):
         self.files[hashlib.sha256(data).hexdigest()] = data
@@ -61,6 +85,7 @@ class Desk:
 
     def of(self, who=KZ):
         def sign(kind, subject, payload):
+            self.payloads.append(payload)
             claims = {"iss": who, "sub": subject, "iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16)}
             return sign_statement(key_of(who), kind=kind, payload=payload, **claims)
 
@@ -68,6 +93,11 @@ class Desk:
 
     def trip(self, state="discharged", **plan):
         return self.border.trip(self.border.declare(), state, **plan)
+
+    def confirmed_trip(self):
+        mrn = self.trip("arrived")
+        self.border.do("read", FAR, mrn, {"mass_g": grams(45), "tare_g": grams(15)})
+        return self.border.on(mrn, "discharged")
 
     def relying(self, signer, from_ms=0, until_ms=None):
         return {
@@ -93,13 +123,108 @@ def desk(request, monkeypatch):
 
 
 def test_only_the_other_sides_own_reading_confirms_a_crossing(desk):
-    confirmed = desk.trip()
+    confirmed = desk.confirmed_trip()
     at_home = desk.trip("offered")
     heavier = desk.trip("offered")
     desk.border.do("accept", FAR, heavier, desk.border.weighed(heavier, 49))
     assert desk.relying(GATE) == {confirmed: "same", at_home: "not_seen", heavier: "differs"}
     assert desk.relying("cn-gacc/system")[confirmed] == "not_seen"
     assert desk.states(desk.recall(None)) == {at_home: "open", heavier: "open"}
+
+
+def test_a_gross_mass_confirms_a_load_only_with_an_attested_tare(desk):
+    unattested = desk.trip(vehicle=PLATE)
+    desk.border.do("equipment.register", COLLEAGUE, PLATE, {"tare_g": grams(15)})
+    desk.border.do("equipment.attest", KZ, PLATE, {"tare_g": grams(15)})
+    plate_unread = desk.trip(vehicle=PLATE)
+    attested = desk.trip("offered", vehicle=PLATE)
+    desk.border.do("accept", FAR, attested, desk.border.weighed(attested, 45, vehicle=PLATE))
+    assert desk.relying(GATE) == {unattested: "not_seen", plate_unread: "not_seen", attested: "same"}
+
+
+@pytest.mark.parametrize("doubt", ["suspend_all", "revoke_all", "adverse_note", "recall"])
+def test_a_witness_in_doubt_confirms_nothing(desk, doubt):
+    mrn = desk.confirmed_trip()
+    assert desk.relying(GATE) == {mrn: "same"}
+    if doubt == "recall":
+        desk.of().settle(desk.recall([mrn], FAR), [mrn], "it weighed nothing")
+    elif doubt == "adverse_note":
+        desk.border.do("registry.note", CN, FAR, {"kind": "inspection", "result": "findings"})
+    else:
+        desk.border.do(f"registry.{doubt}", CN_REGISTRAR, FAR, {"reason": "stolen"})
+    assert desk.relying(GATE) == {mrn: "not_seen"}
+
+
+def test_a_recall_cites_no_other_ledger_and_only_an_officer_settles_it(desk):
+    mrn = desk.trip()
+    recall = desk.recall([mrn])
+    answer = {"kind": "remark", "settles": desk.border.last_statement.id}
+    assert desk.border.say("note", KZ_SYSTEM, mrn, answer) == "officer_needed"
+    desk.of().settle(recall, [mrn])
+    assert [noted_citation(payload) for payload in desk.payloads] == [None] * 4
+
+
+def test_an_ordinary_pending_note_with_a_file_is_no_recall(desk):
+    mrn = desk.trip()
+    desk.border.do("note", KZ, mrn, {"kind": "reference", "pending": True, "sha256": bytes(32)})
+    desk.border.do("registry.note", KZ, GATE, {"kind": "legal", "pending": True, "sha256": bytes(32)})
+    assert desk.post.ask("fleet/recalled", STEPPE)["trips"] == []
+    assert desk.queue(CN) == []
+
+
+def test_a_recall_warns_of_a_crossing_that_has_relied_on_the_signer_since(desk):
+    desk.border.do("equipment.register", KZ, PLATE, {"tare_g": grams(15)})
+    desk.border.do("equipment.attest", COLLEAGUE, PLATE, {"tare_g": grams(15)})
+    chosen, _left_out = (desk.trip(vehicle=PLATE) for _ in range(2))
+    recall = desk.recall([chosen], COLLEAGUE)
+    later = desk.trip(vehicle=PLATE)
+    assert desk.of().status(recall)["unreviewed"] == [later]
+    assert later in " ".join(_status_lines(desk.of().settle(recall, [chosen])))
+
+
+def test_resuming_sets_the_intended_holds_and_they_lead_to_the_recall(desk):
+    mrn = desk.trip("started")
+    desk.notes_until_outage = 1
+    with pytest.raises(ConnectionError):
+        desk.of().start(fetch_reliance(desk, GATE, "", 0, None), "it read low", None, True)
+    recall = desk.participant(GATE)["record"]["notes"][0]["statement"]
+    desk.of(COLLEAGUE).resume(recall)
+    assert desk.post.is_held(mrn)
+    assert desk.of().status(desk.holds[mrn].split()[-1])["id"] == recall
+    desk.post.set_hold(mrn, False)
+    assert "--hold" in " ".join(_status_lines(desk.of().resume(recall)))
+    assert not desk.post.is_held(mrn)
+    assert "may still be held" in " ".join(_status_lines(desk.of().settle(recall, [mrn])))
+
+
+def test_the_reviewed_list_has_the_whole_id_of_a_key(desk):
+    desk.trip("started")
+    kid = key_of(GATE).public.kid.hex()
+    status = desk.of().start(fetch_reliance(desk, GATE, kid[:8].upper(), 0, None), "stolen", None, False)
+    assert status["list"]["kid"] == kid
+
+
+def test_a_recall_whose_list_names_an_unknown_key_stays_readable(desk):
+    file = RecallList(GATE, "zz", 0, 1, [], [], False).encode()
+    desk.put_attachment("", file)
+    desk.border.do("registry.note", CN, GATE, opening_note(GATE, "stolen", hashlib.sha256(file).digest()))
+    desk._query = desk.post.client()._query
+    assert desk.of().acknowledge(desk.border.last_statement.id_hex)["unreviewed"] is None
+
+
+def test_an_exported_list_has_no_formula():
+    ground = {"through": "document", "subject": "1;=A1", "event": "issue"}
+    row = {"mrn": c.make_mrn(1), "vehicle": PLATE, "planned_ms": 0, "other_side": "same", "grounds": [ground]}
+    assert "1;'=A1" in reliance_csv({"crossings": [row], "incomplete": False})
+
+
+def test_a_plate_finds_a_note_on_a_trip_that_ended_before_the_period(desk):
+    mrn = desk.trip(vehicle=PLATE)
+    desk.border.wait(86_400)
+    query = {"subject": PLATE, "with_trips": True, "from_ms": desk.border.now_ms}
+    desk.recall([mrn])
+    desk.post.gateway.pool.finality.advance(desk.border.chain.size, desk.border.note())
+    assert [row["subject"] for row in desk._query("entries", query)["entries"]] == [mrn]
 
 
 def test_a_period_reads_only_its_own_statements(desk):
@@ -226,8 +351,8 @@ def test_closing_a_recall_by_hand_gives_each_open_crossing_a_task(desk):
 def test_a_marked_note_has_a_task_unless_its_own_side_has_that_recall_open(desk):
     mrns = [desk.trip() for _ in range(2)]
     recall = desk.recall(mrns[:1])
-    desk.border.do("note", KZ, mrns[1], citing_note(recall[:32] + "0" * 32, pending=True))
-    desk.border.do("note", CN, mrns[0], citing_note(recall, pending=True))
+    desk.border.do("note", KZ, mrns[1], recalling_note(recall[:32] + "0" * 32, mrns[1]))
+    desk.border.do("note", CN, mrns[0], recalling_note(recall, mrns[0]))
     assert desk.queue() == [GATE, mrns[1]]
     assert desk.queue(CN) == [GATE, mrns[0]]
     desk.border.do("note", KZ, mrns[1], {"kind": "laboratory", "pending": True})
@@ -237,7 +362,7 @@ def test_a_marked_note_has_a_task_unless_its_own_side_has_that_recall_open(desk)
 def test_the_mark_hides_no_statement_from_its_signers_list(desk):
     mrn = desk.trip()
     desk.border.do("note", KZ, mrn, {"kind": "laboratory", "pending": True})
-    answer = citing_note("00" * 32, pending=True, settles=desk.border.last_statement.id)
+    answer = recalling_note("00" * 32, mrn) | {"settles": desk.border.last_statement.id}
     desk.border.do("note", COLLEAGUE, mrn, answer)
     assert list(desk.relying(COLLEAGUE)) == [mrn]
 
@@ -246,7 +371,7 @@ def test_a_step_without_a_reading_is_not_confirmed(desk):
     lane = "kz/terminal/approach"
     mrn = desk.trip()
     movement = decode_movement(desk.border.chain.state.get(movement_key(mrn)))
-    assert other_side_view(movement, lane, "kz-kgd", [Ground("escort", mrn, "reach_border")]) == "not_seen"
+    assert other_side_view(movement, lane, {}, [Ground("escort", mrn, "reach_border")]) == "not_seen"
 
 
 def test_a_crossing_that_the_suspect_has_cleared_must_be_recalled_again(desk):
@@ -280,12 +405,13 @@ def test_the_suspect_cannot_take_its_recall_out_of_a_queue(desk):
     desk.border.do("registry.note", COLLEAGUE, COLLEAGUE, citing_note(own, settles=bytes.fromhex(own)))
     assert COLLEAGUE in desk.queue()
     assert desk.of().resume(own)["open"]
+    assert desk.recall([mrn], COLLEAGUE) == own
     desk.of().settle(own, [mrn])
     assert COLLEAGUE not in desk.queue()
 
 
 def test_a_wrong_request_signs_nothing(desk):
-    mrns = [desk.trip() for _ in range(2)]
+    mrns = [desk.confirmed_trip() for _ in range(2)]
     recall = desk.recall(mrns)
     desk.of().settle(recall, mrns[:1])
     size = desk.border.chain.size
