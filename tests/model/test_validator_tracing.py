@@ -15,7 +15,7 @@ from tests.model.validators import AWAY, Recording, record, record_a_return
 from tests.simulation.bugs import BUGS, planted
 
 SEED, LINES, TROUBLE_US = 2, 60, 1_500_000
-RETURN_SEED, RETURN_LINES = 5, 400
+RETURN_SEED, RETURN_LINES = 5, 440
 needs_checker = pytest.mark.skipif(ready() is not None, reason=str(ready()))
 
 

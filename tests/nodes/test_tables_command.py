@@ -128,6 +128,8 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
     others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted")
+    others += ("recall_opened", "recall_closed")
+    others += ("crossing_recalled", "crossing_adverse", "crossing_cleared", "crossing_settled")
     names |= {f"attention.what.{name}" for name in others}
     names |= {f"verdict.{name}" for name in ("yes", "not_yet", "no", "not_shown")}
     names |= {f"comparison.{name}" for name in ("usual", "too_few_trips", "too_few_carriers")}

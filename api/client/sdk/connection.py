@@ -315,7 +315,8 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         may_free_unawares = kind == ASSIGN_IMPORT and "frees" not in statement.payload
         freed = await self._freed_trucks(statement, deadline_s) if may_free_unawares else []
         result = await self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
-        phase = result.record.json.get("phase") if isinstance(result.record, records.Movement) else None
+        # The property `record` would raise an error if the signer may not read it.
+        phase = result._record.json.get("phase") if isinstance(result._record, records.Movement) else None
         if warning := closed_reading_warning(kind, statement.payload, phase):
             warn(f"{statement.sub}: {warning}")
         means_latest = payload is not None and payload.get(LATEST)

@@ -401,11 +401,16 @@ async def test_a_file_expires_only_when_the_cosigners_clocks_agree(
         log_line = log_signature(running.ledger.signer, checkpoint)
         finality.advance(size, format_note(Note(checkpoint_body(checkpoint), (log_line, *lines))))
 
-    assert await running.gateway.attaching.sweep() == 0  # no cosignature has given a time yet
+    async def survives_a_sweep():
+        # The gateway also sweeps by itself, so the number that this sweep deletes says nothing.
+        await running.gateway.attaching.sweep()
+        return running.gateway.attaching.store.entry(hashlib.sha256(BATCH).digest()) is not None
+
+    assert await survives_a_sweep()  # no cosignature has given a time yet
     cosigned(1_000, later_s, now_s)
-    assert await running.gateway.attaching.sweep() == 0
+    assert await survives_a_sweep()
     cosigned(1_001, later_s, later_s)
-    assert await running.gateway.attaching.sweep() == 1
+    assert not await survives_a_sweep()
 
 
 async def test_one_route_returns_all_items_whether_inline_or_in_a_goods_list(running: Running) -> None:
