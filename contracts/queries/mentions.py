@@ -11,6 +11,7 @@ payloads of the registry and governance are not covered.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from functools import cache
 from itertools import islice
 from typing import Any
 
@@ -59,6 +60,8 @@ Mention = tuple[str, str]  # kind of identifier, its text
 _Extractor = Callable[[Any], Iterator[Mention]]
 
 
+# These three are cached, so that the contract versions with the same identifiers share one extractor.
+@cache
 def _extract_text(kind: str) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if type(value) is str:
@@ -67,6 +70,7 @@ def _extract_text(kind: str) -> _Extractor:
     return take
 
 
+@cache
 def _extract_elements(element: _Extractor) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if isinstance(value, list | tuple):
@@ -76,6 +80,7 @@ def _extract_elements(element: _Extractor) -> _Extractor:
     return take
 
 
+@cache
 def _extract_fields(fields: tuple[tuple[str, _Extractor], ...]) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if isinstance(value, dict):
@@ -116,7 +121,7 @@ def _build_extractors() -> dict[str, _Extractor]:
             take = _schema_extractor(schema)
             if name not in NOT_COVERED and take is not None:
                 by_kind.setdefault(f"{name}.{event}", []).append(take)
-    return {kind: _combine(takes) for kind, takes in by_kind.items()}
+    return {kind: _combine(list(dict.fromkeys(takes))) for kind, takes in by_kind.items()}
 
 
 _EXTRACTORS = _build_extractors()
