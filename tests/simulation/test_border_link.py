@@ -103,7 +103,8 @@ def test_a_validator_whose_colleague_fails_it_gets_the_entries_from_the_leader(f
 def test_lost_packets_and_jitter_only_delay_statements(round_trip_ms: int, loss: float) -> None:
     with two_sites(LinkSpeed(round_trip_ms * MS, 2_000_000, loss, 15 * MS)) as sites:
         assert median(sites.round_trips_to_final(KZ) for _ in range(15)) < 2
-        assert median(sites.round_trips_to_final(CN) for _ in range(15)) < 3.2
+        # A lost packet adds a whole round trip, so the median of a few statements jumps with the seed.
+        assert median(sites.round_trips_to_final(CN) for _ in range(61)) < 3.2
         sites.lodge(KZ, 10)
 
 

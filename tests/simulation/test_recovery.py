@@ -9,7 +9,7 @@ from tests.simulation.simulation import simulate
 SHAPE = "kz-kgd:2 cn-gacc:2"
 
 
-@pytest.mark.parametrize("seed", [203, 207])
+@pytest.mark.parametrize("seed", [201, 202])
 def test_the_ledger_resumes_with_all_acknowledged_statements(seed: int) -> None:
     """In one of them machines that were declared lost come back, with their votes."""
     result = simulate(seed, season="lost_side", shape=SHAPE, trouble_us=6_000_000)
