@@ -96,7 +96,9 @@ def test_a_released_truck_is_not_called_unloaded_and_a_later_reading_is_warned_o
     corridor.do(trip.answer())
     page = computers.enter(corridor, authority=CN)
     go(page, address("sign", "escort.release_loaded", trip.mrn))
-    for seal in page.locator("#decision [value=intact]").all():
+    intact = page.locator("#decision [value=intact]")
+    intact.first.wait_for()  # `all` does not wait for the form
+    for seal in intact.all():
         seal.check()
     page.fill("[name=mass_g]", str(corridor.record(trip)["masses_g"]["accepted"] // 1000))
     sign(page)

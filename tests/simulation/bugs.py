@@ -258,7 +258,14 @@ def votes_twice_in_a_term() -> list[Patch]:
     return [(Raft, "_on_vote_request", wrong)]
 
 
-@_bug(20, "acknowledged entries stay", "committed entries stay", "commit rule", season="disorder")
+@_bug(
+    20,
+    "acknowledged entries stay",
+    "committed entries stay",
+    "commit rule",
+    "progress after healing",
+    season="disorder",
+)
 def late_append_cuts_the_log() -> list[Patch]:
     """A late append cuts the log."""
 
@@ -273,7 +280,7 @@ def late_append_cuts_the_log() -> list[Patch]:
     return [(Raft, "_on_append", wrong)]
 
 
-@_bug(20, "commit rule", "state machine safety", season="lost_leaders")
+@_bug(60, "commit rule", "state machine safety", season="lost_leaders")
 def commits_beyond_what_was_matched() -> list[Patch]:
     """A heartbeat commits what was never matched."""
 
@@ -428,7 +435,7 @@ def counts_a_learner_for_a_commit() -> list[Patch]:
     return [(Configuration, "committed_index", wrong)]
 
 
-@_bug(40, "commit rule", "elected by a majority", season="replacements", shape=PAIR)
+@_bug(120, "commit rule", "elected by a majority", season="replacements", shape=PAIR)
 def joint_is_committed_by_the_new_alone() -> list[Patch]:
     """A joint configuration is committed by its new half."""
 

@@ -57,6 +57,9 @@ class Ledger:
     def statement(self, ucr):
         return self.statements[ucr]
 
+    def governance(self):
+        return {"contracts": [{"name": "declaration", "version": 3}]}
+
     def required_documents(self, *_):
         return {"kinds": []}
 
