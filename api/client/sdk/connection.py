@@ -320,7 +320,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         if warning := closed_reading_warning(kind, statement.payload, phase):
             warn(f"{statement.sub}: {warning}")
         means_latest = payload is not None and payload.get(LATEST)
-        if kind == ASSIGN_IMPORT and result.record is not None and not means_latest:
+        if kind == ASSIGN_IMPORT and result._record is not None and not means_latest:
             warn_if_import_is_ambiguous(statement, result.record.json)
         warn_if_trucks_are_freed(statement, freed)
         return result

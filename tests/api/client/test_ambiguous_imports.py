@@ -10,6 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity._api.client.sdk.records import Declaration
+from comity._api.client.sdk.results import Result
 from comity.client import connect
 from tests import installed_typescript
 from tests.api.tales import key_of
@@ -51,7 +52,7 @@ FREEING = [
 def test_python_names_the_trucks_that_a_list_frees(arguments, trial, expected):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
         officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial))
-        officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=None)
+        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None)
         with warnings.catch_warnings(record=True, action="always") as caught:
             officer.declaration(c.UCR).assign_import(number=number(1), movements=[], **arguments)
     for warning, part in zip(caught, expected, strict=True):
@@ -62,7 +63,7 @@ def test_python_names_the_trucks_that_a_list_frees(arguments, trial, expected):
 def test_python_warns(export, arguments, is_warned):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
         officer._freed_trucks = lambda *_: []
-        officer._send = lambda statement, *_, **__: SimpleNamespace(statement=statement, record=Declaration(export))
+        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), Declaration(export), None)
         with warnings.catch_warnings(record=True, action="always") as caught:
             result = officer.declaration(export["ucr"]).assign_import(**arguments)
     assert [each.filename for each in caught if "fits 2 imports" in str(each.message)] == [__file__] * is_warned

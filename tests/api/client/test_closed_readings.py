@@ -5,11 +5,11 @@ import os
 import shutil
 import warnings
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
 from comity._api.client.sdk.records import Movement
+from comity._api.client.sdk.results import Result
 from comity._contracts.escort.closed_readings import CLOSED_READING
 from comity.client import connect
 from tests import installed_typescript
@@ -30,7 +30,9 @@ CALLS = [
 @pytest.mark.parametrize(("phase", "reading", "expected"), CALLS)
 def test_python_warns(phase, reading, expected):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._send = lambda *_, **__: SimpleNamespace(record=Movement({"phase": phase}))
+        officer._send = lambda statement, *_, **__: Result(
+            statement, 1, b"", None, (), Movement({"phase": phase}), None
+        )
         with warnings.catch_warnings(record=True, action="always") as caught:
             officer.movement(MRN).read(**reading)
     assert [str(each.message) for each in caught] == expected
