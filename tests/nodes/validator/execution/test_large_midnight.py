@@ -3,6 +3,7 @@
 import os
 import shutil
 from contextlib import closing
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,9 +11,11 @@ from comity._contracts.catalogue import read_record
 from comity._ledger.chain.chain import Chain
 from comity._ledger.store import interface
 from comity._nodes.validator.execution import executor as execution
+from comity._nodes.validator.execution.apply_loop import ApplyLoop
 from comity._nodes.validator.storage.checksummed_stores import ACKNOWLEDGED, open_checksummed
 from tests.benchmarks.daily_costs import LONG_GOODS, MeteredExecutor, certificate
 from tests.ledger.store.leveldb_support import newest_log
+from tests.nodes.world import HandClock
 
 
 @pytest.fixture(scope="module")
@@ -38,3 +41,12 @@ def test_a_crash_leaves_all_deadlines_of_an_oversized_block_fired_or_none(ledger
         records = Chain.open(store, thorough=True).state.items()
         states = [read_record("document", raw)[1].state for key, raw in records if key.startswith("document/")]
     assert states == [state] * 20
+
+
+@pytest.mark.parametrize(("due_ms", "is_on_event_loop"), [(None, True), (60_000, True), (1_000, False), (0, False)])
+def test_a_block_in_which_deadlines_may_fire_does_not_hold_up_the_heartbeats(due_ms, is_on_event_loop):
+    processor = SimpleNamespace(next_due_ms=due_ms)
+    checks = SimpleNamespace(idle=lambda: True)
+    unused = dict.fromkeys(("thread", "absorb", "halt", "halted", "hand_over"))
+    applying = ApplyLoop(None, processor, checks, clock=HandClock(0), quick_max_bytes=1024, **unused)
+    assert applying._is_quick([(1, b"")]) == is_on_event_loop

@@ -13,7 +13,9 @@ from structlog.testing import capture_logs
 from comity._api.proto import validator_pb2
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.statement import Statement, sign_statement
+from comity._nodes.config import Tuning
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
+from comity._nodes.validator.intake.budgets import Budgets
 from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, REJECTIONS_PER_S, RejectionLimits
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
@@ -171,3 +173,14 @@ async def test_only_a_participant_with_too_many_rejections_is_told_to_retry_late
     clock.time_ms += limited.retry_after_ms
     _, asked = await submitted(statements, lambda issuer, kid: keys[issuer].public, limits)
     assert asked.raws == [statement.raw for statement in statements]
+
+
+async def test_a_document_beyond_its_issuers_limit_is_never_ordered_but_a_trucks_step_is():
+    key = PrivateKey.generate()
+    fields = {"iss": "kz-kgd/system", "sub": "origin/KZ/1", "iat_s": 1, "cti": bytes(16), "payload": {}}
+    document = sign_statement(key, kind="document.issue", **fields)
+    step = position(key, "kz-kgd/system")
+    budgets = Budgets(Tuning(), HandClock(0), {}.get, expiring_bytes=lambda _: 10**12)
+    results, asked = await submitted([document, step], lambda issuer, kid: key.public, budgets=budgets)
+    assert next(each for each in results if each.tag == 0).rejected.name == "state_limit_reached"
+    assert asked.raws == [step.raw]
