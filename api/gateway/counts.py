@@ -12,7 +12,7 @@ from typing import Any
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.set_aside import SharedResult, shared_result
 from comity._contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
-from comity._contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, UNDER_WAY
+from comity._contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, UNDER_WAY, ListQuery, list_query
 
 COUNT_LIMIT = 1_000
 CACHE_TTL_S = 2.0
@@ -42,8 +42,8 @@ class StateCountCache:
         return (await asyncio.shield(counting)).take()
 
     async def _count(self) -> dict[str, Any]:
-        movements = [self._count_list(MOVEMENTS, ((ALL,), (state,))) for state in UNDER_WAY]
-        declarations = [self._count_list(DECLARATIONS, ((ALL,), (), (), (status,), ())) for status in _WAITING]
+        movements = [self._count_list(list_query(MOVEMENTS, viewer=ALL, state=state)) for state in UNDER_WAY]
+        declarations = [self._count_list(list_query(DECLARATIONS, viewer=ALL, status=status)) for status in _WAITING]
         found = await asyncio.gather(*movements, *declarations)
         return {
             "movements": dict(zip(UNDER_WAY, found, strict=False)),
@@ -51,5 +51,5 @@ class StateCountCache:
             "counted_to": COUNT_LIMIT,
         }
 
-    async def _count_list(self, name: str, facets: tuple[tuple[str, ...], ...]) -> int:
-        return (await self._pool.listed(name, facets, count_to=COUNT_LIMIT)).count
+    async def _count_list(self, query: ListQuery) -> int:
+        return (await self._pool.listed(*query, count_to=COUNT_LIMIT)).count

@@ -251,6 +251,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_api.gateway.routes.records.work": {
         "EXAMPLE_UCR": "_api.gateway.models.examples:EXAMPLE_UCR",
+        "RECOGNISED": "_contracts.queries.lists:RECOGNISED",
+        "TRADE": "_contracts.queries.lists:TRADE",
         "listed_page": "_api.gateway.records.lists:listed_page",
     },
     "_api.gateway.routes.reports.statistics": {

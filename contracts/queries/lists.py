@@ -25,7 +25,7 @@ them. Declarations, movements and participants have lists with further facets; a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, fields
 from functools import cache
 from hashlib import sha256
@@ -51,36 +51,36 @@ from comity._contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity._contracts.registry.record import Participant
 
 DECLARATIONS = "declarations"
-_AT_POST = "at_post"
+AT_POST = "at_post"
 MOVEMENTS = "movements"
 PARTICIPANTS = "participants"
 RECORDS = "records"
 WORK = "work"
 DUE = "due"
 TRADE = "trade"
-_SHARES = "shares"
+SHARES = "shares"
 TRIPS = "trips"
 CROSSINGS = "crossings"
 RECALLED = "recalled"
-_CITATIONS = "citations"
+CITATIONS = "citations"
 # The facets of each list, in the order in which a row has them.
 FACETS: dict[str, tuple[str, ...]] = {
     DECLARATIONS: ("viewer", "home", "partner", "status", "recognition"),
-    _AT_POST: ("post", "home", "partner", "status", "recognition"),
+    AT_POST: ("post", "home", "partner", "status", "recognition"),
     MOVEMENTS: ("viewer", "state"),
     PARTICIPANTS: ("viewer", "role", "flagged"),
     RECORDS: ("viewer", "contract", "category", "state"),
     WORK: ("by", "role", "contract"),
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
-    _SHARES: ("post", "flow", "month", "heading", "home", "partner", "recognised"),
+    SHARES: ("post", "flow", "month", "heading", "home", "partner", "recognised"),
     TRIPS: ("viewer",),
     RECALLED: ("viewer",),
-    _CITATIONS: ("cited",),
+    CITATIONS: ("cited",),
     CROSSINGS: ("departure",),
 }
 # Lists sorted by a number and then by record key. The others are sorted by key alone.
-NUMBERED = frozenset({DECLARATIONS, _AT_POST, RECORDS, WORK, DUE, TRADE, _SHARES, TRIPS, CROSSINGS, RECALLED})
+NUMBERED = frozenset({DECLARATIONS, AT_POST, RECORDS, WORK, DUE, TRADE, SHARES, TRIPS, CROSSINGS, RECALLED})
 # The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
@@ -103,6 +103,54 @@ class Row(NamedTuple):
     list: str
     facets: tuple[str, ...]
     order: bytes = b""
+
+
+class ListQuery(NamedTuple):
+    """A list's name and the allowed values of each facet, in stored order. No values at all allow any."""
+
+    name: str
+    facets: tuple[tuple[str, ...], ...]
+
+
+def list_query(name: str, **allowed: str | Sequence[str] | None) -> ListQuery:
+    """Return the query for the rows that have, in each named facet, this value or one of these values.
+
+    A facet that is left out, None or an empty sequence allows any value, but the empty text is a value.
+    Raises TypeError for a facet that the list lacks, and for a missing viewer, which would select everybody's rows.
+    """
+    facets = FACETS[name]
+    if unknown := allowed.keys() - facets:
+        raise TypeError(f"list {name}: expected facets among {', '.join(facets)}, got {', '.join(sorted(unknown))}")
+    if "viewer" in facets and not allowed.get("viewer"):
+        raise TypeError(f"list {name}: expected a viewer")
+    given = (allowed.get(facet) for facet in facets)
+    return ListQuery(name, tuple((values,) if isinstance(values, str) else tuple(values or ()) for values in given))
+
+
+def declarations_at_post(post: str, **allowed: str | Sequence[str] | None) -> ListQuery:
+    """Return the query for a post's declarations, including those that have no post yet."""
+    return list_query(AT_POST, post=(post, ""), **allowed)
+
+
+def trade_query(
+    *, post: str, flow: str, recognised: bool | None, with_imports: bool, **allowed: str | Sequence[str] | None
+) -> ListQuery:
+    """Return the query for the declarations behind the trade statistics. An empty `post` means the whole border.
+
+    `with_imports` includes the headings that only the importer uses, unless `recognised` is given.
+    """
+    marks = {None: (), True: (RECOGNISED,), False: ("",)}[recognised]
+    if not post and flow == BILATERAL and not with_imports:  # validators of earlier releases have only this list
+        return list_query(TRADE, recognised=marks, **allowed)
+    unfiltered = () if with_imports else (RECOGNISED, "")
+    return list_query(SHARES, post=post, flow=flow, recognised=marks or unfiltered, **allowed)
+
+
+def work_query(*, by: Sequence[str], roles: Collection[str], contract: str | None, post: str) -> ListQuery:
+    """Return the query for the tasks of these sides or participants, in one contract or in all."""
+    names = (contract,) if contract else tuple(LISTINGS)
+    contracts = [each for name in names for each in _work_at_post(name, post)] if contract or post else None
+    return list_query(WORK, by=by, role=sorted(roles), contract=contracts)
 
 
 def all_terminals(authority: str) -> str:
@@ -182,7 +230,7 @@ def _declaration_rows(record: Declaration, posts: Sequence[str], onward: OnwardL
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
     for post in posts or ("",):
-        yield Row(_AT_POST, (post, *facets), _number(since_ms))
+        yield Row(AT_POST, (post, *facets), _number(since_ms))
     yield from _citation_rows(record)
     for line in trade_lines(record, onward):
         recognised = RECOGNISED if line.sums.recognised else "" if line.sums.declarations else _IMPORTED
@@ -190,15 +238,15 @@ def _declaration_rows(record: Declaration, posts: Sequence[str], onward: OnwardL
         if line.flow == BILATERAL and line.sums.declarations:
             yield Row(TRADE, group, _number(record.lodged_ms))
         for post in ("", *posts):
-            yield Row(_SHARES, (post, line.flow, *group), _number(record.lodged_ms))
+            yield Row(SHARES, (post, line.flow, *group), _number(record.lodged_ms))
 
 
 def _citation_rows(record: Declaration) -> Iterator[Row]:
     citations = recorded_citations(record)
     if citations and record.status not in _VOID:
-        yield from (Row(_CITATIONS, (each.key,)) for each in citations[:MAX_CITATIONS])
+        yield from (Row(CITATIONS, (each.key,)) for each in citations[:MAX_CITATIONS])
         if record.status != CLEARED:
-            yield Row(_CITATIONS, (OPEN,))
+            yield Row(CITATIONS, (OPEN,))
 
 
 def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:

@@ -59,7 +59,7 @@ from comity._contracts.kernel.notes import Note
 from comity._contracts.proofs.journey.comparison import Arrival, Onward, compare, irregularities
 from comity._contracts.proofs.journey.differences import Difference
 from comity._contracts.proofs.journey.legs import Transport, declared_goods, transport_of
-from comity._contracts.queries.lists import _CITATIONS, ALL, MOVEMENTS, OPEN
+from comity._contracts.queries.lists import ALL, CITATIONS, MOVEMENTS, OPEN, ListQuery, list_query
 from comity._ledger.cbor import encode
 
 _PAGE_RECORDS = 200
@@ -125,7 +125,7 @@ class CitationChecker:
             return []
         await self._certificates.reload()
         unreadable = unreadable or UnreadableRecords()
-        records = unreadable.map(await self._listed(_CITATIONS, (OPEN,)), decode_declaration)
+        records = unreadable.map(await self._listed(list_query(CITATIONS, cited=OPEN)), decode_declaration)
         open_ucrs: dict[str, list[str]] = {}
         for key, citations in unreadable.map(records, recorded_citations).items():
             for citation in citations:
@@ -172,14 +172,14 @@ class CitationChecker:
         return CitationResult(record, tuple(cited), transports, tuple(dict.fromkeys(differences)))
 
     async def _citing(self, citation: Citation) -> Sequence[str]:
-        reply = await self._pool.listed(_CITATIONS, [(citation.key,)], limit=_OTHERS_SHOWN + 1)
+        reply = await self._pool.listed(*list_query(CITATIONS, cited=citation.key), limit=_OTHERS_SHOWN + 1)
         return [each.key.partition("/")[2] for each in reply.records]
 
-    async def _listed(self, name: str, *facets: Sequence[str]) -> dict[str, bytes]:
+    async def _listed(self, query: ListQuery) -> dict[str, bytes]:
         raws: dict[str, bytes] = {}
         after, more = b"", True
         while more:
-            reply = await self._pool.listed(name, facets, after=after, limit=_PAGE_RECORDS)
+            reply = await self._pool.listed(*query, after=after, limit=_PAGE_RECORDS)
             raws |= {each.key: each.value for each in reply.records}
             after, more = reply.records[-1].position if reply.records else b"", reply.more and bool(reply.records)
         return raws
@@ -188,7 +188,7 @@ class CitationChecker:
         """Return the movements of each declaration. Its record names them only from their start."""
         if not any(map(recorded_citations, records)):
             return {}
-        raws = await self._listed(MOVEMENTS, (ALL,), (LOADED, SEALED, HELD))
+        raws = await self._listed(list_query(MOVEMENTS, viewer=ALL, state=(LOADED, SEALED, HELD)))
         counts = filter(None, (each.consignment for each in records))
         keys = sorted({movement_key(mrn) for each in counts for mrn, _ in (*each.under_way, *each.gone)})
         for start in range(0, len(keys), RECORDS_PER_QUERY):

@@ -18,7 +18,7 @@ from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.recall_notes import RECALL, open_recalls
 from comity._contracts.queries.figures.posts import concerns_post
-from comity._contracts.queries.lists import NUMBER_BYTES, WORK, recall_order
+from comity._contracts.queries.lists import NUMBER_BYTES, WORK, list_query, recall_order
 from comity._contracts.queries.work import work_of
 
 # The others appear as these are settled.
@@ -45,7 +45,7 @@ async def orphaned_crossings(gateway: Gateway, caller: Principal, post: str) -> 
 
 
 async def _orphaned_records(gateway: Gateway, authority: str) -> dict[str, bytes]:
-    read = partial(gateway.pool.listed, WORK, ((authority,), (RECALL,), ("escort",)))
+    read = partial(gateway.pool.listed, *list_query(WORK, by=authority, role=RECALL, contract="escort"))
     rows = (await read(limit=1)).records
     open_groups = await _open_groups(gateway, authority) if rows else set()
     raws: dict[str, bytes] = {}
@@ -63,6 +63,7 @@ async def _orphaned_records(gateway: Gateway, authority: str) -> dict[str, bytes
 
 async def _open_groups(gateway: Gateway, authority: str) -> set[bytes]:
     """Return the groups of the recalls that have a task in this side's queue."""
-    page = await listed_records(gateway, WORK, ((authority,), (OFFICER,), ("registry",)), "", BATCH_MAX_RECORDS)
+    query = list_query(WORK, by=authority, role=OFFICER, contract="registry")
+    page = await listed_records(gateway, *query, "", BATCH_MAX_RECORDS)
     recalls = (recall for _, signer, _ in page.found for recall in open_recalls(notes_of(signer.notes), signer.id))
     return {recall_order(recall.statement) for recall in recalls if recall.authority == authority}

@@ -19,7 +19,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.queries import dwell
 from comity._contracts.queries.day_range import DayRange, day_range
-from comity._contracts.queries.lists import ALL, NUMBER_BYTES, TRIPS
+from comity._contracts.queries.lists import ALL, NUMBER_BYTES, TRIPS, list_query
 from comity._contracts.queries.search import TEXT
 from comity._ledger.errors import Misuse
 
@@ -156,7 +156,7 @@ class PeriodSource:
         if time_ms in (0, END_OF_TIME_MS):
             return b""
         after = time_ms.to_bytes(NUMBER_BYTES, "big")
-        reply = await self._pool.listed(TRIPS, ((ALL,),), after=after, limit=1, newest_first=is_before)
+        reply = await self._pool.listed(*list_query(TRIPS, viewer=ALL), after=after, limit=1, newest_first=is_before)
         if not reply.records:
             return b""
         # Without this bound the scan only takes longer, because its callers check each record's time.

@@ -14,7 +14,7 @@ from comity._contracts.escort import record as movements
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.escort.timeline import CLOSED
-from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY
+from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY, list_query
 from comity._ledger.cbor import decode
 
 _CLAIM_KEYS = {
@@ -95,9 +95,10 @@ class CurrentMovementSource:
     async def _all_open(self) -> dict[str, bytes]:
         """Return all open movements. While the lists are rebuilt this raises Problem, and lanes work as if offline."""
         raws: dict[str, bytes] = {}
+        query = list_query(MOVEMENTS, viewer=ALL, state=UNDER_WAY)
         after = b""
         while True:
-            reply = await self._pool.listed(MOVEMENTS, ((ALL,), UNDER_WAY), after=after, limit=_MATCHES_READ)
+            reply = await self._pool.listed(*query, after=after, limit=_MATCHES_READ)
             raws |= {row.key: row.value for row in reply.records}
             if not reply.more:
                 return raws
@@ -105,9 +106,9 @@ class CurrentMovementSource:
 
     async def _oldest_without_claim(self, identifier: str) -> list[str]:
         """A movement claims its vehicle only from its start to its arrival, so later trips can overtake a mere plan."""
-        facets = ((ALL,), (movements.PLANNED, movements.ARRIVED))
+        query = list_query(MOVEMENTS, viewer=ALL, state=(movements.PLANNED, movements.ARRIVED))
         try:
-            reply = await self._pool.listed(MOVEMENTS, facets, limit=_MATCHES_READ)
+            reply = await self._pool.listed(*query, limit=_MATCHES_READ)
         except Problem as problem:
             if problem.code != "index_incomplete":
                 raise

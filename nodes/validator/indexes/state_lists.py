@@ -529,9 +529,10 @@ class StateLists:
         """Return the positions of a list's records in order, once for each group that matches."""
         groups = list(self._checked_groups(name, facets))
         positions = merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first)
-        if not for_officers or name != WORK or OFFICER not in facets[1]:
+        allowed = dict(zip(FACETS[name], facets, strict=True))
+        if not for_officers or name != WORK or OFFICER not in allowed["role"]:
             return positions
-        contracts = {each.partition("@")[0] for each in facets[2]}
+        contracts = {each.partition("@")[0] for each in allowed["contract"]}
         added = sorted(
             # If a record's tasks are unknown, they may be urgent. Any other error can wait for the trucks.
             (_FIRST_RANK if LISTS in parts else _LAST_RANK) + key.encode()

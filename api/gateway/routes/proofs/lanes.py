@@ -30,7 +30,7 @@ from comity._contracts.proofs.expected_trucks import (
     is_on_open_route,
     plate_rows,
 )
-from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY
+from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY, list_query
 from comity._contracts.registry.record import Participant
 
 router = APIRouter(tags=["gates"])
@@ -86,10 +86,10 @@ async def _movements(
 
     Lanes ask often, so no views are built.
     """
-    facets = ((ALL,), states)
+    query = list_query(MOVEMENTS, viewer=ALL, state=states)
     unlisted: dict[str, bytes] = {}
     try:
-        reply = await gateway.pool.listed(MOVEMENTS, facets, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
+        reply = await gateway.pool.listed(*query, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
     except Problem as problem:
         if problem.code != "index_incomplete":
             raise

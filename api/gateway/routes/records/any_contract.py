@@ -33,7 +33,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.records.blocked_steps import add_obstacles
 from comity._api.gateway.routes.records.unplanned_requests import add_why_not_planned
-from comity._api.gateway.routes.records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, _work_facets
+from comity._api.gateway.routes.records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, queue_query
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
@@ -85,16 +85,16 @@ def _listed_contract(name: str) -> Contract:
 
 def _list_query(
     contract: str, viewers: tuple[str, ...], states: tuple[str, ...], categories: tuple[str, ...] = ()
-) -> tuple[str, tuple[tuple[str, ...], ...]]:
+) -> lists.ListQuery:
     """Return the list and facets that include these records. A list with other facets may include further ones."""
     if contract == "escort":
         facet = states if viewers == (lists.ALL,) else tuple(map(lists.phase_of, states))
-        return lists.MOVEMENTS, (viewers, facet)
+        return lists.list_query(lists.MOVEMENTS, viewer=viewers, state=facet)
     if contract == "declaration":
-        return lists.DECLARATIONS, (viewers, (), (), states, ())
+        return lists.list_query(lists.DECLARATIONS, viewer=viewers, status=states)
     if contract == "registry":
-        return lists.PARTICIPANTS, (viewers, categories, ())
-    return lists.RECORDS, (viewers, (contract,), categories, states)
+        return lists.list_query(lists.PARTICIPANTS, viewer=viewers, role=categories)
+    return lists.list_query(lists.RECORDS, viewer=viewers, contract=contract, category=categories, state=states)
 
 
 @router.get(
@@ -133,15 +133,15 @@ async def list_records(
     filters += post and f"\n{post}"
     after = position_of(cursor, filters, gateway.cursors)
     viewers = await viewers_of(gateway, caller)
-    name, facets = _list_query(contract, viewers, (state,) if state else (), (category,) if category else ())
-    if post and name == lists.DECLARATIONS and caller.sees_all:
-        name, facets = lists._AT_POST, ((post, ""), *facets[1:])
+    query = _list_query(contract, viewers, (state,) if state else (), (category,) if category else ())
+    if post and query.name == lists.DECLARATIONS and caller.sees_all:
+        query = lists.declarations_at_post(post, status=state or None)
 
     def wanted(record: Any) -> bool:
         summary = LISTINGS[contract].summary(record)
         return state in ("", summary.state) and category in ("", summary.category) and concerns_post(record, post)
 
-    page = await listed_records(gateway, name, facets, after, page_size(gateway, limit), wanted, newest_first=True)
+    page = await listed_records(gateway, *query, after, page_size(gateway, limit), wanted, newest_first=True)
     visible = found_by_key(await visible_to(gateway, caller, page.found))
     described = list((await gateway.unreadable.map_batch(visible, partial(describe, gateway, caller))).values())
     await add_why_not_planned(gateway, caller, described)
@@ -158,9 +158,7 @@ async def list_records(
 )
 async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
     queries = (
-        count_at_post(
-            gateway, lists.WORK, _work_facets(caller, name, post), post if name in AT_POSTS else "", COUNT_LIMIT
-        )
+        count_at_post(gateway, *queue_query(caller, name, post), post if name in AT_POSTS else "", COUNT_LIMIT)
         for name in LISTINGS
     )
     counts = dict(zip(LISTINGS, await asyncio.gather(*queries), strict=True))
@@ -188,7 +186,8 @@ async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: C
     states, viewers = list(states_of(contract)), await viewers_of(gateway, caller)
     if contract == "escort" and not caller.sees_all:
         # A party's movements are not listed by state, so read them.
-        page = await listed_records(gateway, lists.MOVEMENTS, (viewers, (lists.OPEN,)), "", BATCH_MAX_RECORDS)
+        query = lists.list_query(lists.MOVEMENTS, viewer=viewers, state=lists.OPEN)
+        page = await listed_records(gateway, *query, "", BATCH_MAX_RECORDS)
         found = Counter(movement.state for _, movement, _ in await visible_to(gateway, caller, page.found))
         counts = {state: found[state] for state in states if lists.phase_of(state) == lists.OPEN}
         return json_response({"states": counts, "counted_to": BATCH_MAX_RECORDS}, 200, NO_STORE)

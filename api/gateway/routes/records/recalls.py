@@ -29,7 +29,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.recall_notes import RECALL, informed_sides, open_recalls, opens_recall
-from comity._contracts.queries.lists import RECALLED
+from comity._contracts.queries.lists import RECALLED, list_query
 from comity._contracts.queries.reliance import crossing_row, recalled_row
 from comity._contracts.registry.record import decode_participant, participant_key
 from comity._ledger.statement import parse_statement
@@ -163,8 +163,8 @@ async def list_recalled_trips(
 ) -> Response:
     filters = "\n".join((gateway.config.origin, caller.id, RECALLED))
     after = position_of(cursor, filters, gateway.cursors)
-    facets = [await viewers_of(gateway, caller)]
-    page = await listed_records(gateway, RECALLED, facets, after, page_size(gateway, limit), newest_first=True)
+    query = list_query(RECALLED, viewer=await viewers_of(gateway, caller))
+    page = await listed_records(gateway, *query, after, page_size(gateway, limit), newest_first=True)
     visible = found_by_key(await visible_to(gateway, caller, page.found))
     rows = gateway.unreadable.map(visible, lambda found: crossing_row(found[1]))
     return list_response("trips", list(rows.values()), page.next, filters, gateway.cursors)

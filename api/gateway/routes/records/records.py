@@ -69,7 +69,17 @@ from comity._contracts.catalogue import read_record
 from comity._contracts.escort.record import Movement, decode_movement, movement_authors
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
-from comity._contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, UNDER_WAY, phase_of
+from comity._contracts.queries.lists import (
+    ALL,
+    DUE,
+    FLAGGED,
+    MOVEMENTS,
+    OPEN,
+    PARTICIPANTS,
+    UNDER_WAY,
+    list_query,
+    phase_of,
+)
 from comity._contracts.queries.names import states_of
 from comity._contracts.registry.record import Participant
 
@@ -228,7 +238,7 @@ async def list_movements(
         views = list(gateway.unreadable.map(by_key(listed), lambda trip: _view("escort", trip.value)).values())
         return list_response("movements", views, following, filters, gateway.cursors, selection)
     try:
-        found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)
+        found = await listed_records(gateway, *list_query(MOVEMENTS, viewer=viewers, state=asked), after, limit, wanted)
         views = await _still_visible_views(gateway, caller, found.found)
         page = ListedPage(views, found.next)
     except Problem as problem:
@@ -264,7 +274,7 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
     views: list[dict[str, Any]] = []
     at, more, asked, scanned = after.encode("latin-1"), True, DUE_FIRST_BATCH, 0
     while more and scanned < DUE_SCAN_LIMIT:
-        reply = await gateway.pool.listed(DUE, ((),), after=at, limit=asked)
+        reply = await gateway.pool.listed(*list_query(DUE), after=at, limit=asked)
         read = gateway.unreadable.map(by_key(reply.records), lambda each: read_record("escort", each.value))
         due = {key: movement for key, (_, movement) in read.items() if (movement.deadline_s or until_s) <= until_s}
         visible = await gateway.unreadable.map_batch(due, partial(_visible, gateway, caller))
@@ -362,8 +372,8 @@ async def list_participants(
         views = [kind.view(who) for kind, who in own if (await wanted([who]))[0]]
         return json_response({"participants": views, "next": None}, 200, NO_STORE)
     try:
-        facets = ((ALL,), (role,) if role else (), FLAGGED if flagged_min else ())
-        page = await listed_page(gateway, PARTICIPANTS, facets, after, limit, lambda each: each.flagged >= flagged_min)
+        query = list_query(PARTICIPANTS, viewer=ALL, role=role or None, flagged=FLAGGED if flagged_min else None)
+        page = await listed_page(gateway, *query, after, limit, lambda each: each.flagged >= flagged_min)
     except Problem as problem:
         if problem.code not in NO_LISTS:
             raise

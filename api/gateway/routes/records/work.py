@@ -61,15 +61,15 @@ from comity._contracts.queries.allowed_actions import AllowedAction, allowed_act
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, trade_share
 from comity._contracts.queries.lists import (
-    _AT_POST,
-    _SHARES,
     ALL,
     DECLARATIONS,
     MOVEMENTS,
-    RECOGNISED,
-    TRADE,
     WORK,
-    _work_at_post,
+    ListQuery,
+    declarations_at_post,
+    list_query,
+    trade_query,
+    work_query,
 )
 from comity._contracts.queries.trade import MAX_MONTHS, MONTH, months_between
 from comity._contracts.queries.work import LISTINGS
@@ -192,19 +192,21 @@ async def list_declarations(
         authorities = [each.name for each in network.authorities]
         require_one_of("home", home, authorities)
         require_one_of("partner", partner, authorities)
-    sides = [(each,) if each else () for each in (home, partner)]
-    states = [(each,) if each else () for each in (status, recognition)]
-    facets: list[tuple[str, ...]]
+    sides = {"home": home or None, "partner": partner or None}
     if month is not None:
         if status or recognition or not caller.sees_all:
             raise Problem(
                 "bad_request", "month: only for customs and auditors, and not together with status or recognition"
             )
-        name, facets = TRADE, [_months(month, to or month), (heading,) if heading else (), *sides]
-        facets.append(() if recognised is None else (RECOGNISED if recognised else "",))
-        if post or flow != BILATERAL or amount:  # validators of earlier releases have only the first list
-            facets[-1] = facets[-1] or (() if amount else (RECOGNISED, ""))
-            name, facets = _SHARES, [(post,), (flow,), *facets]
+        query = trade_query(
+            post=post,
+            flow=flow,
+            month=_months(month, to or month),
+            heading=heading or None,
+            recognised=recognised,
+            with_imports=amount is not None,
+            **sides,
+        )
     elif heading or recognised is not None:
         raise Problem("bad_request", "heading and recognised: allowed only together with month")
     elif to or amount or flow != BILATERAL:
@@ -212,11 +214,12 @@ async def list_declarations(
     elif post:
         if not caller.sees_all:
             raise Problem("bad_request", "post: only for customs and auditors")
-        name, facets = _AT_POST, [(post, ""), *sides, *states]
+        query = declarations_at_post(post, status=status, recognition=recognition, **sides)
     else:
         viewers = (declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)
-        name, facets = DECLARATIONS, [viewers, *sides, *states]
-    filters = "\n".join((gateway.config.origin, caller.id, name, order, declarant, *map(str, facets))) + (amount or "")
+        query = list_query(DECLARATIONS, viewer=viewers, status=status, recognition=recognition, **sides)
+    filters = "\n".join((gateway.config.origin, caller.id, query.name, order, declarant, *map(str, query.facets)))
+    filters += amount or ""
     after = position_of(cursor, filters, gateway.cursors)
 
     def wanted(record: Any) -> bool:
@@ -226,7 +229,7 @@ async def list_declarations(
         is_counted = amount == "declared_g" and trade_share(record, "declarations", heading) > 0
         return amount is None or is_counted or trade_share(record, amount, heading) > 0
 
-    page = await listed_records(gateway, name, facets, after, limit, wanted, newest_first=order == "newest")
+    page = await listed_records(gateway, *query, after, limit, wanted, newest_first=order == "newest")
 
     async def with_share(record: Any, view: dict[str, Any]) -> dict[str, Any]:
         if amount is None:
@@ -282,9 +285,8 @@ async def get_work(
     require_one_of("contract", contract or "", LISTINGS)
     filters = "\n".join((gateway.config.origin, caller.id, WORK, "ranked", f"{contract}{post}", *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
-    facets = _work_facets(caller, contract, post)
     page, actions = await asyncio.gather(
-        listed_records(gateway, WORK, facets, after, limit, partial(concerns_post, post=post)),
+        listed_records(gateway, *queue_query(caller, contract, post), after, limit, partial(concerns_post, post=post)),
         _AllowedActions.of(gateway, caller),
     )
     orphans: list[Found] = []
@@ -346,10 +348,8 @@ def _continued(page: ListedRecords, further: Sequence[Found], after: str, limit:
     return ListedRecords([*page.found, *rest[:room]], following, page.dependencies, page.set_aside)
 
 
-def _work_facets(caller: Principal, contract: str | None, post: str) -> tuple[tuple[str, ...], ...]:
-    names = (contract,) if contract else tuple(LISTINGS)
-    contracts = tuple(each for name in names for each in _work_at_post(name, post)) if contract or post else ()
-    return (caller.authority, caller.id), tuple(sorted(caller.roles)), contracts
+def queue_query(caller: Principal, contract: str | None, post: str) -> ListQuery:
+    return work_query(by=(caller.authority, caller.id), roles=caller.roles, contract=contract, post=post)
 
 
 @router.get(
@@ -446,7 +446,7 @@ async def get_counts(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
 
     async def at_post() -> dict[str, int]:
         return {
-            state: await count_at_post(gateway, MOVEMENTS, ((ALL,), (state,)), post, COUNT_LIMIT)
+            state: await count_at_post(gateway, *list_query(MOVEMENTS, viewer=ALL, state=state), post, COUNT_LIMIT)
             for state in counts["movements"]
         }
 

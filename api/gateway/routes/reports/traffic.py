@@ -24,7 +24,7 @@ from comity._contracts.queries import dwell
 from comity._contracts.queries.figures import crossings, totals
 from comity._contracts.queries.figures.crossings import Route, Traffic, VehicleEntry
 from comity._contracts.queries.figures.lanes import scale_view
-from comity._contracts.queries.lists import CROSSINGS
+from comity._contracts.queries.lists import CROSSINGS, list_query
 from comity._contracts.registry.record import authority_key, decode_authority, decode_participant, participant_key
 
 router = APIRouter(tags=["statistics"], dependencies=[FIGURE_REQUEST])
@@ -203,7 +203,7 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[l
     }
     traffic = [each for each in traffic if each.time_ms not in divided or each.is_blockage]
     for time_ms in divided:
-        async for listed in records_within(gateway, CROSSINGS, ((),), Period(time_ms, time_ms + step_ms)):
+        async for listed in records_within(gateway, *list_query(CROSSINGS), Period(time_ms, time_ms + step_ms)):
             with gateway.unreadable.skipping(listed.key):
                 traffic += [
                     each for each in crossings.traffic_of([decode_movement(listed.value)]) if not each.is_blockage
@@ -234,7 +234,7 @@ async def list_crossings(
     after = position_of(cursor, filters, gateway.cursors).encode("latin-1")
     rows: list[dict[str, Any]] = []
     scanned, following = 0, None
-    async for listed in records_within(gateway, CROSSINGS, ((),), Period(days.from_ms, days.until_ms), after):
+    async for listed in records_within(gateway, *list_query(CROSSINGS), Period(days.from_ms, days.until_ms), after):
         if len(rows) == limit or scanned == SCAN_MAX_RECORDS:
             following = after.decode("latin-1")
             break
