@@ -28,7 +28,7 @@ MAX_ORDERS_PER_LANE: Final = 32
 MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
 MAX_OTHER_HOLDS: Final = 200
-MAX_LOCAL_LIFTINGS: Final = 50
+MAX_LOCAL_LIFTS: Final = 50
 MAX_LOCAL_STOPS: Final = 50
 MAX_HOLDS_PER_ORDER: Final = 4
 # A gateway takes 32 alerts of a terminal, and the trucks that stand aside need 20 of them.
@@ -53,6 +53,6 @@ def alarm_finding(source: str) -> str:
 
 
 def reason_in(payload: Mapping[Any, Any]) -> str:
-    """Return a statement's reason as a hold or its lifting keeps it: the code, and then the officer's words."""
+    """Return a statement's reason as a hold or its lift keeps it: the code, and then the officer's words."""
     parts = (payload.get(name) for name in ("reason_code", "reason", "note"))
     return ": ".join(part.strip() for part in parts if isinstance(part, str) and part.strip())[:MAX_REASON_CHARS]

@@ -65,7 +65,7 @@ def stop_lines(listed: Row) -> Iterator[str]:
             yield printable_line(f"{place} has {lane['unlisted']} more: run `comity bridge passes` on its machine")
 
 
-def lifting_advice(client: Client, text: str) -> str:
+def lift_advice(client: Client, text: str) -> str:
     """Say how to lift what holds a name that is no open trip's vehicle. Without any hold, the text is empty."""
     listed = fetch_truck_holds(client, text)
     if listed is None:
@@ -87,8 +87,8 @@ def _open_alarm_lines(trucks: Iterable[Row]) -> Iterator[str]:
 
 
 def _unrecorded_text(task: Row) -> str:
-    lifting = f"{task['by']} lifted an alarm's hold at {local_time(task['lifted_ms'])} ({task['reason'] or NO_REASON})"
-    return printable_line(f"{task['movement']}: {lifting}, and the ledger has no note of it")
+    lift = f"{task['by']} lifted an alarm's hold at {local_time(task['lifted_ms'])} ({task['reason'] or NO_REASON})"
+    return printable_line(f"{task['movement']}: {lift}, and the ledger has no note of it")
 
 
 def task_lines(listed: Row) -> list[str]:
@@ -123,13 +123,13 @@ def reviewed_reason(lines: Iterable[str], reason: str) -> str:
     if _is_interactive():
         click.confirm("Lift the hold?", abort=True, err=True)
     elif not reason:
-        click.echo("warning: the lifting is recorded without a reason", err=True)
+        click.echo("warning: the lift is recorded without a reason", err=True)
     return reason
 
 
 def confirm_unlisted(name: str) -> None:
-    """Review a lifting at a gateway that gives no list of holds."""
-    warning = "a gateway before 0.12.0 keeps no reason for a lifting, and asks for no note"
+    """Review a lift at a gateway that gives no list of holds."""
+    warning = "a gateway before 0.12.0 keeps no reason for a lift, and asks for no note"
     click.echo(printable_line(f"warning: the holds on {name} cannot be shown: {warning}"), err=True)
     if _is_interactive():
         click.confirm("Lift the hold?", abort=True, err=True)
@@ -150,7 +150,7 @@ def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> N
     has_alarm = any(hold["alarm"] for hold in holds)
     lines = [*map(held_text, trucks), *_open_alarm_lines(trucks)]
     if has_alarm and any(truck["movement"] for truck in trucks):
-        lines.append("you also sign a note of the lifting, which does not have your reason")
+        lines.append("you also sign a note of the lift, which does not have your reason")
     ids = sorted({hold["id"] for hold in holds})
     session.client._order_lane({"order": "release", "holds": ids, "reason": reviewed_reason(lines, reason)})
     if not has_alarm:
@@ -176,4 +176,4 @@ def sign_notes(session: Session, tasks: Iterable[Row]) -> None:
 
 def _sign_note(session: Session, task: Row) -> None:
     receipt = session.sign("escort.note", task["movement"], lifting_note(task["by"]))
-    click.echo(f"{task['movement']}: the lifting is recorded (entry {receipt.index})", err=True)
+    click.echo(f"{task['movement']}: the lift is recorded (entry {receipt.index})", err=True)

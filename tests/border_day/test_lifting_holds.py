@@ -1,4 +1,4 @@
-"""Every hold is listed, every lifting is kept, and that of an alarm's hold is a task until the ledger has its note."""
+"""Every hold is listed, every lift is kept, and that of an alarm's hold is a task until the ledger has its note."""
 
 import json
 from unittest import mock
@@ -10,7 +10,7 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS, MAX_LOCAL_STOPS
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.summary.movement import summarise
@@ -89,10 +89,10 @@ def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_no
     assert "Cs-137" in declined.stderr
     assert site.gateway.is_held(mrn)
     movement(site, "resume", mrn, input=" \nSource removed\ny\n")
-    (lifting,) = listed(site)["lifted"]
+    (lift,) = listed(site)["lifted"]
     (note,) = site.ledger.view(mrn)["notes"]
-    assert lifting["by"] == KZ
-    assert lifting["reason"] == "Source removed"
+    assert lift["by"] == KZ
+    assert lift["reason"] == "Source removed"
     assert note["note"] is None
     assert listed(site)["trucks"] == []
     assert listed(site)["unrecorded"] == []
@@ -134,8 +134,8 @@ def test_a_released_programs_lifting_is_a_task_that_only_its_own_note_ends(site,
 def test_holds_are_listed_and_lifted_without_the_ledger_and_the_note_is_due_afterwards(site, mrn):
     with mock.patch.object(TripFinder, "trips_of", side_effect=Problem("validators_unreachable")):
         assert not listed(site)["complete"]
-        lifting = site.command("lift", PLATE, *GATEWAY, "--reason", "Clean", status=0)
-    assert "its note is not recorded" in lifting.stderr
+        lift = site.command("lift", PLATE, *GATEWAY, "--reason", "Clean", status=0)
+    assert "its note is not recorded" in lift.stderr
     assert PLATE not in site.held_names()
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
 
@@ -265,10 +265,8 @@ def test_a_terminal_is_not_told_why_a_truck_is_held_or_freed(site, mrn, order):
 
 def test_a_lifting_that_does_not_fit_into_a_lanes_report_is_a_task_too(site, mrn):
     ids = [hold["id"] for hold in listed(site)["trucks"][0]["holds"]]
-    newer = [
-        {"id": f"{n}", "names": [STRANGER], "by": KZ, "since_ms": 1, "entry": 0} for n in range(MAX_LOCAL_LIFTINGS)
-    ]
-    site.gateway.report(status_of(mrn) | {"holds": ids, "lifted_holds": ids, "local_liftings": newer})
+    newer = [{"id": f"{n}", "names": [STRANGER], "by": KZ, "since_ms": 1, "entry": 0} for n in range(MAX_LOCAL_LIFTS)]
+    site.gateway.report(status_of(mrn) | {"holds": ids, "lifted_holds": ids, "local_lifts": newer})
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
 
 

@@ -312,8 +312,8 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         elif payload and has_short_posts(kind, payload):
             payload = await self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
         statement = self._sign(kind, subject, payload, idempotency_key)
-        may_free_unawares = kind == ASSIGN_IMPORT and "frees" not in statement.payload
-        freed = await self._freed_trucks(statement, deadline_s) if may_free_unawares else []
+        may_free_implicitly = kind == ASSIGN_IMPORT and "frees" not in statement.payload
+        freed = await self._freed_trucks(statement, deadline_s) if may_free_implicitly else []
         result = await self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         # The property `record` would raise an error if the signer may not read it.
         phase = result._record.json.get("phase") if isinstance(result._record, records.Movement) else None

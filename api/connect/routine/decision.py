@@ -54,7 +54,7 @@ adverse fact, an unanswered request or a step that an officer has undone. `comit
 ends, the step is taken within ten seconds. The connector never signs `discharge`, a release or a recognition as a
 routine step.
 
-If the connector fails on a record, it names the record in its log and its status, leaves it to officers, and goes on.
+If the connector fails on a record, it names the record in its log and its status, leaves it to officers, and continues.
 If it cannot even read a trip, officers must also plan that vehicle, and start every truck that shares a vehicle, a
 container or a declaration with it. A truck whose holds the gateway cannot look up is left to them too.
 

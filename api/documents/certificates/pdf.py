@@ -530,30 +530,30 @@ class _Document:
         steps = self._story.timeline.steps if isinstance(self._story, RecordedHistory) else ()
         return {step.statement for step in steps if step.what == "own_hold_lifted"}
 
-    def _timeline_row(self, told: HistoryEvent, countries: Sequence[str]) -> list[Any]:
+    def _timeline_row(self, event: HistoryEvent, countries: Sequence[str]) -> list[Any]:
         findings = self._story.timeline.findings if isinstance(self._story, RecordedHistory) else ()
         alarms = [finding.number for finding in findings if alarm_source(finding.kind, finding.seen)]
-        parts = zip(*(event_details(told, language, alarms) for language in self._languages), strict=True)
+        parts = zip(*(event_details(event, language, alarms) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
-        what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
-        if is_delayed(told.time_ms, told.block_time_ms):
-            what.append(make_paragraph(self._t("timeline.happened_at", time=f"{utc(told.time_ms)} UTC"), 8))
-        if told.event == "resume" and told.statement.id in self._partial_lifts():
+        what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, event)), 8, bold=True)]
+        if is_delayed(event.time_ms, event.block_time_ms):
+            what.append(make_paragraph(self._t("timeline.happened_at", time=f"{utc(event.time_ms)} UTC"), 8))
+        if event.event == "resume" and event.statement.id in self._partial_lifts():
             what.append(make_paragraph(self._t("timeline.own_hold_lifted"), 8))
-        if told.void:
+        if event.void:
             what.append(make_paragraph(self._t("timeline.void"), 8, color=BAD))
         if detail:
             what.append(make_paragraph(detail, 7.5, color=FAINT))
         times = [
-            make_paragraph(local(told.block_time_ms, country, self._languages[0], self._corridor), 7.5, color=FAINT)
+            make_paragraph(local(event.block_time_ms, country, self._languages[0], self._corridor), 7.5, color=FAINT)
             for country in countries
         ]
-        entry = make_paragraph(str(told.index), 7.5, color=FAINT, align=TA_RIGHT)
+        entry = make_paragraph(str(event.index), 7.5, color=FAINT, align=TA_RIGHT)
         return [
-            make_paragraph(utc(told.block_time_ms), 8),
+            make_paragraph(utc(event.block_time_ms), 8),
             *times,
             what,
-            make_paragraph(told.statement.iss, 7.5),
+            make_paragraph(event.statement.iss, 7.5),
             entry,
         ]
 

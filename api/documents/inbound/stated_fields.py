@@ -8,12 +8,12 @@ from typing import Any
 from comity._api.documents.inbound.procedure import Step
 from comity._contracts.declaration.procedure_marks import RELEASE, procedure_in, with_procedure
 
-FIRST_STATING_VERSION = 6  # of `declaration`
+EXPLICIT_FIELDS_VERSION = 6  # of `declaration`
 
 
 def payload_for_version(step: Step, version: int | None) -> Mapping[str, Any]:
     """Return the payload to sign. If the contract's version is not known, it is one that every version takes."""
-    if version is None or version < FIRST_STATING_VERSION:
+    if version is None or version < EXPLICIT_FIELDS_VERSION:
         return step.payload
     payload = {**step.payload, **step.stated}
     if "figures" in payload:

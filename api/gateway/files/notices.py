@@ -42,8 +42,8 @@ RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
 _LONGEST_TTL_S = 3_600.0
 # Those of `api.gateway.trucks.truck_holds`, which outlive that time.
-LASTING_KINDS = ("truck_hold", "lifted_hold", "unrecorded_lifting")
-LIFTING_KEPT_S = 366 * 86_400.0
+LASTING_KINDS = ("truck_hold", "lifted_hold", "unrecorded_lift")
+LIFT_KEPT_S = 366 * 86_400.0
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.
 _TABLES = """

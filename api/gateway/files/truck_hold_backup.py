@@ -1,7 +1,7 @@
-"""Copies the holds on trucks, and their liftings, between a gateway's notices and its backup.
+"""Copies the holds on trucks, and their lifts, between a gateway's notices and its backup.
 
-Both directions only add, and a lifting removes its hold. So a gateway that has lost its notices takes nothing out of
-the backup, and a restore undoes no lifting that has survived. The functions raise OSError.
+Both directions only add, and a lift removes its hold. So a gateway that has lost its notices takes nothing out of
+the backup, and a restore undoes no lift that has survived. The functions raise OSError.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from errno import EIO
 from pathlib import Path
 from typing import Final
 
-from comity._api.gateway.files.notices import _TABLES, LASTING_KINDS, LIFTING_KEPT_S, SHARED, _ensure_folder
+from comity._api.gateway.files.notices import _TABLES, LASTING_KINDS, LIFT_KEPT_S, SHARED, _ensure_folder
 from comity._api.gateway.files.storage.interfaces import Transaction
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 from comity._ledger.time_format import time_text
@@ -50,7 +50,7 @@ def add(rows: Sequence[Row], path: Path) -> None:
     with closing(SqliteDatabase(path, _TABLES)) as database, database.transaction("notices") as db:
         db.executemany(f"INSERT INTO notices ({COLUMNS}) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING", rows)
         drop_lifted(db)
-        db.execute("DELETE FROM notices WHERE kind = ? AND at_s < ?", (_LIFTED, time.time() - LIFTING_KEPT_S))
+        db.execute("DELETE FROM notices WHERE kind = ? AND at_s < ?", (_LIFTED, time.time() - LIFT_KEPT_S))
 
 
 def drop_lifted(db: Transaction) -> None:

@@ -11,7 +11,7 @@ from comity._api.protocol.lanes import (
     MAX_ALARMS_SHOWN,
     MAX_HOLDS,
     MAX_HOLDS_PER_ORDER,
-    MAX_LOCAL_LIFTINGS,
+    MAX_LOCAL_LIFTS,
     MAX_LOCAL_STOPS,
     MAX_ORDERS_PER_LANE,
     MAX_OTHER_HOLDS,
@@ -112,7 +112,7 @@ class ReportedHold(LaneHold):
     closure: LaneClosure | None = Field(None, description="Asks the gateway to hold this truck at every lane.")
 
 
-class LocalLifting(LaneHold):
+class LocalLift(LaneHold):
     reason: ReasonText = ""
 
 
@@ -141,8 +141,8 @@ class LaneStatus(_LaneState):
     other_holds: list[ReportedHold] = Field(
         [], max_length=MAX_OTHER_HOLDS, description="The lane's holds that this gateway has not listed."
     )
-    local_liftings: list[LocalLifting] | None = Field(
-        None, max_length=MAX_LOCAL_LIFTINGS, description="The holds that were lifted on the lane's machine."
+    local_lifts: list[LocalLift] | None = Field(
+        None, max_length=MAX_LOCAL_LIFTS, description="The holds that were lifted on the lane's machine."
     )
     stops: list[LocalStop] = Field([], max_length=MAX_LOCAL_STOPS)
     unlisted_stops: Number = Field(0, description="How many more stops the lane has.")

@@ -1,4 +1,4 @@
-"""The list of this side's holds on trucks, and of their liftings."""
+"""The list of this side's holds on trucks, and of their lifts."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class LaneStops(Model):
     unlisted: int = Field(description="How many more it has, which `comity bridge passes` lists on its machine.")
 
 
-class HoldLifting(Model):
+class HoldLift(Model):
     by: str
     lifted_ms: int
     alarm: Literal["open", "confirmed", "dismissed"] | None = Field(
@@ -51,8 +51,8 @@ class HoldLifting(Model):
     holds: list[PlacedHold] = Field(description="Empty if the gateway did not know them, or did not yet keep them.")
 
 
-class UnrecordedLifting(HoldLifting):
-    """The lifting of an alarm's hold whose note an officer has yet to sign."""
+class UnrecordedLift(HoldLift):
+    """The lift of an alarm's hold whose note an officer has yet to sign."""
 
     movement: str
     vehicle: str
@@ -61,6 +61,6 @@ class UnrecordedLifting(HoldLifting):
 class TruckHoldList(Model):
     trucks: list[HeldTruck]
     lane_stops: list[LaneStops]
-    unrecorded: list[UnrecordedLifting]
-    lifted: list[HoldLifting] = Field(description="Those of the last `lifted_days`, newest first.")
+    unrecorded: list[UnrecordedLift]
+    lifted: list[HoldLift] = Field(description="Those of the last `lifted_days`, newest first.")
     complete: bool = Field(description="If false, every hold is listed, but trips and `unrecorded` may be missing.")

@@ -33,7 +33,7 @@ from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERM
 from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
 from comity._api.gateway.trucks.truck_holds import TruckHold, TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
-from comity._api.protocol.lanes import MAX_LOCAL_LIFTINGS, MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.lane_steps import LANE_STEPS
 
@@ -93,8 +93,8 @@ class LaneBoard:
         orders = [each for each in self._notices.all(_ORDERS, now_s) if each.sender == key]
         holds = self.holds.all()
         try:
-            self._record_local_liftings(report, holds)
-        except Problem as problem:  # a lane must get its holds, and reports its liftings again
+            self._record_local_lifts(report, holds)
+        except Problem as problem:  # a lane must get its holds, and reports its lifts again
             log.error("hold_not_updated", terminal=terminal, error=str(problem))
         return {
             "holds": [
@@ -115,16 +115,16 @@ class LaneBoard:
             **({"replaced": True} if self._is_replaced(report) else {}),
         }
 
-    def _record_local_liftings(self, report: Notice, holds: Sequence[TruckHold]) -> None:
+    def _record_local_lifts(self, report: Notice, holds: Sequence[TruckHold]) -> None:
         own = {hold.id: hold for hold in holds}
-        liftings = report.content.get("local_liftings")
+        lifts = report.content.get("local_lifts")
         # A lane before 0.12.0, or one whose list is full, still says which of this gateway's holds it ignores.
-        if liftings is None or len(liftings) >= MAX_LOCAL_LIFTINGS:
+        if lifts is None or len(lifts) >= MAX_LOCAL_LIFTS:
             ignored = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
-            liftings = [*(liftings or ()), *ignored]
-        for lifting in liftings:
-            hold = own.get(lifting["id"]) or TruckHold.of_report(lifting)
-            self.holds.record_lifted_at_lane(report, hold, lifting["reason"])
+            lifts = [*(lifts or ()), *ignored]
+        for lift in lifts:
+            hold = own.get(lift["id"]) or TruckHold.of_report(lift)
+            self.holds.record_lifted_at_lane(report, hold, lift["reason"])
 
     def _is_replaced(self, report: Notice) -> bool:
         """Return whether a lane has reported here with other data. The answer stays the same, in case it is lost."""
@@ -149,7 +149,7 @@ class LaneBoard:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
                 if truck.get("orders") is None:
                     truck["orders"] = _assumed_orders(truck)
-            for name in ("holds", "lifted_holds", "other_holds", "local_liftings", "alarms", "created_ms"):
+            for name in ("holds", "lifted_holds", "other_holds", "local_lifts", "alarms", "created_ms"):
                 status.pop(name, None)
             status.pop("stops", None)
             status.pop("unlisted_stops", None)
@@ -161,7 +161,7 @@ class LaneBoard:
     def _lifted(self, lane: LaneHolds, hold_ids: set[str]) -> list[str]:
         """Return those of a lane's holds that were lifted here: as this gateway's own, or as that lane reports them."""
         ids = {hold_id: hold_id for hold_id in hold_ids}
-        ids |= {hold.lifting_id: hold.id for hold in lane.others if hold.id in hold_ids}
+        ids |= {hold.lift_id: hold.id for hold in lane.others if hold.id in hold_ids}
         return sorted({ids[name] for name in self.holds.lifted_among(ids)})
 
     def hold_overview(self) -> TruckHoldOverview:
@@ -169,7 +169,7 @@ class LaneBoard:
         own = self.holds.all()
         reports = sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
         lanes = [LaneHolds.of_report(report, now_s) for report in reports]
-        reported = {hold.lifting_id: hold for lane in lanes for hold in lane.others}
+        reported = {hold.lift_id: hold for lane in lanes for hold in lane.others}
         lifted = self.holds.lifted_among({*reported, *(hold.id for hold in reported.values())})
         known = {*(hold.id for hold in own), *lifted}
         others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
@@ -225,7 +225,7 @@ class LaneBoard:
         names: Sequence[str] = (),
         receipt: dict[str, Any] | None = None,
     ) -> str:
-        """Leave an order for a lane, and return its id. A hold or its lifting counts for every lane.
+        """Leave an order for a lane, and return its id. A hold or its lift counts for every lane.
 
         `names` are those that the ledger has for the order's truck. `close_alarm` holds them all. `receipt` has the
         order's `id`, and is kept for a repetition.
@@ -270,8 +270,8 @@ class LaneBoard:
             shown = holds_naming(holds, [*known_as, *on_record, *seen])
             shown += [hold for hold in holds if not hold.movement and not is_alarm_hold(hold.id)]
             known = {hold.id for hold in holds}
-            hold_ids = [hold.lifting_id for hold in holds if hold.id in listed and hold in shown]
-            # Without its names, the lifting of an alarm's hold could not become a task.
+            hold_ids = [hold.lift_id for hold in holds if hold.id in listed and hold in shown]
+            # Without its names, the lift of an alarm's hold could not become a task.
             hold_ids += [hold_id for hold_id in listed if hold_id not in known and not is_alarm_hold(hold_id)]
             self.holds.lift(hold_ids, order["by"], order.get("reason", ""), holds)
 

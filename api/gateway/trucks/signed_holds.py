@@ -110,5 +110,5 @@ class SignedTruckHolds:
         # A gateway of 0.8.0 does not date its holds.
         unsigned = [hold for hold in holds if not hold.entry and 0 < hold.at_s <= known_s]
         self._holds.lift(
-            [hold.lifting_id for hold in (*signed, *unsigned)], statement.iss, reason_in(statement.payload), holds
+            [hold.lift_id for hold in (*signed, *unsigned)], statement.iss, reason_in(statement.payload), holds
         )

@@ -14,8 +14,8 @@ A held truck gets no pass. Only this side's customs lanes still fetch it, becaus
 A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
 the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 
-The gateway keeps each lifting for a year, with its officer and its reason, and shows it only to this side's officers.
-A lane reports what was lifted on its machine once it reaches a gateway. The lifting of an alarm's hold on a trip stays
+The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
+A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
 a task, however old it is, until an officer signs [its note](#the-note-of-a-lifted-hold).
 """
 
@@ -28,7 +28,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
-from comity._api.gateway.files.notices import LASTING_KINDS, LIFTING_KEPT_S, Notice, NoticeRules, NoticeStore
+from comity._api.gateway.files.notices import LASTING_KINDS, LIFT_KEPT_S, Notice, NoticeRules, NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.protocol.lanes import MAX_HOLDS, READING, alarm_hold_id, is_alarm_hold
@@ -41,9 +41,9 @@ from comity._contracts.kernel.typed_plates import without_chinese
 
 _HELD_KIND, _LIFTED_KIND, _UNRECORDED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
-# A lifting is stored, because a hold may also be unknown here after the storage was lost.
-_LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFTING_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
-_UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too many liftings await their notes")
+# A lift is stored, because a hold may also be unknown here after the storage was lost.
+_LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFT_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
+_UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too many lifts await their notes")
 
 
 class TruckHold(NamedTuple):
@@ -54,7 +54,7 @@ class TruckHold(NamedTuple):
     at_s: float
     names: Sequence[str]
     entry: int
-    is_reported: bool = False  # another gateway's, of which only a terminal has told
+    is_reported: bool = False  # another gateway's, which only a terminal has reported
     reason: str = ""
 
     @classmethod
@@ -69,8 +69,8 @@ class TruckHold(NamedTuple):
         ]
 
     @property
-    def lifting_id(self) -> str:
-        """The name under which its lifting is stored. A false report must not get the real hold with its id lifted."""
+    def lift_id(self) -> str:
+        """The name under which its lift is stored. A false report must not get the real hold with its id lifted."""
         reported = (self.id, self.by, self.at_s, self.names, self.entry, self.is_reported)
         return hashlib.sha256(json.dumps(reported).encode()).hexdigest() if self.is_reported else self.id
 
@@ -84,8 +84,8 @@ class TruckHold(NamedTuple):
         return ""
 
 
-class Lifting(NamedTuple):
-    """The lifting of one hold. `trips` are those that still lack its note, once the ledger has been asked."""
+class LiftRecord(NamedTuple):
+    """The lift of one hold. `trips` are those that still lack its note, once the ledger has been asked."""
 
     name: str
     by: str
@@ -96,7 +96,7 @@ class Lifting(NamedTuple):
     trips: list[str]
 
     @classmethod
-    def of_notice(cls, notice: Notice) -> Lifting:
+    def of_notice(cls, notice: Notice) -> LiftRecord:
         """Gateways before 0.12.0 store no content."""
         name, by, at_s, content = notice
         hold = TruckHold(**content["hold"]) if content.get("hold") else None
@@ -186,7 +186,7 @@ class TruckHolds:
         `known` learns of it from a later read, because this transaction may never commit.
         """
         now_s = self._clock_s()
-        described = {hold.lifting_id: hold for hold in shown}
+        described = {hold.lift_id: hold for hold in shown}
         with self._notices._transaction("notices"):
             for hold_id in hold_ids:
                 stored = self._notices.one(_HELD, hold_id, now_s)
@@ -199,28 +199,28 @@ class TruckHolds:
         name = hashlib.sha256(json.dumps([report.name, hold.id]).encode()).hexdigest()
         if self.lifted_among([name]):
             return
-        lifting = Notice(name, report.sender, report.at_s, {"reason": reason, "lane": report.content["lane"]})
+        lift = Notice(name, report.sender, report.at_s, {"reason": reason, "lane": report.content["lane"]})
         with self._notices._transaction("notices"):
             # A terminal must not use up the room that officers need.
-            self._record(_LIFTED._replace(max_of_sender=MAX_HOLDS), lifting, hold)
+            self._record(_LIFTED._replace(max_of_sender=MAX_HOLDS), lift, hold)
 
-    def _record(self, rules: NoticeRules, lifting: Notice, hold: TruckHold | None) -> None:
-        if self.lifted_among([lifting.name]):  # a repetition must not change who lifted it
+    def _record(self, rules: NoticeRules, lift: Notice, hold: TruckHold | None) -> None:
+        if self.lifted_among([lift.name]):  # a repetition must not change who lifted it
             return
-        lifting = lifting._replace(content=lifting.content | {"hold": hold._asdict() if hold else None})
-        self._notices.put(rules, lifting)
+        lift = lift._replace(content=lift.content | {"hold": hold._asdict() if hold else None})
+        self._notices.put(rules, lift)
         if hold and is_alarm_hold(hold.id):
-            self._notices.put(_UNRECORDED, lifting)
+            self._notices.put(_UNRECORDED, lift)
 
-    def liftings(self, within_s: float) -> list[Lifting]:
-        return [*map(Lifting.of_notice, self._notices.all(_LIFTED._replace(kept_s=within_s), self._clock_s()))]
+    def lifts(self, within_s: float) -> list[LiftRecord]:
+        return [*map(LiftRecord.of_notice, self._notices.all(_LIFTED._replace(kept_s=within_s), self._clock_s()))]
 
-    def unrecorded(self) -> list[Lifting]:
-        """Return the liftings of alarms' holds that are not yet known to be on the ledger."""
-        return [*map(Lifting.of_notice, self._notices.all(_UNRECORDED, self._clock_s()))]
+    def unrecorded(self) -> list[LiftRecord]:
+        """Return the lifts of alarms' holds that are not yet known to be on the ledger."""
+        return [*map(LiftRecord.of_notice, self._notices.all(_UNRECORDED, self._clock_s()))]
 
-    def await_notes(self, name: str, mrns: list[str]) -> None:
-        """Store which trips still lack the note of a lifting. Without any, its task ends."""
+    def set_trips_without_note(self, name: str, mrns: list[str]) -> None:
+        """Store which trips still lack the note of a lift. Without any, its task ends."""
         with self._notices._transaction("notices"):
             task = self._notices.one(_UNRECORDED, name, self._clock_s())
             if task and mrns:

@@ -142,7 +142,7 @@ def record(
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
         if chosen:
-            recorder.require_stating_version("--items")
+            recorder.require_explicit_fields("--items")
         try:
             for group in groups:
                 recorder.record_files(group, ucr, amend=amend, version=export_version, is_shared=bool(chosen))
@@ -171,7 +171,7 @@ def _by_hand(
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
         for name in sorted(payload.keys() & _OPTIONS_BY_FIELD.keys()):
-            recorder.require_stating_version(_OPTIONS_BY_FIELD[name])
+            recorder.require_explicit_fields(_OPTIONS_BY_FIELD[name])
         recorder.record_event(event, payload, ucr, is_latest=is_latest, frees=frees)
         recorder.collect_questions()
     _finish(recorder, as_json)

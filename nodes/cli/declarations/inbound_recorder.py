@@ -43,7 +43,7 @@ from comity._api.documents.inbound.procedure import (
     plan_returned_truck,
     undecided,
 )
-from comity._api.documents.inbound.stated_fields import FIRST_STATING_VERSION, payload_for_version
+from comity._api.documents.inbound.stated_fields import EXPLICIT_FIELDS_VERSION, payload_for_version
 from comity._api.documents.inbound.versions import named_versions
 from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.declaration.additions import CANCELLED
@@ -355,14 +355,14 @@ class Recorder:
     def _can_assign(self) -> bool:
         return self._version >= FIRST_ASSIGNING_VERSION
 
-    def require_stating_version(self, option: str) -> None:
+    def require_explicit_fields(self, option: str) -> None:
         """End the command if the contract in force has no field for this option."""
-        if self._version < FIRST_STATING_VERSION:
-            stop(f"{option} needs `declaration` {FIRST_STATING_VERSION}, but {self._version} is active", EXIT_USAGE)
+        if self._version < EXPLICIT_FIELDS_VERSION:
+            stop(f"{option} needs `declaration` {EXPLICIT_FIELDS_VERSION}, but {self._version} is active", EXIT_USAGE)
 
     def _other_exports(self, number: str, export: _View) -> list[_View]:
         """Return the exports that share an import in force with this one."""
-        if self._version < FIRST_STATING_VERSION or not _has_in_force(export, number):
+        if self._version < EXPLICIT_FIELDS_VERSION or not _has_in_force(export, number):
             return []
         return [
             each

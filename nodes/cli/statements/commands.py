@@ -32,7 +32,7 @@ from comity._nodes.cli.statements.options import check_complete, is_typeable, op
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, mrn_of, subject_of
-from comity._nodes.cli.truck_hold_review import lifting_advice
+from comity._nodes.cli.truck_hold_review import lift_advice
 
 _PLAN, _REQUEST = "escort.plan", "trip.request"
 # The field that `--entry` fills, and what the entry is.
@@ -166,7 +166,7 @@ def _subject(session: Session, kind: str, typed: str | None) -> str:
     if kind == _PLAN:
         return canonical_identifier(parse_mrn, typed, "MRN")
     if kind == "escort.resume":
-        return mrn_of(session.client, typed, "decision", lambda: lifting_advice(session.client, typed))
+        return mrn_of(session.client, typed, "decision", lambda: lift_advice(session.client, typed))
     return subject_of(session.client, kind.partition(".")[0], typed, "decision")
 
 

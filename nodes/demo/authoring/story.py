@@ -91,8 +91,8 @@ class ScriptStep:
 
     def decides(self) -> bool:
         """Whether the step is expected to be accepted and is more than a report."""
-        told = ("escort.position", "escort.control", "escort.seen", "escort.note", "escort.retract_note")
-        return self.outcome == ACCEPTED and not self.wait and self.kind not in told
+        reports = ("escort.position", "escort.control", "escort.seen", "escort.note", "escort.retract_note")
+        return self.outcome == ACCEPTED and not self.wait and self.kind not in reports
 
     def check(self) -> None:
         """Raise PayloadError if the contracts would reject the payload in any state."""

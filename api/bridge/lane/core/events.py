@@ -182,7 +182,7 @@ class OfficersOrder(NamedTuple):
     other_names: tuple[str, ...] = ()  # the same truck's other plates, containers and MRNs
     is_decided: bool = False  # whether a gateway has placed the holds, or has found that none is wanted
     reason: str = ""
-    lifted: tuple[str, ...] = ()  # with `release`: the ids of the holds whose lifting the gateway has recorded
+    lifted: tuple[str, ...] = ()  # with `release`: the ids of the holds whose lift the gateway has recorded
 
 
 class SideHolds(NamedTuple):

@@ -24,7 +24,7 @@ from comity._api.client.exchange import ClientError, NotFound
 from comity._api.client.http import AsyncClient
 from comity._api.protocol.lanes import (
     MAX_HOLDS,
-    MAX_LOCAL_LIFTINGS,
+    MAX_LOCAL_LIFTS,
     MAX_LOCAL_STOPS,
     MAX_OTHER_HOLDS,
     MAX_REASON_CHARS,
@@ -43,8 +43,8 @@ _POLL_S: Final = 0.25
 _STOPPED_INTERVAL_S, _INTERVAL_S = 1.0, 3.0
 # A gateway of an earlier release has no such route.
 _UNSUPPORTED_PAUSE_S: Final = 60.0
-# A gateway forgets a lifting after a year, and would then take it for a new one.
-_LIFTING_REPORTED_S: Final = 300 * 86_400
+# A gateway forgets a lift after a year, and would then take it for a new one.
+_LIFT_REPORTED_S: Final = 300 * 86_400
 # The limits of `api.gateway.models.lanes`.
 _TEXT_CHARS, _ENTRIES = 200, 16
 
@@ -169,17 +169,17 @@ class StatusReporter:
             "holds": [*lane.state.holds][:MAX_HOLDS],
             "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_HOLDS],
             "other_holds": [_hold_status(name, holds[name]) for name in others[:MAX_OTHER_HOLDS]],
-            "local_liftings": self._local_liftings(),
+            "local_lifts": self._local_lifts(),
         }
 
-    def _local_liftings(self) -> list[dict[str, Any]]:
+    def _local_lifts(self) -> list[dict[str, Any]]:
         lane = self._lane.core.lane
         holds = lane.state.holds
         reasons = {name: "" for name in lane.local.lifted if name in holds}
         if reasons:
-            with suppress(OSError):  # the gateway must learn of the lifting even without its reason
-                reasons = self._lane.stops.lifting_reasons(time.time() - _LIFTING_REPORTED_S)
-        names = [name for name in reasons if name in holds][:MAX_LOCAL_LIFTINGS]
+            with suppress(OSError):  # the gateway must learn of the lift even without its reason
+                reasons = self._lane.stops.lift_reasons(time.time() - _LIFT_REPORTED_S)
+        names = [name for name in reasons if name in holds][:MAX_LOCAL_LIFTS]
         return [_hold_status(name, holds[name]) | {"reason": reasons[name][:MAX_REASON_CHARS]} for name in names]
 
     def _local_stops(self) -> dict[str, Any]:

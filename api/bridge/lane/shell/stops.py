@@ -48,7 +48,7 @@ class Stops:
     def lifted_holds(self) -> list[str]:
         return [unquote(path.stem) for path in self.folder.glob(f"*{_LIFTED}")]
 
-    def lifting_reasons(self, since_s: float) -> dict[str, str]:
+    def lift_reasons(self, since_s: float) -> dict[str, str]:
         """Return the reason of each hold that was lifted here since then, the newest first."""
         dated = sorted(((path.stat().st_mtime, path) for path in self.folder.glob(f"*{_LIFTED}")), reverse=True)
         return {unquote(path.stem): _one_line(path) for lifted_s, path in dated if lifted_s >= since_s}

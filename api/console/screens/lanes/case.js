@@ -117,7 +117,7 @@ export function Case({ truck, position, isOver, onSign, onResult }) {
       return text;
     };
     const send = async (choices) => report(await sendOrder(truck, order, choices));
-    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, tellLane: send });
+    if (order === "release") return askToLift({ holds: truck.holds, movement: mrn, sendToLane: send });
     const outcome = await sendOrder(truck, order);
     const holding = order === "hold" && view && holdingStep(view);
     if (holding) onSign({ truck, mrn, ...holding });

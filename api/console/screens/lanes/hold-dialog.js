@@ -11,19 +11,19 @@ import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
 import { Button, Dialog, ErrorNotice, html, Notice, Progress, Review, useAction } from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
-import { HOLDS_PATH, liftingText, MAX_REASON_CHARS, namesText, Placements } from "./hold-text.js";
+import { HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements } from "./hold-text.js";
 import { giveOrder } from "./live.js";
 
 // A lifted hold leaves its list and its card, and the dialog must outlast that.
-const asking = new Observable(/** @type {any} */ (null));
-const close = () => asking.set(null);
+const openDialog = new Observable(/** @type {any} */ (null));
+const close = () => openDialog.set(null);
 const Done = () => html`<div><${Button} variant="primary" data-close onClick=${close}>${t("close")}<//></div>`;
 
-/** Name the `holds` by their ids, or give a `movement` for all of its own. `tellLane` is for an unlisted one. */
-export const askToLift = (props) => asking.set({ title: "order.release", Body: Lifting, props });
-export const askToRecord = (task) => asking.set({ title: "holds.record", Body: Recording, props: { task } });
+/** Name the `holds` by their ids, or give a `movement` for all of its own. `sendToLane` is for an unlisted one. */
+export const askToLift = (props) => openDialog.set({ title: "order.release", Body: LiftForm, props });
+export const askToRecord = (task) => openDialog.set({ title: "holds.record", Body: LiftNoteReview, props: { task } });
 /** For a hold that cannot be signed, and so has no form of its own. `place` takes the reason. */
-export const askWhyHeld = (place) => asking.set({ title: "task.hold", Body: Holding, props: { place } });
+export const askWhyHeld = (place) => openDialog.set({ title: "task.hold", Body: HoldForm, props: { place } });
 
 /** As `lifting_note` in contracts/escort/alarms.py. */
 async function signNote(mrn, by) {
@@ -64,7 +64,7 @@ function ReasonForm({ label, action, initial = "", onSubmit, children }) {
 
 const focus = (input) => setTimeout(() => input?.focus());
 
-const Holding = ({ place }) =>
+const HoldForm = ({ place }) =>
   html`<${ReasonForm} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${(reason) => place(reason).then(close)} />`;
 
 /** Return every truck that these holds stop, with only those holds. A vehicle's hold may stop two trips. */
@@ -78,23 +78,23 @@ async function trucksToFree({ holds, movement }) {
 }
 
 /** The list is read once, so that a hold which is placed during the review stays. */
-function Lifting({ holds, movement, tellLane }) {
+function LiftForm({ holds, movement, sendToLane }) {
   const { run, result: trucks, error } = useAction(() => trucksToFree({ holds, movement }));
   useEffect(() => {
     run();
   }, []);
   if (!trucks) return error ? html`<${ErrorNotice} error=${error} />` : html`<p aria-busy="true">…</p>`;
-  if (!trucks.length && !tellLane) return html`<div class="stack"><p>${t("holds.gone")}</p><${Done} /></div>`;
+  if (!trucks.length && !sendToLane) return html`<div class="stack"><p>${t("holds.gone")}</p><${Done} /></div>`;
   const ids = [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
   const lift = async (reason) => {
-    if (!ids.length) return tellLane({ holds: holds ?? [], reason });
+    if (!ids.length) return sendToLane({ holds: holds ?? [], reason });
     // The visit may have ended during the review, so this does not depend on the lane, which learns of it anyway.
     await giveOrder({ order: "release", holds: ids, reason });
   };
-  return html`<${LiftingReview} trucks=${trucks} lift=${lift} />`;
+  return html`<${LiftReview} trucks=${trucks} lift=${lift} />`;
 }
 
-function LiftingReview({ trucks, lift }) {
+function LiftReview({ trucks, lift }) {
   const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
@@ -115,7 +115,7 @@ function LiftingReview({ trucks, lift }) {
     ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}
     ${trucks.length ? trucks.map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
   `;
-  // The note follows the lifting, so that it is never untrue. If it fails, the gateway keeps it as a task.
+  // The note follows the lift, so that it is never untrue. If it fails, the gateway keeps it as a task.
   const liftAndSign = async () => {
     await lift(reason);
     const ids = [];
@@ -135,12 +135,12 @@ function LiftingReview({ trucks, lift }) {
   return html`<${ReasonForm} label=${t("holds.reason")} action=${action} initial=${reason} onSubmit=${onSubmit}>${facts}<//>`;
 }
 
-function Recording({ task }) {
+function LiftNoteReview({ task }) {
   const [id, setId] = useState("");
   if (id) return html`<div class="stack"><${Progress} ids=${[id]} /><${Done} /></div>`;
   return html`
     <${Review} action=${t("holds.record")} onSign=${async () => setId(await signNote(task.movement, task.by))} onBack=${close} back=${t("cancel")}>
-      <div><strong>${namesText(task)}</strong><${Placements} row=${task} /><p>${liftingText(task)}</p></div>
+      <div><strong>${namesText(task)}</strong><${Placements} row=${task} /><p>${liftText(task)}</p></div>
       <${NoteSummary} mrn=${task.movement} by=${task.by} />
     <//>
   `;
@@ -148,7 +148,7 @@ function Recording({ task }) {
 
 /** Each screen on which a hold can be lifted shows this once. */
 export function HoldDialog() {
-  const asked = useObservable(asking);
+  const asked = useObservable(openDialog);
   useEffect(() => close, []);
   return asked && html`<${Dialog} title=${t(asked.title)} onClose=${close}><${asked.Body} ...${asked.props} /><//>`;
 }

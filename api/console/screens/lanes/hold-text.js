@@ -43,5 +43,5 @@ export function placements({ holds, alarm: state }) {
 export const Placements = ({ row }) =>
   placements(row).map(({ why, origin }) => html`<p>${why}<br /><span class="small muted">${origin}</span></p>`);
 
-export const liftingText = ({ by, lifted_ms, reason }) =>
+export const liftText = ({ by, lifted_ms, reason }) =>
   [pair(t("holds.lifted_by"), participantName(by)), dateTime(lifted_ms), givenReason(reason)].join(" · ");

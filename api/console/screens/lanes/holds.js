@@ -1,4 +1,4 @@
-// This side's holds: the trucks that are held, the liftings that still need their note, and past liftings.
+// This side's holds: the trucks that are held, the lifts that still need their note, and past lifts.
 
 import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
@@ -9,7 +9,7 @@ import { href } from "../../core/router.js";
 import { Button, Card, ErrorNotice, html, Icon, Loaded, Notice, Page, RecordLink, Table } from "../../ui/index.js";
 import { useIsSigned } from "../records/parts.js";
 import { askToLift, askToRecord } from "./hold-dialog.js";
-import { givenReason, HOLDS_PATH, liftingText, namesText, Placements, placements } from "./hold-text.js";
+import { givenReason, HOLDS_PATH, liftText, namesText, Placements, placements } from "./hold-text.js";
 
 const POLL_MS = 3_000;
 const LIFTED_DAYS = 366;
@@ -60,7 +60,7 @@ function Unrecorded({ task }) {
   const action = useIsSigned(task.movement)
     ? html`<span class="muted">${t("queue.signed")}</span>`
     : html`<${Button} small data-record onClick=${() => askToRecord(task)}>${t("holds.record")}…<//>`;
-  return html`<${Line} row=${task} tone="warning" icon="pen-line" action=${action}><span>${liftingText(task)}</span><//>`;
+  return html`<${Line} row=${task} tone="warning" icon="pen-line" action=${action}><span>${liftText(task)}</span><//>`;
 }
 
 /** It shows nothing while nothing is held, unless `isAlwaysShown`. `text` is a plate, container or MRN to look for. */

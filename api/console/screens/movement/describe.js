@@ -33,7 +33,7 @@ export const isAlarmFinding = ({ kind, seen }) => Boolean(alarmSource(kind, seen
 export const verdictText = (finding, verdict = finding.verdict) =>
   isAlarmFinding(finding) ? t(`alarm.state.${alarmState(verdict)}`) : word("verdict", verdict);
 
-/** Why this side holds a truck. Only its officers are told more than that it does. */
+/** Why this side holds a truck. Only its officers get the alarm and the reasons. */
 export function holdText({ alarm, reasons = [] }) {
   const name = alarm ? t("holds.after_alarm") : word("incident", "customs_hold");
   return reasons.length ? pair(name, reasons.map(reasonText).join("; ")) : name;

@@ -208,7 +208,7 @@ async def _lift_without_lane(gateway: Gateway, officer: str, given: models.Order
         holds = [hold for hold in holds if is_alarm_hold(hold.id) and given.truck in hold.names]
         if not holds:
             raise Problem("not_found", f"no alarm holds {given.truck!r:.60}")
-    await write_for_lanes(store.lift, [hold.lifting_id for hold in holds], officer, given.reason, holds)
+    await write_for_lanes(store.lift, [hold.lift_id for hold in holds], officer, given.reason, holds)
 
 
 async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
@@ -249,7 +249,7 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
         await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id, reason=wanted.reason)
     else:
         placed = holds_on((await read_for_lanes(gateway.lane_board.hold_overview)).holds, record)
-        await write_for_lanes(holds.lift, [hold.lifting_id for hold in placed], caller.id, wanted.reason, placed)
+        await write_for_lanes(holds.lift, [hold.lift_id for hold in placed], caller.id, wanted.reason, placed)
         await remember_freed_trips(gateway)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 

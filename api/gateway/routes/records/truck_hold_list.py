@@ -1,4 +1,4 @@
-"""Lists this side's holds by truck, their liftings, and the liftings that the ledger does not have yet."""
+"""Lists this side's holds by truck, their lifts, and the lifts that the ledger does not have yet."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.held_trucks import holds_on, open_alarm_findings
 from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import Lifting, TruckHold, holds_naming, identifiers_of, plates_since
+from comity._api.gateway.trucks.truck_holds import LiftRecord, TruckHold, holds_naming, identifiers_of, plates_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -150,23 +150,23 @@ def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[M
         with gateway.unreadable.skipping(movement_key(trip.plan.mrn)):
             if holds := holds_on(overview.holds, trip):
                 rows.append(_truck_row(authority, overview, holds, trip))
-                listed.update(hold.lifting_id for hold in holds)
+                listed.update(hold.lift_id for hold in holds)
     without_trip = defaultdict(list)
     for hold in overview.holds:
-        if hold.lifting_id not in listed:
+        if hold.lift_id not in listed:
             without_trip[tuple(hold.names)].append(hold)
     rows += [_truck_row(authority, overview, holds, None) for holds in without_trip.values()]
     return sorted(rows, key=lambda row: (not any(hold["alarm"] for hold in row["holds"]), row["holds"][0]["since_ms"]))
 
 
-def _lifting_row(liftings: Sequence[Lifting]) -> dict[str, Any]:
-    last = liftings[-1]
-    holds = [_hold_row(lifting.hold) for lifting in liftings if lifting.hold]
+def _lift_row(lifts: Sequence[LiftRecord]) -> dict[str, Any]:
+    last = lifts[-1]
+    holds = [_hold_row(lift.hold) for lift in lifts if lift.hold]
     return {"by": last.by, "lifted_ms": int(last.at_s * 1000), "reason": last.reason, "lane": last.lane, "holds": holds}
 
 
-def _alarm_holds_on_trips(liftings: Iterable[Lifting]) -> list[TruckHold]:
-    return [hold for lifting in liftings if (hold := lifting.hold) and hold.movement and is_alarm_hold(hold.id)]
+def _alarm_holds_on_trips(lifts: Iterable[LiftRecord]) -> list[TruckHold]:
+    return [hold for lift in lifts if (hold := lift.hold) and hold.movement and is_alarm_hold(hold.id)]
 
 
 def _common_alarm(trips: Iterable[Movement]) -> str | None:
@@ -175,39 +175,39 @@ def _common_alarm(trips: Iterable[Movement]) -> str | None:
     return states.pop() if len(states) == 1 else None
 
 
-async def _lifting_rows(gateway: Gateway, liftings: Sequence[Lifting]) -> list[dict[str, Any]]:
+async def _lift_rows(gateway: Gateway, lifts: Sequence[LiftRecord]) -> list[dict[str, Any]]:
     """Return one row for the holds that were lifted together."""
     together = defaultdict(list)
-    for lifting in liftings:
-        together[lifting.at_s, lifting.by, lifting.reason, lifting.lane].append(lifting)
+    for lift in lifts:
+        together[lift.at_s, lift.by, lift.reason, lift.lane].append(lift)
     finder = TripFinder(gateway)
-    with suppress(Problem, OSError):  # the liftings are listed even without their alarms' answers
+    with suppress(Problem, OSError):  # the lifts are listed even without their alarms' answers
         async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            await finder.trips_of(_alarm_holds_on_trips(liftings))
+            await finder.trips_of(_alarm_holds_on_trips(lifts))
     rows = []
     for key in sorted(together, reverse=True):
         trips = finder.found_for(_alarm_holds_on_trips(together[key]))
-        rows.append(_lifting_row(together[key]) | {"alarm": _common_alarm(trips)})
+        rows.append(_lift_row(together[key]) | {"alarm": _common_alarm(trips)})
     return rows
 
 
-def _was_freed(trip: Movement, hold: TruckHold, lifting: Lifting) -> bool:
+def _was_freed(trip: Movement, hold: TruckHold, lift: LiftRecord) -> bool:
     if trip.plan.mrn in hold.names:
         return True
     had_ended = timeline_of(trip).phase == CLOSED and trip.since_ms <= hold.at_s * 1000
-    was_planned = trip.plan.planned_ms <= lifting.at_s * 1000
-    # A lane's lifting has the time of its report, which may come long after the truck has left.
-    earliest_s = hold.at_s if lifting.lane else lifting.at_s
+    was_planned = trip.plan.planned_ms <= lift.at_s * 1000
+    # A lane's lift has the time of its report, which may come long after the truck has left.
+    earliest_s = hold.at_s if lift.lane else lift.at_s
     names = [*identifiers_of(trip), *filter(None, plates_since(trip, int(earliest_s * 1000)))]
     return was_planned and not had_ended and bool(holds_naming([hold], names))
 
 
-async def _has_note(gateway: Gateway, trip: Movement, lifting: Lifting, hold: TruckHold) -> bool:
+async def _has_note(gateway: Gateway, trip: Movement, lift: LiftRecord, hold: TruckHold) -> bool:
     """The note of an earlier alarm does not count, nor a program's, nor one that names somebody else."""
-    earliest_s = max(min(hold.at_s, lifting.at_s), lifting.at_s - _CLOCK_SKEW_S)
+    earliest_s = max(min(hold.at_s, lift.at_s), lift.at_s - _CLOCK_SKEW_S)
     for note in timeline_of(trip).notes:
         is_own_and_new = note.authority == gateway.config.authority and note.recorded_ms >= earliest_s * 1000
-        names_lifter = lifter_in(note._asdict()) == lifting.by
+        names_lifter = lifter_in(note._asdict()) == lift.by
         if is_own_and_new and names_lifter and OFFICER in await gateway.access.roles_of(note.by):
             return True
     return False
@@ -217,24 +217,24 @@ async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[st
     """Return the notes that are due, and end the tasks whose notes the ledger has."""
     store = gateway.lane_board.holds
     due = defaultdict(list)
-    for lifting in await in_storage_thread(store.unrecorded):
-        if (hold := lifting.hold) is None:
+    for lift in await in_storage_thread(store.unrecorded):
+        if (hold := lift.hold) is None:
             continue
-        if lifting.trips:
-            trips = await finder.load(lifting.trips)
+        if lift.trips:
+            trips = await finder.load(lift.trips)
         else:
-            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lifting)]
-        trips = [trip for trip in trips if not await _has_note(gateway, trip, lifting, hold)]
+            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lift)]
+        trips = [trip for trip in trips if not await _has_note(gateway, trip, lift, hold)]
         mrns = sorted(trip.plan.mrn for trip in trips)
-        if finder.is_complete and (not mrns or mrns != lifting.trips):
-            await in_storage_thread(store.await_notes, lifting.name, mrns)
+        if finder.is_complete and (not mrns or mrns != lift.trips):
+            await in_storage_thread(store.set_trips_without_note, lift.name, mrns)
         for trip in trips:
-            due[trip.plan.mrn, trip.vehicle, lifting.by].append(lifting)
-    return [{"movement": mrn, "vehicle": vehicle, **_lifting_row(each)} for (mrn, vehicle, _), each in due.items()]
+            due[trip.plan.mrn, trip.vehicle, lift.by].append(lift)
+    return [{"movement": mrn, "vehicle": vehicle, **_lift_row(each)} for (mrn, vehicle, _), each in due.items()]
 
 
 async def remember_freed_trips(gateway: Gateway) -> None:
-    """Store which trips a lifting has freed, before they change their plates. In an outage, the list does it later."""
+    """Store which trips a lift has freed, before they change their plates. In an outage, the list does it later."""
     with suppress(Problem, OSError):
         async with asyncio.timeout(_LEDGER_TIMEOUT_S):
             await _unrecorded_rows(gateway, TripFinder(gateway))
@@ -274,11 +274,11 @@ async def list_truck_holds(
     gateway: GatewayDep,
     caller: CallerDep,
     q: Annotated[str, Query(max_length=200, description="A plate, container or MRN, or a part of one.")] = "",
-    lifted_days: Annotated[int, Query(ge=0, le=366, description="Also list the liftings of so many days.")] = 0,
+    lifted_days: Annotated[int, Query(ge=0, le=366, description="Also list the lifts of so many days.")] = 0,
 ) -> Response:
     require_own_role(gateway, caller, OFFICER)
     overview = await read_for_lanes(gateway.lane_board.hold_overview)
-    liftings = await in_storage_thread(gateway.lane_board.holds.liftings, lifted_days * 86_400) if lifted_days else []
+    lifts = await in_storage_thread(gateway.lane_board.holds.lifts, lifted_days * 86_400) if lifted_days else []
     finder = TripFinder(gateway)
     unrecorded = []
     try:
@@ -291,7 +291,7 @@ async def list_truck_holds(
     lists = {
         "trucks": _truck_rows(gateway, overview, finder.found_for(overview.holds)),
         "unrecorded": unrecorded,
-        "lifted": await _lifting_rows(gateway, liftings),
+        "lifted": await _lift_rows(gateway, lifts),
     }
     found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
     found["lane_stops"] = _matching_stops(await read_for_lanes(gateway.lane_board.local_stops), q)
