@@ -30,9 +30,10 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple, Protocol
 
 from comity._api.tables.schema import SET_ASIDE, TABLES, Kind, Row, Table
-from comity._contracts.kernel.containment import ContainedError, causes, is_machine_error
+from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.queries.figures.shares import ShareOutOfRange
+from comity._ledger.machine_errors import causes
 
 CURRENT, TRADE, VERDICT = "current", "trade", "verdict"
 ENTRY_PREFIX, VERSION_PREFIX, IMPORT_PREFIX, FILES_PREFIX = "entry ", "version ", "import ", "files of "

@@ -1401,7 +1401,8 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Processes": "ProcessRunner",
     },
     "_ledger.audit.replay": {
-        "OF_THE_MACHINE": "MACHINE_ERRORS",
+        "MACHINE_ERRORS": "_ledger.machine_errors:MACHINE_ERRORS",
+        "OF_THE_MACHINE": "_ledger.machine_errors:MACHINE_ERRORS",
         "UniqueCheck": "DuplicateCheck",
     },
     "_ledger.audit.report": {

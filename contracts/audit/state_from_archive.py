@@ -17,7 +17,7 @@ from comity._contracts.catalogue import contract_of, read_record
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Untrue
-from comity._ledger.machine_errors import MACHINE_ERRORS
+from comity._ledger.machine_errors import raise_machine_error
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 
@@ -71,9 +71,8 @@ class ArchivedState:
             block = self._replay.begin_block(self._state, record.time_ms, record.height)
             outcomes = [block.execute(statement, _checked_by_validators) for statement in statements]
             self._state.apply(block.changes)
-        except MACHINE_ERRORS:
-            raise  # a local failure, not a fault in the archive
         except Exception as error:
+            raise_machine_error(error)
             raise Untrue("not_executed", f"block {record.height}: {type(error).__name__}: {error}") from error
         if self._state.root != record.state_root:
             cause = next((name for code, name in outcomes if code), "a state root that differs from its block record")

@@ -8,20 +8,9 @@ contained, because other machines would get another result.
 from __future__ import annotations
 
 import traceback
-from collections.abc import Iterator
 from dataclasses import dataclass
 
-from comity._ledger.machine_errors import MACHINE_ERRORS
-
-
-def causes(error: BaseException) -> Iterator[BaseException]:
-    """Yield an error, and then each error that led to it."""
-    seen: set[int] = set()
-    current: BaseException | None = error
-    while current is not None and id(current) not in seen:
-        seen.add(id(current))
-        yield current
-        current = current.__cause__ or current.__context__
+from comity._ledger.machine_errors import MACHINE_ERRORS, causes
 
 
 def is_machine_error(error: BaseException) -> bool:

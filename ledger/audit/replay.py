@@ -29,7 +29,7 @@ from comity._ledger.audit.chunks import (
 from comity._ledger.audit.report import AuditCheck, Fault, FaultCode, FaultList
 from comity._ledger.audit.state import SpillingIntList
 from comity._ledger.errors import LedgerError, UnsupportedRules, Untrue
-from comity._ledger.machine_errors import MACHINE_ERRORS
+from comity._ledger.machine_errors import raise_machine_error
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity._ledger.statement import Statement, verify_statement
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners
@@ -200,9 +200,8 @@ class ReplayCheck:
             return None
         try:
             return self._replay.log_keys(self._state, [authority.name for authority in self.genesis.authorities])
-        except MACHINE_ERRORS:
-            raise
         except Exception as error:
+            raise_machine_error(error)
             self._faults.add(AuditCheck.OUTCOMES, f"the log keys cannot be read: {type(error).__name__}: {error}")
             return None
 
@@ -217,9 +216,8 @@ class ReplayCheck:
         try:
             agreed: AgreedCosigners | None = read(self._state)
             return agreed
-        except MACHINE_ERRORS:
-            raise
         except Exception as error:
+            raise_machine_error(error)
             self._faults.add(
                 AuditCheck.OUTCOMES, f"the extra cosigners cannot be read: {type(error).__name__}: {error}"
             )
@@ -231,9 +229,8 @@ class ReplayCheck:
             return None
         try:
             return frozenset(self._replay.decided_changes(self._state))
-        except MACHINE_ERRORS:
-            raise
         except Exception as error:
+            raise_machine_error(error)
             self._faults.add(AuditCheck.OUTCOMES, f"decisions on the membership: {type(error).__name__}: {error}")
             return None
 
@@ -258,9 +255,8 @@ class ReplayCheck:
         self._name_validators(genesis)
         try:
             self._state.apply(self._replay.genesis_state(genesis))
-        except MACHINE_ERRORS:
-            raise
         except Exception as error:
+            raise_machine_error(error)
             self._faults.add(
                 AuditCheck.OUTCOMES, f"the genesis state cannot be built: {type(error).__name__}: {error}", entry=0
             )
@@ -335,9 +331,8 @@ class ReplayCheck:
                     self._note(block, statement, at, record.time_ms)
             at = index
             self._state.apply(block.changes)
-        except MACHINE_ERRORS:
-            raise
         except Exception as error:
+            raise_machine_error(error)
             self._faults.append(_execution_fault(at, error))
             self._stop(at, "execution failed")
             return

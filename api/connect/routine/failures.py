@@ -11,8 +11,9 @@ from comity._api.connect.errors import OF_ALL_MESSAGES, NotRoutineError, origin_
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.equipment_history import equipment_of
 from comity._contracts.escort.trip_request import Trip
-from comity._contracts.kernel.containment import ContainedError, causes, is_machine_error
+from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._ledger.cbor import encode
+from comity._ledger.machine_errors import causes
 
 _log = logging.getLogger("comity.api.connect._routine.failures")
 

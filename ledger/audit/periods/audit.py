@@ -63,7 +63,7 @@ from comity._ledger.audit.run import (
 from comity._ledger.audit.scope import AssumedState, JoinedPeriod, Period
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Malformed, Misuse, Untrue
-from comity._ledger.machine_errors import MACHINE_ERRORS
+from comity._ledger.machine_errors import raise_machine_error
 from comity._ledger.merkle import TILE_WIDTH, Frontier, leaf_hash, verify_consistency, verify_inclusion
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
@@ -102,8 +102,7 @@ def load_start(
         keys = {PublicKey.from_cose_key(key).kid: key for each in participants for key in keys_of(each)}
     except Exception as error:  # the record that vouches for this state is itself verified only by the audit
         state.close()
-        if isinstance(error, MACHINE_ERRORS):
-            raise
+        raise_machine_error(error)
         raise Malformed("bad_archive", f"the state after {size} entries has an invalid record") from error
     return Start(size, record, state, keys, reviewer)
 

@@ -15,7 +15,7 @@ from comity._ledger.audit.periods.states import KeptStates, with_paths
 from comity._ledger.audit.replay import Replay
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import Untrue
-from comity._ledger.machine_errors import MACHINE_ERRORS
+from comity._ledger.machine_errors import raise_machine_error
 from comity._ledger.merkle import Frontier
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord, Genesis
@@ -86,9 +86,8 @@ def _execute(replay: Replay, state: AuditState, block: Block) -> None:
         for statement in block.statements():
             execution.execute(statement, lambda *_: None)  # signatures are the audit's business
         state.apply(execution.changes)
-    except MACHINE_ERRORS:
-        raise
     except Exception as error:
+        raise_machine_error(error)
         raise Untrue("not_executed", f"block {record.height}: {type(error).__name__}: {error}") from error
     if state.root != record.state_root:
         raise Untrue("not_executed", f"block {record.height}: re-execution gives another state root than its record")

@@ -581,6 +581,13 @@ def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(
         audit_archive(archive, world.policy(), Exhausted())
 
 
+def test_a_wrapped_failure_of_the_machine_is_not_a_fault_of_the_archive(world: World, archive: Path) -> None:
+    error = ValueError("the record cannot be decoded")
+    error.__cause__ = MemoryError()
+    with pytest.raises(MemoryError):
+        audit_archive(archive, world.policy(), Careless(error))
+
+
 def test_a_folder_or_file_that_the_auditor_may_not_read_is_not_missing(
     world: World, archive: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
