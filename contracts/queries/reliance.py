@@ -133,7 +133,10 @@ class RegisterEvent(NamedTuple):
 
 
 def tare_periods(history: Collection[RegisterEvent], entry: int) -> Iterator[tuple[str, int, int]]:
-    """Yield each side whose tare has rested on a statement, with the beginning and end of that time."""
+    """Yield each side whose tare has rested on a statement, with the beginning and end of that time.
+
+    The register keeps no history, so this follows its events. `test_tare_periods.py` compares it with the contract.
+    """
     events = sorted(history)
     ends_ms = [*(each.time_ms for each in events[1:]), END_OF_TIME_MS]
     proposals: dict[str, int] = {}
