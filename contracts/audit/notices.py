@@ -13,7 +13,7 @@ from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling,
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
-from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
+from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in, may_record_lift
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
@@ -83,8 +83,8 @@ class NoticingWorkingSet(WorkingSet):
             notices.append(_of_attestation(statement))
         elif statement is not None and statement.kind in _RETRACTING:
             notices += _of_retraction(self, statement)
-        elif statement is not None and statement.kind == "escort.note" and (lifter := lifter_in(statement.payload)):
-            notices.append(Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,)))
+        elif statement is not None and statement.kind == "escort.note":
+            notices += _of_lift(self, statement)
         if statement is not None and statement.kind in RECALL_KINDS:
             notices += recall_notices(self, statement)
         if statement is not None and statement.kind in NOTICED_KINDS:
@@ -168,6 +168,13 @@ def _of_appointment(working: WorkingSet, statement: Statement) -> Iterator[Notic
         what = "key_added" if statement.kind == "registry.rotate" else "appointed"
         about = ", ".join((*participant.roles, *participant.steps))
         yield Notice(Category.APPOINTMENTS, what, participant.id, about=about, signers=(statement.iss,))
+
+
+def _of_lift(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    """Yield the lifting of an alarm's hold. Before version 10, the contract accepts its note from any lane too."""
+    lifter = lifter_in(statement.payload)
+    if lifter and may_record_lift(working, statement.iss, lifter):
+        yield Notice(Category.CORRECTIONS, "hold_lifted", statement.sub, lifter, (statement.iss,))
 
 
 def _of_retraction(working: WorkingSet, statement: Statement) -> Iterator[Notice]:

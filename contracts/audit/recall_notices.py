@@ -33,8 +33,12 @@ def recall_notices(working: WorkingSet, statement: Statement) -> Iterator[Notice
         return
     notes = timeline_of(cast(Movement, load_movement(working, statement.sub))).notes
     reopened = [note.settles for note in notes if (note.statement, note.status) == (payload.get("retracts"), RETRACTED)]
-    for note in (each for each in notes if is_recalling(each, statement.sub)):
+    recalling = [each for each in notes if is_recalling(each, statement.sub)]
+    # A lane or the other side can copy a recall's note and settle the copy, which clears nothing.
+    still_open = {each.sha256 for each in recalling if each.status == "pending"}
+    is_adverse = payload.get("result") == "findings"
+    for note in recalling:
         if note.statement in (statement.id, *reopened):
             yield notice("crossing_recalled", note.sha256)
-        elif note.statement == payload.get("settles"):
+        elif note.statement == payload.get("settles") and (is_adverse or note.sha256 not in still_open):
             yield notice(_RESULTS.get(str(payload.get("result")), "crossing_settled"), note.sha256)

@@ -7,6 +7,7 @@ from functools import lru_cache
 from typing import Any
 
 from comity._contracts.declaration.additions import (
+    CANCELLED,
     CLEARED,
     MAX_IMPORTS_KEPT,
     RELEASED,
@@ -70,3 +71,8 @@ def with_procedure(figures: Mapping[str, Any], procedure: str) -> dict[str, Any]
 
 def is_approved(declared: ImportDeclaration, procedures: tuple[str, ...]) -> bool:
     return declared.state in RELEASED_STATES and procedure_of(declared) in procedures
+
+
+def is_return(declared: ImportDeclaration) -> bool:
+    """Return whether an import was cancelled for goods that are to be destroyed, abandoned or sent back."""
+    return declared.state == CANCELLED and declared.receipt is not None and declared.receipt[0] == RETURN_CODE

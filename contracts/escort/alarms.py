@@ -1,11 +1,12 @@
-"""How an alarm, and the lifting of its hold, appear on a movement's record. No rule of the contract depends on this.
+"""How an alarm, and the lifting of its hold, appear on a movement's record. The note's form must never change.
 
 ### The note of a lifted hold
 
 A hold is not on the ledger, so an officer records the lifting of an alarm's hold with a note on the trip. Its kind is
 `reference`, and its `record` is the officer or the lane that lifted the hold. Its `sha256` is that of the sentence
 `Customs have lifted the hold that an alarm had placed on this truck.` It has no text and no result, so it gives no
-remark in the verdict. The audit lists it under the corrections by officers.
+remark in the verdict. The audit lists it under the corrections by officers. Only an officer of the lifter's side can
+sign it. It is that officer's word: the ledger cannot check who lifted the hold.
 """
 
 from __future__ import annotations
@@ -13,6 +14,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from hashlib import sha256
 from typing import Any, Final
+
+from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import load_participant
 
 ALARM_PREFIX: Final = "alarm of "
 LIFTING_SHA256: Final = sha256(b"Customs have lifted the hold that an alarm had placed on this truck.").digest()
@@ -45,3 +50,12 @@ def lifter_in(note: Mapping[Any, Any]) -> str:
     lifted_by = str(note.get("record", "")).removeprefix(_REGISTRY)
     is_lifting = all(note.get(name) == value for name, value in lifting_note(lifted_by).items())
     return lifted_by if is_lifting and not note.get("ledger") else ""
+
+
+def may_record_lift(working: WorkingSet, signer_id: str, lifter_id: str) -> bool:
+    """Return whether the signer of a note is an officer of the side that has lifted the hold."""
+    signer = load_participant(working, signer_id)
+    lifter = load_participant(working, lifter_id)
+    if signer is None or lifter is None:
+        return False
+    return OFFICER in signer.roles and signer.authority == lifter.authority

@@ -2,7 +2,7 @@
 
 ### Recalls
 
-A recall is made of ordinary notes, so no contract knows of it. Its pending notes name their own subject in `record`,
+A recall is made of ordinary notes. Its pending notes name their own subject in `record`,
 which tells them from other notes that have a file. The recall's id is the hash of the first statement below.
 
 | note | on | fields |
@@ -18,8 +18,9 @@ ruling do not. If two officers retract an adverse result, that crossing is open 
 So has an ended trip whose note cites no open recall of its side, as when somebody has closed the recall by hand. A
 side's queue shows up to 100 of those at a time.
 
-The contracts accept a suspect officer's notes until its key is suspended, so suspend it first. Certificates and the
-audit show such notes as signed, but the recall does not count them:
+A suspect officer [cannot settle its crossings](#settling-a-pending-note) while its own record has the recall's note.
+But it can write on that record, and push the note out with 64 pending ones, so suspend its key first. Certificates and
+the audit show a suspect's accepted notes as signed, but the recall does not count them:
 
 - A crossing that the suspect has settled is `void`. Resuming the recall gives it a new pending note.
 - If the suspect closes the recall, it stays open until a colleague signs the closing note, without `settles`.

@@ -112,8 +112,8 @@ def test_the_contracts_note_about_an_excess_cannot_be_retracted(post):
     assert truck.sign(KZ, truck.notes()[-1].statement) == "declaration_note_not_retractable"
 
 
-def test_harmless_notes_on_a_declaration_push_out_nothing_that_a_retraction_needs(post):
-    truck = NotedTruck(post, "declaration").retract()
+def test_harmless_notes_push_out_nothing_that_a_retraction_needs(post, truck):
+    truck.retract()
     awaited = truck.note(AWAITED)
     mistaken = truck.note(FINDINGS | {"settles": awaited})
     for officer in (KZ, colleague(post)):
@@ -140,3 +140,12 @@ def test_a_system_cannot_decline_a_retraction(post, truck):
     truck.sign(KZ)
     declining = {"kind": "remark", "settles": truck.notes()[-1].statement}
     assert post.say(f"{truck.contract}.note", KZ_SYSTEM, truck.subject, declining).endswith("officer_needed")
+
+
+def test_findings_that_fill_the_list_do_not_push_out_the_note_that_they_settle(post, truck):
+    truck.retract()
+    awaited = truck.note(AWAITED)
+    while len(truck.notes()) < MAX_NOTES_KEPT - 1:
+        truck.note({"kind": "remark"})
+    truck.retract(truck.note(FINDINGS | {"settles": awaited}))
+    assert in_order(post, truck.mrn) == "not_yet"

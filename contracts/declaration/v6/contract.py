@@ -38,7 +38,7 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
     **dict.fromkeys(("lodge", "request_amendment", "control_result", "correct"), (masses_are_possible,)),
     "declare_import": (masses_are_possible, procedures.procedure_fits_figures),
     "amend_import": (masses_are_possible, procedures.procedure_fits_figures, procedures.procedure_changes_expressly),
-    "assign_import": (refusals.freed_trucks_are_listed,),
+    "assign_import": (refusals.freed_trucks_are_listed, refusals.system_ends_refusal_expressly),
     "control_import": (procedures.refusal_is_not_approved,),
     "cancel_import": (refusals.system_keeps_approved_refusal,),
     "note": (notes.text_is_not_reserved, notes.only_officer_declines_retraction),
@@ -46,10 +46,11 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
 _FOLLOW_UPS: dict[str, tuple[FollowUp, ...]] = {
     "request_amendment": (sealed_groups.remember_sealed_kinds,),
     "accept_amendment": (notes.drop_harmless_note,),
-    "control_result": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
-    "correct": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note),
-    "amend_import": (sealed_groups.remember_sealed_import, notes.note_amended_figures, notes.drop_harmless_note),
+    "control_result": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note, notes.note_discarded_amendment),
+    "correct": (sealed_groups.remember_sealed_kinds, notes.drop_harmless_note, notes.note_discarded_amendment),
+    "amend_import": (sealed_groups.remember_sealed_import, notes.note_amended_figures),
     "cancel_import": (sealed_groups.remember_sealed_import,),
+    "correct_number": (sealed_groups.remember_renumbered_import,),
     "assign_import": (refusals.restore_receipt,),
     "note": (notes.drop_harmless_note,),
 }

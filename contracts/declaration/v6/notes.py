@@ -1,4 +1,4 @@
-"""Keeps harmless notes from filling a record, and notes the amendment of figures that a remark may have confirmed.
+"""Keeps harmless notes from filling a record, and notes the changes that the record would not otherwise show.
 
 ## Many notes
 
@@ -13,8 +13,9 @@ from dataclasses import replace
 
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.kernel.harmless_notes import make_room
 from comity._contracts.kernel.machine import OFFICER, Context, refuses
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, NOTE_KINDS, RETRACTION, Note, add_note
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTION, add_note
 from comity._contracts.kernel.outcome import Outcome
 
 
@@ -34,34 +35,32 @@ def only_officer_declines_retraction(ctx: Context) -> Outcome | None:
     return Outcome.DECLARATION_OFFICER_NEEDED
 
 
-def _harmless(notes: tuple[Note, ...]) -> list[Note]:
-    """Return the notes that are not pending, have no findings, and neither answer nor await a note that has."""
-    adverse = {each.statement for each in notes if each.result == "findings"}
-    # A retraction makes the pending note that the findings had settled pending again.
-    reopenable = {each.settles for each in notes if each.result == "findings"}
-    ordinary = (each for each in notes if each.kind in NOTE_KINDS)  # a retraction keeps both of its signatures
-    finished = (each for each in ordinary if each.status != "pending" and each.statement not in reopenable)
-    return [each for each in finished if adverse.isdisjoint((each.statement, each.settles))]
-
-
 def drop_harmless_note(ctx: Context, after: Declaration) -> Declaration:
-    """Drop the oldest harmless note of the side that has more of them, if the statement has filled the list.
+    notes = make_room(ctx.record.notes, after.notes)
+    return after if notes == after.notes else after.with_additions(notes=notes)
 
-    Verifiers take a full list for one that may have lost an adverse note. So a list that was full stays full.
-    """
-    has_become_full = len(ctx.record.notes) < MAX_NOTES_KEPT == len(after.notes)
-    harmless = _harmless(after.notes[:-1]) if has_become_full else []
-    if not harmless:
-        return after
-    authorities = [each.authority for each in harmless]
-    oldest = max(harmless, key=lambda each: authorities.count(each.authority))
-    return after.with_additions(notes=tuple(each for each in after.notes if each is not oldest))
+
+def _with_reference(ctx: Context, record: Declaration, text: str) -> Declaration:
+    """Add a note of the contract's own, unless it could push out an adverse one."""
+    if len(record.notes) >= MAX_NOTES_KEPT:
+        return record
+    notes = add_note(replace(ctx, payload={"kind": "reference", "note": text}), record.notes)
+    return record.with_additions(notes=make_room(record.notes, notes))
 
 
 def note_amended_figures(ctx: Context, after: Declaration) -> Declaration:
     """Add a note after the partner's remarks, because an import does not store when its figures changed."""
-    has_remark = any(each.kind == "remark" and each.authority == after.partner for each in after.notes)
-    if not has_remark or len(after.notes) >= MAX_NOTES_KEPT:
+    if not any(each.kind == "remark" and each.authority == after.partner for each in after.notes):
         return after
-    payload = {"kind": "reference", "note": f"the figures of import {ctx.payload['number']} were amended"}
-    return after.with_additions(notes=add_note(replace(ctx, payload=payload), after.notes))
+    return _with_reference(ctx, after, f"the figures of import {ctx.payload['number']} were amended")
+
+
+# Rejecting the correction instead would let a declarant put it off with one request after another.
+def note_discarded_amendment(ctx: Context, after: Declaration) -> Declaration:
+    """Tell the declarant that a correction has ended its request."""
+    before: Declaration = ctx.record
+    if before.amendment is None or after.amendment is not None:
+        return after
+    text = f"version {after.version} by customs has discarded the amendment"
+    request = before.additions.amendment_statement  # version 2 did not store it
+    return _with_reference(ctx, after, text if request is None else f"{text} {request.hex()}")

@@ -13,7 +13,8 @@ the cancellation of an approved refusal is stored with the receipt code `return`
 truck has crossed, until its trucks are named. No release makes such a cancellation count as a typing error.
 
 A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
-undo an officer's decision. `POST /v1/trials` tells an officer's program which trucks a list would free.
+undo an officer's decision. If a refusal has no list yet, an empty one needs the export's trucks in `frees`: those under
+way, and the last 64 that have left. `POST /v1/trials` tells an officer's program which trucks a list would free.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from dataclasses import replace
 
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.export_trucks import only_truck, truck_count
+from comity._contracts.declaration.export_trucks import listed_trucks, only_truck, truck_count
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.declaration.v5 import imports as v5
@@ -39,7 +40,7 @@ _NO_RECEIPT = ("", 0)
 
 
 def _receipt_key(cancellation: bytes) -> str:
-    """Return the key of a cancellation's own receipt, while the code `return` takes its place in the record."""
+    """Return the key of a refusal's own receipt, which `return` may replace. It exists until the refusal has a list."""
     return f"replaced_receipt/{cancellation.hex()}"
 
 
@@ -53,12 +54,13 @@ def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) ->
     elif is_refused and not movements and (mrn := only_truck(after)) and has_crossed(ctx, mrn):
         # Before the crossing, the goods might turn back and come on another truck, which the list would spare.
         movements = (mrn,)
+    awaits_list = is_refused and not movements
     # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
     loses_its_mark = marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ()
-    awaits_its_truck = is_refused and not movements and truck_count(after) <= 1
+    awaits_its_truck = awaits_list and truck_count(after) <= 1
     cancelled = next(each for each in after.imports if each.number == before.number)
     receipt = cancelled.receipt
-    if awaits_its_truck and not loses_its_mark:
+    if awaits_list and not loses_its_mark:
         ctx.working.put(_receipt_key(cancelled.since_statement), receipt or _NO_RECEIPT)
     if loses_its_mark or awaits_its_truck:
         receipt = (marks.RETURN_CODE, 0 if receipt is None else receipt[1])
@@ -103,6 +105,24 @@ def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
         ctx.detail = f"expected the refused truck {unlisted[0]} in movements or in frees, got it in neither"
     elif in_both := listed.intersection(ctx.payload["movements"]):
         ctx.detail = f"expected {min(in_both)} in movements or in frees, got it in both"
+    else:
+        return None
+    return Outcome.FREED_TRUCKS_DIFFER
+
+
+@refuses(Outcome.FREED_TRUCKS_DIFFER)
+def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
+    """If a system gives an empty list to a refusal that has none yet, `frees` has the trucks of the export."""
+    target = v5.assigned_import(ctx.record, ctx.payload)
+    if SYSTEM not in ctx.issuer.roles or ctx.payload["movements"] or target is None or target.movements is not None:
+        return None
+    if not marks.is_return(target) and ctx.working.row(_receipt_key(target.since_statement)) is None:
+        return None
+    trucks = listed_trucks(ctx.record)
+    if not trucks:
+        ctx.detail = "only an officer can end a refusal of goods that are on no truck"
+    elif unlisted := set(trucks).difference(ctx.payload.get("frees", ())):
+        ctx.detail = f"frees: expected {min(unlisted)}, because an empty list ends the refusal for every truck"
     else:
         return None
     return Outcome.FREED_TRUCKS_DIFFER

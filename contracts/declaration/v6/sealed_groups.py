@@ -19,13 +19,14 @@ The ledger cannot see inside a goods list, which is stored beside it. If only a 
 itself keep open prices out of a new list's items.
 
 Once an import has sealed its values, no later figures of that export may state values openly under the same number,
-even after an amendment or a cancellation has dropped them.
+even after an amendment, a cancellation or a correction of the number. Its figures for other exports are not checked.
 
 Only the declarant can publish a group, by naming it in `reveals` of `request_amendment`. That takes effect at once,
 even if customs refuses the amendment.
 
 To correct only readable fields, copy the earlier statement's commitments and `envelope_sha256`. To correct a sealed
 field, edit the output of `comity envelope open --json`, and seal all private fields again with `comity envelope seal`.
+A correction discards a pending amendment, and says so in a note on the declaration. The declarant can request it again.
 """
 
 from __future__ import annotations
@@ -53,14 +54,18 @@ def _sealed_key(ucr: str) -> str:
     return f"sealed/{ucr}"
 
 
-def _sealed_import_key(ctx: Context) -> str:
-    """Return the key of the row that exists once the statement's import has dropped sealed values."""
-    return f"{_sealed_key(ctx.record.ucr)} {ctx.payload['number']}"  # no UCR has a space
+def _sealed_import_key(ctx: Context, number: str) -> str:
+    """Return the key of the row that exists once the record may cease to show that an import has sealed values."""
+    return f"{_sealed_key(ctx.record.ucr)} {number}"  # no UCR has a space
 
 
 def _has_sealed_values(record: Declaration, number: str) -> bool:
     declared = v3._find(record, number)
     return declared is not None and "commitments" in (declared.figures_payload() or ())
+
+
+def _has_ever_sealed_values(ctx: Context, number: str) -> bool:
+    return _has_sealed_values(ctx.record, number) or ctx.working.row(_sealed_import_key(ctx, number)) is not None
 
 
 def _contents(record: Declaration) -> list[Content]:
@@ -126,7 +131,7 @@ def sealed_prices_stay_sealed(ctx: Context) -> Outcome | None:
         return None
     if _protected_kinds(ctx).intersection(SEALED_GROUPS["prices"]):
         ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
-    elif _has_sealed_values(ctx.record, ctx.payload["number"]) or ctx.working.row(_sealed_import_key(ctx)):
+    elif _has_ever_sealed_values(ctx, ctx.payload["number"]):
         ctx.detail = (
             "figures: expected values as commitments, because earlier figures of this import have sealed theirs"
         )
@@ -151,5 +156,13 @@ def remember_sealed_import(ctx: Context, after: Declaration) -> Declaration:
     """Store that an import has dropped sealed values, so that later figures cannot publish them."""
     number = ctx.payload["number"]
     if _has_sealed_values(ctx.record, number) and not _has_sealed_values(after, number):
-        ctx.working.put(_sealed_import_key(ctx), ("value",))
+        ctx.working.put(_sealed_import_key(ctx, number), ("value",))
+    return after
+
+
+def remember_renumbered_import(ctx: Context, after: Declaration) -> Declaration:
+    """Keep an import's values sealed under its corrected number, and under the wrong one, which a system may resend."""
+    if v3._misnumbered(ctx) is not None and _has_ever_sealed_values(ctx, ctx.payload["wrong"]):
+        for name in ("wrong", "number"):
+            ctx.working.put(_sealed_import_key(ctx, ctx.payload[name]), ("value",))
     return after

@@ -42,7 +42,11 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_enough, goods_lines_are_few_enough
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
-from comity._contracts.escort.rules.notes import sender_may_settle_note
+from comity._contracts.escort.rules.notes import (
+    officer_records_lift,
+    sender_is_not_the_suspect,
+    sender_may_settle_note,
+)
 from comity._contracts.escort.rules.result_checks import (
     ResultCheck,
     goods_may_start,
@@ -448,7 +452,7 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
         guards=(
             guards.note_refers_to_what_exists,
             *only_if(is_general, guards.recovery_can_begin),
-            *only_if(rules.protects_notes, sender_may_settle_note),
+            *only_if(rules.protects_notes, sender_may_settle_note, sender_is_not_the_suspect, officer_records_lift),
         ),
         change=reports.note,
     )

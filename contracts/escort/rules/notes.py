@@ -1,24 +1,28 @@
-"""Protects the notes of a movement from lanes and systems, under `Rules.protects_notes`.
+"""Protects the notes of a movement from lanes, systems and suspects, under `Rules.protects_notes`.
 
 ### Settling a pending note
 
 Any officer, system or terminal of the side that wrote a pending note can settle it. But an officer may doubt that very
 system or terminal. So on a movement, **only an officer settles an officer's note that has a `sha256`**, or declines a
-retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way.
+retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way. Nobody
+settles a note whose `sha256` is the statement of a note about themselves, as in [a recall](#recalls).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import cast
 
 from comity._contracts.declaration.note_retraction import Notes
+from comity._contracts.escort.alarms import lifter_in, may_record_lift
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import signed_notes
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.kernel.harmless_notes import make_room
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, Context, refuses
-from comity._contracts.kernel.notes import RETRACTION, Note
+from comity._contracts.kernel.notes import RETRACTION, Note, notes_of
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.record import Participant, load_participant
 
 
 def _needs_officer(ctx: Context, note: Note) -> bool:
@@ -45,12 +49,39 @@ def sender_may_settle_note(ctx: Context) -> Outcome | None:
     return Outcome.OFFICER_NEEDED
 
 
+# "Settling a pending note": nor must a suspect officer.
+@refuses(Outcome.NOTE_CONCERNS_SENDER)
+def sender_is_not_the_suspect(ctx: Context) -> Outcome | None:
+    """The note that it settles does not cite a note about the sender in its `sha256`."""
+    cited = {each.sha256 for each in timeline_of(ctx.record).notes if each.statement == ctx.payload.get("settles")}
+    sender = cast(Participant, load_participant(ctx.working, ctx.issuer.id))
+    is_suspect = any(each.statement in cited for each in notes_of(sender.notes))
+    return Outcome.NOTE_CONCERNS_SENDER if is_suspect else None
+
+
+# "The note of a lifted hold": certificates name the lifter, so neither a program nor the other side may invent one.
+@refuses(Outcome.OFFICER_NEEDED)
+def officer_records_lift(ctx: Context) -> Outcome | None:
+    """The note of a lifted hold comes from an officer of the side that lifted it."""
+    lifter = lifter_in(ctx.payload)
+    if not lifter or may_record_lift(ctx.working, ctx.issuer.id, lifter):
+        return None
+    ctx.detail = f"only an officer of the same side can record that {lifter} has lifted a hold"
+    return Outcome.OFFICER_NEEDED
+
+
 def change_notes(ctx: Context, draft: MovementDraft, change: Callable[[Context, Notes], Notes]) -> None:
     """Change the notes without counting the contract's own towards the limit.
 
     That one leaves when a second source agrees. A list that had lost a note would then no longer look full.
     """
     timeline = draft.timeline
-    counted = signed_notes(timeline) if draft.rules.protects_notes else timeline.notes
+    if not draft.rules.protects_notes:
+        timeline.notes = change(ctx, timeline.notes)
+        return
+    counted = signed_notes(timeline)
     uncounted = (each for each in timeline.notes if each not in counted)
-    timeline.notes = (*change(ctx, counted), *uncounted)
+    changed = change(ctx, counted)
+    # These record lifted holds, recalls and their results, which a lane must not push out.
+    references = [each for each in changed if each.kind == "reference" and each.sha256]
+    timeline.notes = (*make_room(counted, changed, references), *uncounted)

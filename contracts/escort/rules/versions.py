@@ -160,7 +160,7 @@ class Rules:
     lists_every_outcome: bool = False
     # Two officers can retract a mistaken note with findings (`contracts.declaration.note_retraction`).
     retracts_notes: bool = False
-    # A lane or a system cannot settle an officer's inquiry, or push out a note unnoticed (`notes`).
+    # No program or suspect settles an officer's inquiry, and harmless notes make room for others (`notes`).
     protects_notes: bool = False
     # A trip can end with its released goods still on the truck (`destination`).
     releases_loaded_trucks: bool = False

@@ -5,6 +5,7 @@ from __future__ import annotations
 from comity._contracts.declaration import import_coverage as coverage
 from comity._contracts.declaration.additions import CANCELLED, DECLARED, RELEASED, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_lot
+from comity._contracts.declaration.procedure_marks import is_return
 from comity._contracts.declaration.record import NONE, Declaration
 from comity._contracts.escort.summary.imports import of_figures
 from comity._contracts.proofs.assessment.result import ImportStatus
@@ -21,7 +22,7 @@ def import_status(record: Declaration, mrn: str) -> ImportStatus:
         exported_g=None if exported_g is None else exported_g.total(),
         is_lot=is_lot(record),
         is_refused=bool(refusals),
-        is_for_disposal=any(each.state != CANCELLED or coverage.is_return(each) for each in refusals),
+        is_for_disposal=any(each.state != CANCELLED or is_return(each) for each in refusals),
         differences=tuple(sorted({remark.value for remark in of_figures(record, mrn)})),
     )
 

@@ -3,7 +3,7 @@
 import pytest
 
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
-from tests.contracts.escort.v4.post_support import CN, KZ
+from tests.contracts.escort.v4.post_support import AGRO, CN, KZ
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.lots.lot_support import Lot
 
@@ -32,3 +32,17 @@ def test_a_list_that_may_have_lost_a_finding_stays_full():
     lot.post.under("declaration", 6)
     add_notes(lot, 1)
     assert lot.verdicts() == ["not_shown"]
+
+
+@pytest.mark.parametrize("earlier_notes", [0, MAX_NOTES_KEPT - 1])
+def test_a_correction_notes_the_amendment_that_it_discards_without_filling_the_list(earlier_notes):
+    lot = Lot(1, post=Border(10))
+    add_notes(lot, earlier_notes)
+    lot.post.do("declaration.request_amendment", AGRO, lot.ucr, {"content": lot.post.content(31), "reason": "weighed"})
+    request = lot.view()["amendment"]["statement"]
+    lot.post.correct(lot.ucr, 32)
+    notes = lot.view()["notes"]
+    assert [each["note"] for each in notes[-1:]] == [f"version 2 by customs has discarded the amendment {request}"]
+    assert len(notes) < MAX_NOTES_KEPT
+    lot.post.correct(lot.ucr, 33)
+    assert lot.view()["notes"] == notes

@@ -122,3 +122,17 @@ def test_the_values_that_an_import_has_dropped_stay_sealed(dropping, fields, sta
     assert export.say(dropping, CN, number=number(1), **fields) == "accepted"
     assert export.say(stating, CN, number=number(1), figures=goods | {"value": PRICE}) == OPENED
     assert export.say(stating, CN, number=number(1), figures=sealed) == "accepted"
+
+
+@pytest.mark.parametrize("is_dropped", [False, True])
+def test_the_values_of_an_import_stay_sealed_under_both_numbers_of_a_correction(is_dropped):
+    goods = {"goods": [{"hs": MACHINES}]}
+    priced = goods | {"value": PRICE}
+    sealed = goods | {"commitments": [{"name": "value", "sha256": bytes(32)}], "envelope_sha256": bytes(32)}
+    export = Export(PARTIES)
+    assert export.say("declare_import", CN, number=number(1), figures=sealed) == "accepted"
+    if is_dropped:
+        assert export.say("amend_import", CN, number=number(1), figures=goods) == "accepted"
+    assert export.say("correct_number", CN, wrong=number(1), number=number(2), reason="mistyped") == "accepted"
+    assert export.say("amend_import", CN, number=number(2), figures=priced) == OPENED
+    assert export.say("declare_import", CN, number=number(1), figures=priced) == OPENED

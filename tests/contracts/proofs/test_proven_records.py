@@ -144,3 +144,14 @@ def test_a_record_that_has_dropped_old_notes_can_still_be_current():
     assessment = verify_file(raw, "", replace(CONTEXT, sources=(Showing(post.book),))).assessment
     assert ("not_shown", "entries") in [(each.topic, each.value) for each in assessment.remarks]
     assert assessment.current is Current.YES
+
+
+def test_a_movement_that_has_dropped_harmless_notes_has_a_complete_and_current_certificate():
+    post = ChainedPost(10)
+    mrn = post.trip(post.declare(), "discharged")
+    for _ in range(MAX_NOTES_KEPT + 2):
+        post.do("note", GATE, mrn, {"kind": "remark"})
+    raw = parts_of(post.book, mrn).encode()
+    assessment = verify_file(raw, "", replace(CONTEXT, sources=(Showing(post.book),))).assessment
+    assert "not_shown" not in [each.topic for each in assessment.remarks]
+    assert assessment.current is Current.YES

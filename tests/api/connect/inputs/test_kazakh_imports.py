@@ -9,7 +9,7 @@ from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, W
 from tests.api.connect.inputs.office_support import open_office
 from tests.api.connect.world_support import EXAMPLES
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import KZ_SYSTEM
+from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM
 from tests.contracts.lots.chinese_lot_support import ChineseLot, kazakh_number
 
 
@@ -284,7 +284,7 @@ def test_a_number_that_was_cancelled_as_a_mistake_is_not_taken_for_a_return(conn
     office.send(decision("release"))
     office.send(decision("cancel", reason="wrong code"))
     if is_answered:
-        office.send(decision("assign", movements=[]) | {"subject": lot.ucr})
+        lot.post.do("declaration.assign_import", KZ, lot.ucr, {"number": kazakh_number(1), "movements": []})
     assert office.send(lot.file(procedure=DESTRUCTION)) == []
     (said,) = office.dead.values()
     assert "comity inbound declare" in said

@@ -2,8 +2,12 @@
 
 import pytest
 
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT
-from tests.contracts.escort.v4.post_support import GATE, KZ, KZ_SYSTEM, Post
+from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, notes_of
+from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import load_participant
+from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, Post
 from tests.contracts.escort.v8.customs_support import colleague, dismissed_shortage, in_order, second_answers
 from tests.contracts.notes_support import FINDINGS, NotedTruck
 
@@ -58,7 +62,63 @@ def test_no_note_is_pushed_out_unnoticed_while_a_second_source_is_awaited(count,
     mrn = dismissed_shortage(post)
     post.do("note", KZ, mrn, FINDINGS)
     for _ in range(count):
-        post.do("note", GATE, mrn, {"kind": "remark"})
+        post.do("note", GATE, mrn, {"kind": "reference", **CITING})
     assert [each.status for each in post.movement(mrn).timeline.notes].count("pending") == 1
     second_answers(post, mrn)
     assert in_order(post, mrn) == verdict
+
+
+@pytest.mark.parametrize(("version", "verdict"), [(9, "not_shown"), (10, "yes")])
+def test_the_note_of_a_lifted_hold_takes_the_place_of_a_harmless_one(version, verdict):
+    post = Post(version)
+    mrn = post.trip(post.declare(), "discharged")
+    for _ in range(MAX_NOTES_KEPT - 1):
+        post.do("note", GATE, mrn, {"kind": "remark"})
+    post.do("note", KZ, mrn, lifting_note(KZ))
+    assert in_order(post, mrn) == verdict
+
+
+@pytest.mark.parametrize(
+    ("first", "verdict"), [(FINDINGS, "no"), ({"kind": "legal", "pending": True}, "not_yet"), (lifting_note(KZ), "yes")]
+)
+def test_a_lanes_harmless_notes_push_out_nothing_that_matters(first, verdict):
+    post = Post(10)
+    mrn = post.trip(post.declare(), "discharged")
+    post.do("note", KZ, mrn, first)
+    (note,) = post.movement(mrn).timeline.notes
+    for _ in range(MAX_NOTES_KEPT):
+        post.do("note", GATE, mrn, {"kind": "remark"})
+    assert note in post.movement(mrn).timeline.notes
+    assert in_order(post, mrn) == verdict
+
+
+@pytest.mark.parametrize(
+    ("sender", "lifter", "outcome"),
+    [
+        (KZ, GATE, "accepted"),
+        (CN, CN, "accepted"),
+        (GATE, KZ, "officer_needed"),
+        (KZ_SYSTEM, KZ, "officer_needed"),
+        (CN, KZ, "officer_needed"),
+        (KZ, CN, "officer_needed"),
+    ],
+)
+def test_only_an_officer_of_the_same_side_says_who_lifted_a_hold(sender, lifter, outcome):
+    post = Post(10)
+    mrn = post.trip(post.declare(), "discharged")
+    assert post.say("escort.note", sender, mrn, lifting_note(lifter)) == outcome
+
+
+@pytest.mark.parametrize("officer", [KZ, CN])
+def test_the_suspect_of_a_recall_clears_none_of_its_crossings(officer):
+    post = Post(10)
+    suspect = colleague(post, officer)
+    mrn = post.trip(post.declare(), "discharged")
+    post.do("registry.note", officer, suspect, opening_note(suspect, "a bribe", bytes(32)))
+    (recall,) = notes_of(load_participant(WorkingSet(post.state), suspect).notes)
+    post.do("note", officer, mrn, recalling_note(recall.statement.hex(), mrn))
+    (pending,) = post.movement(mrn).timeline.notes
+    post.do("registry.note", suspect, suspect, {"kind": "remark", "settles": recall.statement})
+    clearance = citing_note(recall.statement.hex(), result="satisfactory", settles=pending.statement)
+    assert post.say("escort.note", suspect, mrn, clearance) == "note_concerns_sender"
+    assert post.say("escort.note", officer, mrn, clearance) == "accepted"

@@ -118,7 +118,8 @@ class Desk:
 def desk(request, monkeypatch):
     monkeypatch.setattr(reliance, "PAGE_STATEMENTS", 3)
     monkeypatch.setattr(recalls, "BATCH_NOTES", 2)
-    with local_post(border=ChainedBorder(NEWEST_ESCORT, **getattr(request, "param", {}))) as post:
+    options = dict(getattr(request, "param", {}))
+    with local_post(border=ChainedBorder(options.pop("version", NEWEST_ESCORT), **options)) as post:
         yield Desk(post)
 
 
@@ -374,6 +375,7 @@ def test_a_step_without_a_reading_is_not_confirmed(desk):
     assert other_side_view(movement, lane, {}, [Ground("escort", mrn, "reach_border")]) == "not_seen"
 
 
+@pytest.mark.parametrize("desk", [{"version": 9}], indirect=True)
 def test_a_crossing_that_the_suspect_has_cleared_must_be_recalled_again(desk):
     mrns = [desk.trip() for _ in range(2)]
     for mrn in mrns:
