@@ -16,6 +16,7 @@ from comity._contracts.declaration.v3.payloads import (
     MAX_NATIONAL_FIELDS,
     MAX_QUANTITIES,
 )
+from comity._contracts.declaration.v5.imports import MAX_MOVEMENTS_NAMED
 from comity._contracts.declaration.v6.sealed_groups import SEALED_GROUPS
 
 IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
@@ -29,6 +30,7 @@ __all__ = [
     "IMPORT_SCHEMAS",
     "MAX_DESCRIPTION_CHARS",
     "MAX_DOCUMENTS",
+    "MAX_MOVEMENTS_NAMED",
     "MAX_NATIONAL_FIELDS",
     "MAX_QUANTITIES",
     "SEALED_GROUPS",

@@ -295,7 +295,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.FREED_TRUCKS_DIFFER: Advice(
         "The list would end the refusal of a truck that `frees` does not name, or a truck is in both lists.",
         "Read the declaration again: somebody may have refused another truck. Put each refused truck in `movements` to "
-        "keep its refusal, or in `frees` to end it.",
+        "keep its refusal, or in `frees` to end it. `comity inbound assign NUMBER --none --free` frees them all.",
     ),
     O.DECLARATION_LIMIT_REACHED: Advice(
         "The declaration has as many attachments, import declarations or import figures as it can hold.",

@@ -6,6 +6,7 @@ import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -48,6 +49,7 @@ from comity._api.documents.inbound.versions import named_versions
 from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
+from comity._contracts.declaration.newest import MAX_MOVEMENTS_NAMED
 from comity._contracts.declaration.procedure_marks import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity._contracts.kernel.identify import KINDS, canonical, normalise_identifier
@@ -308,6 +310,10 @@ class Recorder:
     def _confirmed_list(self, ucr: str, target: _View, step: Step, frees: bool | None) -> Step:
         """Name the trucks that a refusal's new list would free, and keep them on it if the user says so."""
         movements = step.payload["movements"]
+        if frees and not movements and "movements" not in target and self._version >= EXPLICIT_FIELDS_VERSION:
+            # A refusal without a list stands against every truck, so a system must name them all.
+            trips = (each["subject"] for each in self._client.find(ucr, kind="ucr") if each["contract"] == "escort")
+            return replace(step, stated={"frees": sorted(set(islice(trips, MAX_MOVEMENTS_NAMED)))})
         dropped = [mrn for mrn in target.get("movements", ()) if mrn not in movements]
         if not dropped or (target["state"] != CANCELLED and "procedure" not in target):
             return step

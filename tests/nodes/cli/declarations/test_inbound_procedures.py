@@ -291,3 +291,13 @@ def test_a_systems_script_frees_trucks_only_expressly(lot_of):
     assert lot.verdicts() == ["no", "no"]
     assert run("assign", NUMBER, "--none", "--free", signer=KZ_SYSTEM).exit_code == 0
     assert lot.verdicts() == ["yes", "yes"]
+
+
+@under_version_6
+def test_a_systems_script_ends_a_refusal_without_a_list_only_expressly(lot_of):
+    lot = lot_of(2)
+    record(lot.file())
+    inbound("cancel", NUMBER, "--reason", "pests", "--refused")
+    assert run("assign", NUMBER, "--none", signer=KZ_SYSTEM).exit_code == 1
+    assert run("assign", NUMBER, "--none", "--free", signer=KZ_SYSTEM).exit_code == 0
+    assert lot.verdicts() == ["yes", "yes"]
