@@ -225,3 +225,15 @@ def test_an_open_alarm_is_named_on_the_board_and_in_the_review_of_a_lifting(offl
     expect(offline.locator("dialog[open]")).to_contain_text("finding is still open")
     offline.get_by_role("link", name="Answer findings").click()
     expect(offline.locator("main")).to_contain_text("Source found")
+
+
+def test_a_terminals_impossible_time_hides_no_hold(offline, post):
+    mrn = post.border.trip(post.border.declare(), "offered")
+    post.set_hold(mrn, True)
+    stop = {"name": "KZ/905TRK16", "reason": "Anthrax", "since_ms": 2**53 - 1}
+    hold = {"id": "alarm-1", "names": ["/", "1/", "constructor"], "by": "__proto__", "since_ms": 2**53 - 1}
+    lift = hold | {"id": "alarm-2", "names": [mrn], "reason": "constructor: x"}
+    post.report(status_of("") | {"trucks": [], "stops": [stop], "other_holds": [hold], "local_lifts": [lift]})
+    enter(offline, post, KZ, "#/lanes")
+    expect(offline.locator("#holds")).to_contain_text(mrn)
+    expect(offline.locator("#holds")).to_contain_text("Anthrax")

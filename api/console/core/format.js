@@ -5,6 +5,8 @@ import { countryOf, health } from "./gateway.js";
 import { language, t } from "./i18n.js";
 
 export const MINUTE_MS = 60_000;
+// A terminal or a signer may state any time, and one that `Date` cannot hold would fail the whole screen.
+const LAST_TIME_MS = Date.UTC(9999, 11, 30);
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
 
@@ -90,8 +92,7 @@ export function offsetName(ahead_min) {
  * Return a moment as `2026-12-26T14:05` in a country's official time.
  * @param {number} ms
  */
-export const localIso = (ms, country = ownCountry()) =>
-  new Date(ms + utcOffsetMin(country) * MINUTE_MS).toISOString().slice(0, 16);
+export const localIso = (ms, country = ownCountry()) => utcIso(ms + utcOffsetMin(country) * MINUTE_MS).slice(0, 16);
 
 /**
  * The inverse of `localIso`, for this authority's country.
@@ -104,6 +105,9 @@ export const fromLocalIso = (text) => Date.parse(`${text}Z`) - utcOffsetMin() * 
  * @param {number} ms
  */
 export const dayOf = (ms) => localIso(ms).slice(0, 10);
+
+/** @param {number} ms */
+export const utcIso = (ms) => new Date(Math.min(ms, LAST_TIME_MS)).toISOString();
 
 /** @param {string} day such as `2026-12-26` */
 export const date = (day) => (usesDecimalComma() ? day.split("-").reverse().join(".") : day);

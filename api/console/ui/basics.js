@@ -1,6 +1,6 @@
 // The small parts of the design system. A tone is one of neutral, info, success, warning and danger.
 
-import { dateTime } from "../core/format.js";
+import { dateTime, utcIso } from "../core/format.js";
 import { GatewayError } from "../core/gateway.js";
 import { classes, html } from "../core/html.js";
 import { t } from "../core/i18n.js";
@@ -240,7 +240,7 @@ export function Menu({ label, class: extra = "button", children }) {
 }
 
 /** @param {{ ms?: number | null }} props */
-export const Time = ({ ms }) => (ms ? html`<time datetime=${new Date(ms).toISOString()}>${dateTime(ms)}</time>` : "—");
+export const Time = ({ ms }) => (ms ? html`<time datetime=${utcIso(ms)}>${dateTime(ms)}</time>` : "—");
 
 /**
  * A link to a record of any contract. The keys j and k step through these.
