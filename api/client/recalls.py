@@ -15,12 +15,13 @@ from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
 from comity._contracts.kernel.recall_notes import RECALL, citing_note, has_opening_form, opening_note, recalling_note
 from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, merge_crossings
-from comity._ledger.errors import Misuse
+from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import Statement
 
 # The next batch waits until this one is final, so a lane's statement never queues behind more.
 BATCH_NOTES = 100
 _FILE_IS_ABSENT = ("not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept")
+_UNSETTLED = ("open", VOID)
 
 Document = dict[str, Any]
 
@@ -57,6 +58,22 @@ def named_rows(rows: Sequence[Document], mrns: Collection[str], description: str
     if unknown := [mrn for mrn in mrns if mrn not in by_mrn]:
         raise Misuse(f"expected a crossing {description}, got {unknown[0]!r:.40}")
     return [by_mrn[mrn] for mrn in dict.fromkeys(mrns)]
+
+
+def check_unsettled(status: Document, mrns: Collection[str]) -> None:
+    """Raise Misuse if one of these crossings has its result, because the recall would give it no second note."""
+    named = set(mrns)
+    for row in status["crossings"]:
+        if row["mrn"] in named and row["state"] not in _UNSETTLED:
+            raise Misuse(f"{row['mrn']} is {row['state']} already: start a recall with another reason for it")
+
+
+def _check_result_fits(rows: Sequence[Document], wanted_state: str) -> None:
+    for row in rows:
+        if row["state"] == VOID:
+            raise Misuse(f"{row['mrn']} was settled by the suspect: resume the recall first")
+        if row["state"] not in ("open", wanted_state):
+            raise Misuse(f"{row['mrn']} is {row['state']} already: add or retract a note on that movement instead")
 
 
 class RecallProcedure:
@@ -139,9 +156,19 @@ class RecallProcedure:
         return status
 
     def hold_trucks(self, recall: str, rows: Sequence[Document]) -> None:
-        for row in rows:
-            if row["under_way"]:
-                self._client._set_truck_hold(row["mrn"], held=True, reason=f"{RECALL} {recall}")
+        """Hold the trucks under way, except those that this recall holds already or has settled."""
+        under_way = [row["mrn"] for row in rows if row["under_way"]]
+        if not under_way:
+            return
+        reason = f"{RECALL} {recall}"
+        trucks = self._client._query("/v1/lanes/holds", {})["trucks"]
+        own_holds = (hold for truck in trucks for hold in truck["holds"] if hold["reason"] == reason)
+        held = {name for hold in own_holds for name in hold["names"]}
+        for batch, current in self._batches(recall, under_way):
+            settled = {row["mrn"] for row in current if row["state"] not in _UNSETTLED}
+            for mrn in batch:
+                if mrn not in held and mrn not in settled:
+                    self._client._set_truck_hold(mrn, held=True, reason=reason)
 
     def reliance_of(self, status: Document) -> Document:
         """Return what relies by now on the statements that a recall is about."""
@@ -156,6 +183,7 @@ class RecallProcedure:
             raise Misuse("this recall is closed: start a new one")
         reliance = self.reliance_of(status)
         choose_crossings(reliance, add)
+        check_unsettled(status, add)
         # A truck that has its note is not held again, because an officer may have released it on purpose.
         due = set(add).difference(row["mrn"] for row in status["crossings"]).union(status["unsigned"])
         held = [row for row in reliance["crossings"] if row["mrn"] in due and status["list"]["hold"]]
@@ -170,14 +198,12 @@ class RecallProcedure:
         if findings is not None and (len(rows) != 1 or not findings.strip()):
             raise Misuse("an adverse result needs exactly one crossing, and what was found")
         wanted = "cleared" if findings is None else "adverse"
-        for row in rows:
-            if row["state"] == VOID:
-                raise Misuse(f"{row['mrn']} was settled by the suspect: resume the recall first")
-            if row["state"] not in ("open", wanted):
-                raise Misuse(f"{row['mrn']} is {row['state']} already: add or retract a note on that movement instead")
+        _check_result_fits(rows, wanted)
         result = {"result": "satisfactory"} if findings is None else {"result": "findings", "note": findings}
         errors = []
         for _, current in self._batches(recall, [row["mrn"] for row in rows if row["pending"]]):
+            if findings is not None:  # a colleague may have cleared it a moment ago
+                _check_result_fits(current, wanted)
             pending = [(row["mrn"], bytes.fromhex(note)) for row in current for note in row["pending"]]
             errors += self._send([(mrn, citing_note(recall, settles=note, **result)) for mrn, note in pending])
         status = self._finish(recall, errors)
@@ -209,6 +235,11 @@ class RecallProcedure:
     def _reviewed(self, recall: str, list_sha256: str) -> RecallList | None:
         try:
             return parse_recall_list(self._client.attachment(list_sha256, statement_id=recall))
+        except Malformed as error:
+            # A note may name any file, and the other side must still be able to acknowledge it.
+            if error.code != "bad_recall_list":
+                raise
+            return None
         except ProblemError as error:
             if error.code not in _FILE_IS_ABSENT:
                 raise

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from comity._contracts.kernel.recall_notes import recalling_note
+from comity._contracts.kernel.recall_notes import opening_note, recalling_note
 from tests.browser.console_support import accessibility_faults, go
 from tests.browser.corridor import CN, KZ
 
@@ -85,3 +85,18 @@ def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corri
     page = computers.enter(corridor)
     go(page, f"#/sign/escort.note/{trip.mrn}")
     expect(page.locator("[name=settles]")).to_contain_text("Marked by hand")
+
+
+def test_a_recall_whose_file_is_no_list_can_be_acknowledged(corridor, computers):
+    suspect = f"{KZ}/system"
+    note = opening_note(suspect, "A stolen key", bytes(32))
+    corridor.do(corridor.running.traffic.say(f"{CN}/officer", CN, "registry.note", suspect, note))
+    page = computers.enter(corridor)
+    page.route("**/v1/attachments/*", lambda route: route.fulfill(body=b"\xff\xd8", content_type="image/jpeg"))
+    go(page, f"#/participant/{suspect}")
+    page.locator("#notes a").click()
+    expect(page.locator("main")).to_contain_text("does not have the reviewed list")
+    press(page, "Acknowledge")
+    page.click("[data-sign]")
+    expect(page.locator("#recalled")).to_be_visible()
+    expect(page.locator("[data-step]")).to_have_count(0)

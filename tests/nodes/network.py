@@ -303,9 +303,9 @@ class Border:
 
 
 @contextlib.asynccontextmanager
-async def gateway_of(processes: Processes, authority: str) -> AsyncIterator[str]:
+async def gateway_of(processes: Processes, authority: str, position: int = 0) -> AsyncIterator[str]:
     """The URL of an authority's gateway, a process of its own; stopped at the end."""
-    gateway = next(each for each in processes.network.gateways if each.authority == authority)
+    gateway = [each for each in processes.network.gateways if each.authority == authority][position]
     process = start_gateway(gateway.config)
     url = f"http://{gateway.http_address}"
     try:

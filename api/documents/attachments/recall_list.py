@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import NamedTuple
 
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id
@@ -33,6 +34,10 @@ def parse_recall_list(data: bytes) -> RecallList:
         parsed = RecallList(**json.loads(data))
         if tuple(map(type, parsed)) != (str, str, int, int, list, list, bool, bool):
             raise TypeError("a member has the wrong type")
+        if not re.fullmatch("[0-9a-fA-F]{0,64}", parsed.kid):
+            raise ValueError("kid is not a key's id")
+        if not all(0 <= time_ms < 2**63 for time_ms in (parsed.from_ms, parsed.until_ms)):
+            raise ValueError("the period is out of range")
         parse_participant_id(parsed.signer)
         for mrn in (*parsed.chosen, *parsed.left_out):
             parse_mrn(str(mrn))

@@ -190,10 +190,11 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
     Without an MRN, it adds the unconfirmed crossings that have come to rely on the signer since the review.
     If the recall was started with --hold, it holds the trucks whose notes it signs.
     """
-    from comity._api.client.recalls import choose_crossings
+    from comity._api.client.recalls import check_unsettled, choose_crossings
 
     with _procedure(session) as procedure:
         status = procedure.status(recall_id)
+        check_unsettled(status, mrns)
         reliance = procedure.reliance_of(status)
         due = {row["mrn"] for row in choose_crossings(reliance, mrns or None)}
         due.difference_update(row["mrn"] for row in status["crossings"])

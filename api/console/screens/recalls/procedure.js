@@ -1,9 +1,10 @@
 // Reads a recall, and signs the notes that it lacks. `api/client/recalls.py` does the same.
 
 import { fromHex, hex, sha256 } from "../../core/bytes.js";
-import { GatewayError, get, query } from "../../core/gateway.js";
+import { GatewayError, get, orAway, query, request } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { sign } from "../../core/outbox.js";
+import { HOLDS_PATH } from "../lanes/hold-text.js";
 import { sendSequence } from "../records/batch.js";
 
 const RECALL = "recall";
@@ -48,10 +49,17 @@ export async function loadReliance({ signer, kid, from_ms, until_ms }) {
   return { crossings: [...merged.values()].sort((one, other) => other.planned_ms - one.planned_ms), incomplete };
 }
 
+/** A note may name a file of any kind, and the other side must still be able to acknowledge it. */
+async function loadList({ id, list_sha256 }) {
+  const response = await request(query(`v1/attachments/${list_sha256}`, { statement: id }));
+  if (response.headers.get("Content-Type") === LIST_TYPE) return orAway(response.json());
+  await response.body?.cancel();
+}
+
 /** `list` and `unsigned` are absent while the gateway lacks the recall's file. */
 export async function loadRecall(id) {
   const recall = await allPages(`v1/recalls/${encodeURIComponent(id)}`);
-  const list = await get(query(`v1/attachments/${recall.list_sha256}`, { statement: id })).catch((error) => {
+  const list = await loadList(recall).catch((error) => {
     if (!FILE_IS_ABSENT.includes(error.code)) throw error;
   });
   const signed = new Set(recall.crossings.map(({ mrn }) => mrn));
@@ -102,9 +110,14 @@ export async function signOpening(list, reason) {
 
 export const sendNote = async (signed) => throwIfAny(await send([signed]));
 
+/** A second attempt places no second hold, because a side has room for only so many. */
 export async function holdTrucks(id, rows) {
+  const underWay = rows.filter((row) => row.under_way);
+  if (!underWay.length) return;
   const json = { held: true, reason: `${RECALL} ${id}` };
-  for (const { mrn, under_way } of rows) if (under_way) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
+  const holds = (await get(HOLDS_PATH)).trucks.flatMap((truck) => truck.holds);
+  const held = new Set(holds.filter(({ reason }) => reason === json.reason).flatMap(({ names }) => names));
+  for (const { mrn } of underWay) if (!held.has(mrn)) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
 }
 
 export const recallCrossings = (id, mrns, onProgress) =>

@@ -206,11 +206,59 @@ def test_the_reviewed_list_has_the_whole_id_of_a_key(desk):
 
 
 def test_a_recall_whose_list_names_an_unknown_key_stays_readable(desk):
-    file = RecallList(GATE, "zz", 0, 1, [], [], False).encode()
+    file = RecallList(GATE, "0" * 64, 0, 1, [], [], False).encode()
     desk.put_attachment("", file)
     desk.border.do("registry.note", CN, GATE, opening_note(GATE, "stolen", hashlib.sha256(file).digest()))
     desk._query = desk.post.client()._query
     assert desk.of().acknowledge(desk.border.last_statement.id_hex)["unreviewed"] is None
+
+
+@pytest.mark.parametrize(
+    "file",
+    [b"\xff\xd8 a photo", RecallList(GATE, "0" * 70_000, 0, 1, [], [], False).encode()],
+    ids=["photo", "long_kid"],
+)
+def test_a_recall_whose_file_is_no_list_can_be_acknowledged(desk, file):
+    desk.put_attachment("", file)
+    desk.border.do("registry.note", CN, GATE, opening_note(GATE, "stolen", hashlib.sha256(file).digest()))
+    assert desk.of().acknowledge(desk.border.last_statement.id_hex)["list"] is None
+    assert desk.queue() == []
+
+
+def test_repeating_a_recall_holds_no_truck_twice_and_none_that_is_cleared(desk):
+    cleared = desk.trip("started")
+    still_open = desk.trip("started")
+    relying = fetch_reliance(desk, GATE, "", 0, None)
+    recall = desk.of().start(relying, "it read low", None, True)["id"]
+    desk.of().settle(recall, [cleared])
+    desk.post.set_hold(cleared, False)
+    desk.of(COLLEAGUE).start(relying, "it read low", None, True)
+    trucks = desk.post.ask("lanes/holds")["trucks"]
+    assert {truck["movement"]: len(truck["holds"]) for truck in trucks} == {still_open: 1}
+
+
+def test_a_colleagues_simultaneous_clearance_does_not_swallow_an_adverse_result(desk):
+    mrn = desk.trip()
+    recall = desk.recall([mrn])
+    query = desk._query
+
+    def clear_first(path, values):
+        if "among" in values:
+            desk._query = query
+            desk.of(COLLEAGUE).settle(recall, [mrn])
+        return query(path, values)
+
+    desk._query = clear_first
+    with pytest.raises(Misuse, match="cleared already"):
+        desk.of().settle(recall, [mrn], "two tonnes more")
+
+
+def test_adding_a_settled_crossing_is_an_error_because_it_gets_no_note(desk):
+    mrns = [desk.trip() for _ in range(2)]
+    recall = desk.recall(mrns)
+    desk.of().settle(recall, mrns[:1])
+    with pytest.raises(Misuse, match="cleared already"):
+        desk.of().resume(recall, mrns[:1])
 
 
 def test_an_exported_list_has_no_formula():
