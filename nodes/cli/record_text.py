@@ -74,7 +74,7 @@ def obstacle_text(obstacle: View) -> str:
 
 def stopped_text(trip: View) -> str:
     """Say what stops a truck of a list, or would stop it at the border."""
-    if trip["trouble"] == "reported" and (trip.get("adverse") or {}).get("alarm") == "open":
+    if trip.get("alarm"):
         return "alarm"
     obstacles = "; ".join(map(obstacle_text, trip.get("obstacles") or ()))
     return obstacles or (cause_text(trip["trouble"]) if trip["trouble"] else "")

@@ -62,8 +62,8 @@ def mrn_of(client: Client, typed: str, purpose: Purpose, advise: Callable[[], st
     """Return the movement of an MRN or of a whole plate.
 
     A decision needs the vehicle's only open trip. A question prefers an open trip, and a certificate an ended one.
-    `advise` may say what to do with a plate that has no open trip.
     These two also take the plate of a trailer or of a replaced tractor.
+    `advise` may say what to do with a plate that has no open trip.
     """
     if not is_plate(typed):
         return canonical_identifier(parse_mrn, typed, "MRN")

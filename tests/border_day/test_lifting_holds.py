@@ -10,11 +10,12 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS
+from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS, MAX_REASON_CHARS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.summary.movement import summarise
 from comity._nodes.cli import truck_hold_review
+from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
@@ -404,3 +405,27 @@ def test_closing_an_unmatched_alarm_warns_of_the_next_truck(site, plate, is_warn
     site.wait(1, 6)
     closing = site.command("close-alarm", *site.open_alarms(), *GATEWAY, "--truck", STRANGER, "--unexpected", status=0)
     assert ("its next truck may get the finding" in closing.stderr) == is_warned
+
+
+def test_a_terminal_does_not_get_the_reason_of_an_alarms_hold(site, mrn):
+    status = status_of(mrn)
+    site.gateway.report(status)
+    alarm = {"terminal": GATE, "lane": status["lane"], "visit": 1, "order": "close_alarm"}
+    site.gateway.ask("lanes/orders", method="POST", json=alarm | {"truck": PLATE, "reason": "Tip-off"})
+    assert "Tip-off" in json.dumps(listed(site))
+    assert "Tip-off" not in json.dumps(site.gateway.report(status))
+
+
+def test_a_long_reason_does_not_hide_who_lifted_a_hold_on_a_lanes_machine(site, mrn, monkeypatch):
+    monkeypatch.setenv("SUDO_USER", "aigul")
+    site.command("lift", PLATE, site.first.file, "--reason", "x" * MAX_REASON_CHARS, status=0)
+    site.wait()
+    assert listed(site)["unrecorded"][0]["reason"].endswith("(user aigul)")
+
+
+def test_the_list_of_trips_names_an_open_alarm_beside_another_finding(site):
+    mrn = trip(site.ledger, "at_border")
+    site.ledger.do("read", GATE, mrn, {"found": ["a torn tarpaulin"]})
+    site.ledger.do("read", GATE, mrn, {"found": ["alarm of portal"]})
+    (row,) = site.gateway.ask("trips")["trips"]
+    assert stopped_text(row) == "alarm"

@@ -178,7 +178,7 @@ class OrderRequest(BaseModel):
     truck: Text = Field("", description="The plate or MRN for `close_alarm` or `release`, or the plate for `hold`.")
     unexpected: bool = Field(False, description="Confirms a `truck` that belongs to no open trip.")
     harmless: bool = Field(False, description="Do not hold the `truck`. It needs a `reason`.")
-    reason: ReasonText = Field("", description="For the list of holds. Lanes log it, except with `hold` and `release`.")
+    reason: ReasonText = Field("", description="For the list of holds. If no hold changes, the lane logs it instead.")
     holds: list[Name] | None = Field(
         None, max_length=MAX_HOLDS, description="With `release`: lift only the holds with these ids."
     )

@@ -14,6 +14,7 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 - For a year, it remembers when each lane's data began, so that it notices [a replaced lane](#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
 - For ten minutes, an order that is repeated with the same `Idempotency-Key` gets its first receipt, and does nothing.
+  The exception is `release` with a `truck`, which would also lift a newer alarm's hold. Name the `holds` instead.
 """
 
 from __future__ import annotations
@@ -244,7 +245,9 @@ class LaneBoard:
                 self.holds.place_for_alarm(name, names, order["by"], order.get("reason", ""))
             elif truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
                 self._change_holds(name, order, truck, names)
-            if order["order"] in ("hold", "release"):  # the lane may be a warehouse's, and the reason is for customs
+            holds_for_alarm = order["order"] == "close_alarm" and bool(names)
+            changes_holds = holds_for_alarm or order["order"] in ("hold", "release")
+            if changes_holds:  # the lane may be a warehouse's, and the reason is for customs
                 order = {field: value for field, value in order.items() if field != "reason"}
             self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
         return name

@@ -14,6 +14,8 @@ A held truck gets no pass. Only this side's customs lanes still fetch it, becaus
 A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
 the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 
+A side has room for 1,000 holds. A large recall can fill it, and an alarm can then hold no truck until some are lifted.
+
 The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
 A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
 a task, however old it is, until an officer signs [its note](#the-note-of-a-lifted-hold).

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.protocol.lanes import MAX_REASON_CHARS
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, user_name, using_data
 from comity._nodes.cli.connection import gateway_option, signer_options
@@ -139,7 +140,10 @@ def lift(
             holds += [(config, name, hold) for name, hold in _holds(config).items() if _is_about(hold, identifier)]
     if holds and not had_stop:
         lines = (f"lane {config.rules.name}: {identifier} is {describe(name, hold)}" for config, name, hold in holds)
-        reason = f"{reviewed_reason(lines, reason) or NO_REASON} (user {user_name()})"
+        author = f" (user {user_name()})"
+        reason = reviewed_reason(lines, reason) or NO_REASON
+        # The lane reports only so much, and that must include the user.
+        reason = reason[: MAX_REASON_CHARS - len(author)] + author
     for config, hold_id, hold in holds:
         # A stop often stands in for a hold until the link is back, and must not take that hold with it.
         if had_stop:
