@@ -5,6 +5,8 @@ from __future__ import annotations
 import fcntl
 import gc
 import os
+import shutil
+import subprocess
 
 import pytest
 import structlog
@@ -13,6 +15,8 @@ from hypothesis import HealthCheck, Phase, settings
 from tests import once
 from tests.ports import own_block
 from tests.waiting import scaled
+
+MINIMUM_NODE = 20
 
 pytest_plugins = [
     "tests.contained_errors",
@@ -110,3 +114,14 @@ async def clock():
 
     with Clock() as clock:
         yield clock
+
+
+@pytest.fixture(scope="session")
+def node() -> str:
+    found = shutil.which("node")
+    if found is None:
+        pytest.skip("node is not installed: the page's modules are not run by themselves")
+    version = subprocess.run([found, "--version"], capture_output=True, text=True, check=True).stdout
+    if int(version[1:].split(".")[0]) < MINIMUM_NODE:
+        pytest.skip(f"node {version.strip()} has no WebCrypto with Ed25519")
+    return found

@@ -17,8 +17,6 @@ from packaging.requirements import Requirement
 
 from tests.waiting import PATIENCE_S
 
-ROOT = Path(__file__).resolve().parent.parent
-
 
 def build(kind: str, source: Path, into: Path) -> Path:
     """Makes a `wheel` or an `sdist` of the sources, as docs/guides/install.md says."""

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from tests.installed import ROOT
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S
 
 

@@ -16,7 +16,8 @@ from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+from tests.support.paths import ROOT
+
 _PACKAGES = ("api", "contracts", "ledger", "nodes")
 _IS_LIMIT = re.compile(r"_?(?:[A-Z0-9]+_)*MAX(?:_[A-Z0-9]+)*").fullmatch
 # In any module: caches, what a message shows, pauses, and the ranges of time stamps.

@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
-TESTS = Path(__file__).resolve().parent
+from tests.support.paths import ROOT
+
 # Third parties' samples and schemas, which are not part of the repository (docs/contribute/testing.md).
-REFERENCE_DATA = Path(os.environ.get("COMITY_SHARED_DATA", TESTS.parent.parent / "shared" / "data"))
+REFERENCE_DATA = Path(os.environ.get("COMITY_SHARED_DATA", ROOT.parent / "shared" / "data"))
 
 
 def lacks_reference_data(item):

@@ -14,10 +14,10 @@ import tomllib
 from pathlib import Path
 
 from tests.contracts.replay.record import record_corpus
-from tests.releases import RELEASES, ROOT, TABLE, Checkout
+from tests.releases import CONTRACTS, RELEASES, TABLE, Checkout
+from tests.support.paths import ROOT
 
 NAMES = ROOT / "tests" / "compat" / "released"
-CONTRACTS = ROOT / "tests" / "contracts" / "released"
 
 
 def git(*arguments):

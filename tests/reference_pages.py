@@ -11,9 +11,9 @@ import posixpath
 import re
 import textwrap
 import tomllib
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+from tests.support.paths import ROOT
+
 FOLDER = "docs/reference"
 
 

@@ -11,9 +11,9 @@ import tarfile
 from pathlib import Path
 from unittest import SkipTest
 
+from tests.support.paths import ROOT
 from tests.unpacking import take_out
 
-ROOT = Path(__file__).resolve().parents[1]
 TABLE = Path(__file__).with_name("releases.txt")
 # Version -> commit, oldest first.
 RELEASES = dict(line.split() for line in TABLE.read_text(encoding="utf-8").splitlines() if not line.startswith("#"))
@@ -47,3 +47,6 @@ class Checkout:
         # `-S` skips the `.pth` files, through which the working tree would be imported in place of the commit.
         command = [sys.executable, "-S", *map(str, arguments)]
         subprocess.run(command, cwd=self.folder, env=os.environ | variables, check=True)
+
+
+CONTRACTS = ROOT / "tests" / "contracts" / "released"

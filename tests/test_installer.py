@@ -24,7 +24,7 @@ from uv import find_uv_bin
 
 from comity._nodes.validator.transport import certificates
 from comity.compat._paths import PACKAGES
-from tests.installed import ROOT
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S
 
 PASSWORD = "correct-horse"

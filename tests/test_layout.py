@@ -8,7 +8,8 @@ from pathlib import PurePosixPath
 import pytest
 
 from comity.compat._paths import PACKAGES
-from tests.releases import ROOT, git_output
+from tests.releases import git_output
+from tests.support.paths import ROOT
 
 
 @pytest.fixture(scope="module")

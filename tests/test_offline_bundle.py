@@ -12,7 +12,7 @@ import pytest
 from cyclonedx.schema import SchemaVersion
 from cyclonedx.validation.json import JsonStrictValidator
 
-from tests.installed import ROOT
+from tests.support.paths import ROOT
 from tests.unpacking import take_out
 from tests.waiting import scaled
 

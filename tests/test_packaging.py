@@ -18,8 +18,8 @@ from packaging.requirements import Requirement
 from packaging.version import Version
 
 from tests import installed
-from tests.installed import ROOT
 from tests.releases import git_output
+from tests.support.paths import ROOT
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 

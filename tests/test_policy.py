@@ -8,8 +8,8 @@ from unittest import SkipTest
 
 import pytest
 
-from tests.policy import TESTS
 from tests.releases import git_output
+from tests.support.paths import TESTS
 
 
 def run_as_in_ci(folder, source, *options, **variables):

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S
 
-ROOT = Path(__file__).resolve().parent.parent
 # Servers and bridges run on Linux only.
 LINUX_ONLY = ("bridge", "connect", "demo", "gateway", "network", "restore", "storage", "up", "validator")
 

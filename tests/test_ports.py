@@ -5,8 +5,8 @@ import subprocess
 import sys
 
 from comity._nodes.setup.provisioning import rehearsal_network
-from tests.policy import TESTS
 from tests.ports import PORTS_A_NETWORK, free_base_port, free_port
+from tests.support.paths import TESTS
 from tests.waiting import PATIENCE_S
 
 ANOTHER_PROCESS = """

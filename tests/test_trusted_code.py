@@ -7,7 +7,7 @@ import pytest
 
 from comity._contracts.catalogue import _DEFINITIONS
 from tests.mutation.areas import area_by_file
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 from tests.trusted_code import DECIDING, PARTS, is_within, table, trusted_files
 
 LOAD_CONTRACTS = """

@@ -9,7 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from tests import waiting
-from tests.policy import TESTS
+from tests.support.paths import TESTS
 from tests.waiting import PATIENCE_S, until, wait_until
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import grimp
 
 from tests.mutation.areas import area_by_file
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 
 _SETTINGS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
 DECIDING = next(each for each in _SETTINGS["tool"]["importlinter"]["contracts"] if each.get("id") == "deciding")

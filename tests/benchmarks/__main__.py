@@ -14,11 +14,12 @@ from pathlib import Path
 from typing import Any
 
 from tests.benchmarks import baseline, cometbft, line
-from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
+from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.report import checks_a_statement, ratios, table
 from tests.benchmarks.shape import add_shape_options, shape_of
 from tests.benchmarks.signatures import beside_checks, measure_signatures
 from tests.benchmarks.whole import FULL, QUICK, STAGES, Scale, measure_whole
+from tests.support.paths import ROOT
 
 # A ledger for itself, of which a validator starts and another is sent a snapshot: not a stage of the one network.
 CATCHING_UP = "catching_up"
@@ -26,7 +27,7 @@ ALL = ("signatures", "micro", *STAGES, CATCHING_UP)
 AMOUNTS = ("entries", "ledger", "validators", "per-s", "seconds")
 # The mean of our statements.
 PEER_TRANSACTION_BYTES = 295
-DEFAULT_OUT = REPOSITORY / "build" / "bench.json"
+DEFAULT_OUT = ROOT / "build" / "bench.json"
 # How long latency is measured over a line; the overload lasts half as long again.
 LINE_S, LINE_QUICK_S = 20, 4
 EXIT_DONE = 0

@@ -16,14 +16,11 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
-from tests.benchmarks.machine import REPOSITORY
+from tests.support.load.archives import AuditFailed
+from tests.support.paths import ROOT
 
 JOBS = 2
 AUDIT_TIMEOUT_S = 600.0
-
-
-class AuditFailed(Exception):
-    """The audit of a valid archive failed or did not finish."""
 
 
 def export_and_audit(network: Network, directory: Path, progress: Callable[[str], None]) -> dict[str, Any]:
@@ -62,7 +59,7 @@ def _audit(directory: Path, policy: Path) -> tuple[float, dict[str, Any]]:
     try:
         done = subprocess.run(
             [*command, "--jobs", str(JOBS), "--json"],
-            cwd=REPOSITORY,
+            cwd=ROOT,
             capture_output=True,
             text=True,
             timeout=AUDIT_TIMEOUT_S,

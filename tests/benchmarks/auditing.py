@@ -16,58 +16,20 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 import psutil
 
-from comity._ledger.archive.export import archive_policy, export_archive
-from comity._ledger.statement import parse_statement
-from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
-from tests.benchmarks.archive import AuditFailed
-from tests.benchmarks.long_ledger import make_final
-from tests.benchmarks.machine import REPOSITORY, describe_machine
-from tests.benchmarks.micro import BLOCK_STATEMENTS, InProcessLedger
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
+from tests.benchmarks.machine import describe_machine
 from tests.benchmarks.signatures import bare_check_us
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.support.load.archives import AuditFailed, make_archives
+from tests.support.paths import ROOT
 
 JOBS = 2
-LANES = 1000
 SAMPLE_S = 0.1
-
-
-def make_archives(
-    directory: Path, sizes: Sequence[int], lanes: int = LANES, block_statements: int = BLOCK_STATEMENTS
-) -> Iterator[tuple[Path, Path]]:
-    """Yield (archive, policy) of a ledger of at least each size in turn. `lanes`: so many trucks cross at a time."""
-    network: Network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
-    workload = Workload(network, lanes, seed=3)
-    ledger = InProcessLedger(network, directory / "store")
-
-    def append(raws: list[bytes]) -> None:
-        for start in range(0, len(raws), block_statements):
-            ledger.append([parse_statement(raw) for raw in raws[start : start + block_statements]])
-
-    for waves in (workload.enrolments(), workload.to_their_places()):
-        for wave in waves:
-            append(wave)
-    policy = network.authorities[0].policy
-    for size in sorted(sizes):
-        while ledger.chain.size < size:
-            append(workload.rounds(STEPS_PER_PASS))
-            sys.stderr.write(f"{time.strftime('%H:%M:%S')} {ledger.chain.size} entries\n")
-        make_final(network, ledger.chain)
-        final = ledger.chain.latest_final
-        if final is None:
-            raise AuditFailed("the ledger was made with a final checkpoint")
-        archive = directory / f"archive-{size}"
-        export_archive(ledger.chain, archive, archive_policy(parse_policy(policy.read_bytes())), final[1])
-        yield archive, policy
-    ledger.store.close()
 
 
 def measure_audit(archive: Path, policy: Path, *options: str | Path, jobs: int = JOBS) -> dict[str, Any]:
@@ -87,7 +49,7 @@ def measure_audit(archive: Path, policy: Path, *options: str | Path, jobs: int =
     bare_us = [bare_check_us()]
     started = time.perf_counter()
     process = subprocess.Popen(
-        [*command, "--json"], cwd=REPOSITORY, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+        [*command, "--json"], cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
     )
     watched = psutil.Process(process.pid)
     largest = together = 0

@@ -20,40 +20,17 @@ from comity._contracts.catalogue import default_versions
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._nodes.demo.lanes import trucks
 from comity._nodes.demo.lanes.devices import running_lane
-from comity._nodes.demo.lanes.run import lanes_scenario
 from comity._nodes.demo.participants import Participants
 from tests.benchmarks import line
 from tests.benchmarks.shape import PRODUCTION, REHEARSAL
 from tests.nodes.network import Signer
 from tests.nodes.slow_link_support import SlowLink
+from tests.support.load import linked_network
+from tests.support.load.started_trucks import GROSS_KG, started_truck
 
 DRIVING_IN_S = 3
-GROSS_KG = trucks.TARE_KG + trucks.GOODS_KG
 SHUTTLE = "KZ/001SHT18"
 BATCH_STATEMENTS = 200
-
-
-async def plan_truck(cast, scenario, number, plate=""):
-    terms, marks = await trucks.declare(cast, scenario, number)
-    if plate:
-        terms["vehicle"] = marks["plate"] = plate
-    mrn = trucks.with_check_digit(f"{time.strftime('%y')}KZBKT{number:09}J")
-    terms |= {"manned": True, "tare_g": trucks.TARE_KG * 1000, "carrier": trucks.CARRIER, "receiver": trucks.CARRIER}
-    await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT"))
-    return trucks.Truck(mrn, marks)
-
-
-async def started_truck(cast, number, plate=""):
-    truck = await plan_truck(cast, lanes_scenario(), number, plate)
-    load = {"containers": truck.marks["containers"], "mass_g": GROSS_KG * 1000}
-    seals = {"seals": [{"id": each, "class": "H"} for each in truck.marks["seals"]], "photo_sha256": bytes(32)}
-    for who, event, payload in (
-        (trucks.YARD, "load", load),
-        (trucks.YARD, "seal", seals),
-        (trucks.KZ_SYSTEM, "start", {}),
-    ):
-        await cast.say(who, f"escort.{event}", truck.mrn, payload)
-    return truck
 
 
 async def at_barrier_ms(lane, truck):
@@ -69,7 +46,7 @@ async def at_barrier_ms(lane, truck):
 async def start_corridor(stack, folder, shape=REHEARSAL):
     link = stack.enter_context(SlowLink(*line.TARGET_LINE))
     ledger = await stack.enter_async_context(
-        line.running(None, folder / "net", link.connect, default_versions(), shape)
+        linked_network.running(None, folder / "net", link.connect, default_versions(), shape)
     )
     running = SimpleNamespace(network=ledger.network, url=lambda side: f"http://{ledger.gateways[side]}")
     keys = {f"{side}/registrar": Signer(ledger.network, side).key for side in ledger.gateways}

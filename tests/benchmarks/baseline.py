@@ -16,7 +16,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from tests.benchmarks.machine import REPOSITORY
+from tests.support.paths import ROOT
 from tests.unpacking import take_out
 
 # A commit without this option never measures with production settings.
@@ -30,7 +30,7 @@ class NoBaseline(Exception):
 def commit_of(name: str) -> str:
     """The whole hash of what a user has named. Raises NoBaseline."""
     command = ["git", "rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"]
-    found = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)
+    found = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if found.returncode:
         raise NoBaseline(f"the history of this checkout has no commit {name}")
     return found.stdout.strip()
@@ -38,7 +38,7 @@ def commit_of(name: str) -> str:
 
 def check_out(commit: str, directory: Path) -> None:
     """Unpack the files of a commit."""
-    archive = subprocess.run(["git", "archive", commit], cwd=REPOSITORY, capture_output=True, check=True)
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=True)
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
         take_out(tar, directory)
 

@@ -31,9 +31,10 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
 from tests.api.bridge.fleet.fleets import Mosquitto
 from tests.benchmarks.baseline import check_out, commit_of
-from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
+from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
 from tests.contracts.corridor import make_mrn
+from tests.support.paths import ROOT
 
 MEBIBYTE = 1024 * 1024
 # How long the bridge may take for what is left when the trucks have stopped.
@@ -183,7 +184,7 @@ def start_bridge(
 
 
 def measure(trucks: int, seconds: int, batch_s: int, folder: Path, against: str | None = None) -> dict[str, Any]:
-    sources = {"current": REPOSITORY}
+    sources = {"current": ROOT}
     if against is not None:
         sources["baseline"] = folder / "source"
         check_out(commit_of(against), sources["baseline"])

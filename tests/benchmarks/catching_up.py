@@ -39,8 +39,9 @@ from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
-from tests.benchmarks.machine import REPOSITORY, describe_machine, percentiles
+from tests.benchmarks.machine import describe_machine, percentiles
 from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, wait_indexed, wait_ready
+from tests.support.paths import ROOT
 
 STAGES = ("snapshot", "start", "network")
 START_TIMEOUT_S = 120.0
@@ -128,7 +129,7 @@ def measure_start(config_path: Path, log_path: Path) -> dict[str, float]:
     with log_path.open("wb") as log:
         process = subprocess.Popen(
             [sys.executable, "-m", "comity.nodes.cli", "validator", "run", "--config", str(config_path)],
-            cwd=REPOSITORY,
+            cwd=ROOT,
             stdout=log,
             stderr=log,
         )

@@ -28,10 +28,10 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from tests.api.conftest import bearer
 from tests.benchmarks import workload as w
 from tests.benchmarks.baseline import REPOSITORY, check_out
-from tests.benchmarks.blocks import BlockExecutor
 from tests.benchmarks.long_ledger import give_order, make_final
 from tests.benchmarks.processes import ORIGIN, RunningNetwork
 from tests.benchmarks.shape import Shape
+from tests.support.load.block_executor import BlockExecutor
 from tests.waiting import PATIENCE_S, wait_until
 
 RELEASE = "3b5e5db3"

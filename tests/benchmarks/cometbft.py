@@ -27,10 +27,11 @@ import httpx
 
 from comity._nodes.config import Address
 from comity._nodes.setup.provisioning.rehearsal_network import Network, free_ports
-from tests.benchmarks.machine import REPOSITORY, percentiles
+from tests.benchmarks.machine import percentiles
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.raw_http import Answer, HttpConnection
 from tests.nodes.slow_link_support import SlowLink
+from tests.support.paths import ROOT
 from tests.waiting import wait_until
 
 MODULE = "github.com/cometbft/cometbft/cmd/cometbft"
@@ -60,7 +61,7 @@ class NotAvailable(Exception):
 
 def build() -> Path:
     """The program, built once. Raises NotAvailable."""
-    binary = REPOSITORY / "build" / f"cometbft-{VERSION}" / "cometbft"
+    binary = ROOT / "build" / f"cometbft-{VERSION}" / "cometbft"
     if not binary.exists():
         if shutil.which("go") is None:
             raise NotAvailable("Go is not installed")
@@ -113,7 +114,7 @@ class Peers:
         if not self._has_executor:
             return "kvstore"
         command = [sys.executable, "-m", "tests.benchmarks.cometbft_application", str(home)]
-        self._processes.append(subprocess.Popen(command, cwd=REPOSITORY))
+        self._processes.append(subprocess.Popen(command, cwd=ROOT))
         wait_until((home / "abci").exists, "the application")
         return f"unix://{home / 'abci'}"
 

@@ -17,7 +17,7 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 from comity._api.runtime.logs import configure_logs
 from comity._ledger.tlog.entry import MAX_BLOCK_STATEMENTS
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.blocks import BlockExecutor
+from tests.support.load.block_executor import BlockExecutor
 
 # Field numbers in a request. In a response, each is one higher.
 CHECK_TX, PREPARE_PROPOSAL, PROCESS_PROPOSAL, FINALIZE_BLOCK = 8, 16, 17, 20

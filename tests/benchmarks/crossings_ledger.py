@@ -13,9 +13,10 @@ from pathlib import Path
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.blocks import BLOCK_STATEMENTS, LANES, BlockExecutor
+from tests.benchmarks.blocks import BLOCK_STATEMENTS, LANES
 from tests.benchmarks.long_ledger import give_order, make_final
 from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.support.load.block_executor import BlockExecutor
 
 
 def make_crossings_ledger(

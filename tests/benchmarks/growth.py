@@ -41,7 +41,6 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.cli.archives.periods import enrolled_keys
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.blocks import BlockExecutor
 from tests.benchmarks.long_ledger import make_final
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
@@ -50,6 +49,7 @@ from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.commands import run_command
 from tests.figures.ledger_support import _LocalPool
 from tests.figures.overview_support import load_overview
+from tests.support.load.block_executor import BlockExecutor
 
 HOUR_MS = 3_600_000
 CONSOLES = 10

@@ -27,11 +27,12 @@ import openpyxl
 from lxml import etree
 
 from comity._ledger.algorithms import PrivateKey
-from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
+from tests.benchmarks.machine import describe_commit, describe_machine
+from tests.support.paths import ROOT
 
 FEW, MANY = 99, 999
 TARGET_S, TARGET_MB, TARGET_RATIO = 3.0, 200, 12
-EXAMPLES = REPOSITORY / "docs" / "examples"
+EXAMPLES = ROOT / "docs" / "examples"
 COMITY = (sys.executable, "-m", "comity.nodes.cli")
 EDDSA = -8
 # A child's peak memory starts at its parent's size, so a bare interpreter starts and measures the command.
@@ -131,7 +132,7 @@ def _run(file: Path, count: int, options: list[str]) -> list[float]:
     """Return seconds by the clock, seconds of processor, and peak megabytes."""
     out = file.with_name("out")
     command = [sys.executable, "-S", "-c", MEASURE, *COMITY, "import", str(file), "--out", str(out), *options]
-    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=300)
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300)
     if done.returncode:
         raise RuntimeError(f"{file.name} was not imported: {(done.stdout + done.stderr)[:2000]}")
     report = json.loads((out / f"{file.stem}.report.json").read_bytes())
@@ -178,7 +179,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.importing", description=__doc__)
     parser.add_argument("--runs", type=int, default=5, help="of each format and size; 5 if not given")
     parser.add_argument("--only", choices=list(FORMATS), action="append", help="may be given again")
-    parser.add_argument("--out", type=Path, default=REPOSITORY / "build" / "importing.json")
+    parser.add_argument("--out", type=Path, default=ROOT / "build" / "importing.json")
     arguments = parser.parse_args()
     if arguments.runs < 1:
         parser.error("--runs: expected at least 1")

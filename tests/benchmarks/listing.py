@@ -30,10 +30,11 @@ from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import RecordsDeferred, StateLists
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.api.people import declaration, movement
-from tests.benchmarks.blocks import BLOCK_TIME_MS, BlockExecutor
+from tests.benchmarks.blocks import BLOCK_TIME_MS
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.workload import Workload
 from tests.nodes.world import World
+from tests.support.load.block_executor import BlockExecutor
 
 PAGE = 50
 LANES = 40

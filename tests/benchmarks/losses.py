@@ -39,12 +39,14 @@ from comity._ledger.tlog.checkpoint import parse_checkpoint
 from comity._ledger.tlog.note import parse_note
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network, load_network
-from tests.benchmarks.auditing import LANES, folder_bytes, make_archives
+from tests.benchmarks.auditing import folder_bytes
 from tests.benchmarks.catching_up import progress
 from tests.benchmarks.long_ledger import copy_ledger
-from tests.benchmarks.machine import REPOSITORY, describe_machine
+from tests.benchmarks.machine import describe_machine
 from tests.benchmarks.signatures import bare_check_us
 from tests.nodes.network import Client, Processes, until
+from tests.support.load.archives import LANES, make_archives
+from tests.support.paths import ROOT
 
 # No way back takes a thousandth of a second an entry for ever: past that something hangs.
 LIMIT_S_AN_ENTRY = 0.02
@@ -86,7 +88,7 @@ def comity(*arguments: str | Path) -> Took:
     command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
 
     def run_it() -> None:
-        done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             told = (done.stdout + done.stderr)[-2000:]
             raise RuntimeError(f"{' '.join(command)} ended with {done.returncode}: {told}")

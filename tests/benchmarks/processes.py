@@ -20,10 +20,10 @@ from typing import IO
 import psutil
 
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
-from tests.benchmarks.machine import REPOSITORY
 from tests.benchmarks.raw_http import HttpConnection
 from tests.benchmarks.shape import PRODUCTION, Shape
 from tests.benchmarks.unlimited import lift_limits
+from tests.support.paths import ROOT
 
 ORIGIN = "comity.example/benchmark"
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
@@ -56,7 +56,7 @@ class RunningNetwork:
     ) -> None:
         self._shape = shape
         self.directory = directory
-        self.tree = REPOSITORY  # the checkout whose code the nodes run
+        self.tree = ROOT  # the checkout whose code the nodes run
         self.network: Network = init_network(
             directory / "network",
             origin=ORIGIN,

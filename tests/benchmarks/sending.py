@@ -18,7 +18,7 @@ import time
 from pathlib import Path
 
 from tests.benchmarks.baseline import check_out
-from tests.benchmarks.machine import REPOSITORY
+from tests.support.paths import ROOT
 
 RELEASE = "90a06966"
 STREAM = """
@@ -94,7 +94,7 @@ def streams(folder, positions, rounds):
         # Validators slow a declarant down after 10,000 statements.
         counts = positions, 4_500 // rounds
         for (name, sign), count in zip(loads.items(), counts, strict=True):
-            rates = {folder / "release": [], REPOSITORY: []}
+            rates = {folder / "release": [], ROOT: []}
             for number in range(rounds):
                 for tree in sorted(rates, reverse=bool(number % 2)):
                     lines = "\n".join(sign().hex() for _ in range(count))

@@ -21,8 +21,8 @@ from pathlib import Path
 from statistics import median
 from unittest import mock
 
-from tests.benchmarks.auditing import make_archives
 from tests.benchmarks.machine import describe_machine
+from tests.support.load.archives import make_archives
 
 
 def measure(*arguments, checkout=None):

@@ -19,7 +19,7 @@ from statistics import median
 from comity._api.proto import validator_pb2
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.benchmarks import cometbft, line
+from tests.benchmarks import cometbft
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.raw_http import HttpConnection
@@ -28,6 +28,7 @@ from tests.benchmarks.shape import add_shape_options, shape_of
 from tests.benchmarks.unlimited import lift_limits
 from tests.benchmarks.workload import Workload
 from tests.nodes.network import Client
+from tests.support.load import linked_network
 
 WINDOW = 800
 # As a console's queue does.
@@ -86,7 +87,7 @@ async def measure(directory, shape, lanes, steps, turns, store_s):
     other = init_network(directory / "keys", origin=ORIGIN, authorities=AUTHORITIES, **shape.init_options())
     spent = defaultdict(list)
     async with (
-        line.running(None, directory / "own", lift_limits, shape=shape) as ledger,
+        linked_network.running(None, directory / "own", lift_limits, shape=shape) as ledger,
         cometbft.Peers(directory / "executor", 2 * shape.validators, network=other) as peers,
     ):
         ours, theirs = Ours(ledger.network, lanes), Workload(other, lanes, seed=1)

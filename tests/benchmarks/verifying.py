@@ -24,9 +24,10 @@ from comity._ledger.tlog.proof import Proof, format_proof
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
 from tests.benchmarks.long_ledger import make_long_ledger
-from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
+from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
+from tests.support.paths import ROOT
 
 ENTRIES_MADE = 20_000
 RUNS = 11
@@ -40,7 +41,7 @@ class DoesNotHold(Exception):
 def _command_s(command: list[str]) -> tuple[float, float]:
     """Seconds of processor and by the clock. DoesNotHold unless it ends well."""
     before, started = resource.getrusage(resource.RUSAGE_CHILDREN), time.perf_counter()
-    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=120)
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=120)
     took_s, after = time.perf_counter() - started, resource.getrusage(resource.RUSAGE_CHILDREN)
     if done.returncode != 0:
         raise DoesNotHold(done.stdout + done.stderr)

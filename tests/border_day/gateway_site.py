@@ -21,8 +21,8 @@ from comity._nodes.cli import session as sessions
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
 from tests.api.gateway.local_post_support import local_post
-from tests.border_day.outage import PassGate, PassLedger, PassLink
-from tests.border_day.post import ENTRY, EXIT
+from tests.border_day.outage import PassGate, PassLink
+from tests.border_day.post import ENTRY, EXIT, PassLedger
 from tests.commands import run_command
 from tests.contracts.escort.v4.post_support import CN, KZ, WHY, grams
 from tests.figures.ledger_support import ChainedBorder

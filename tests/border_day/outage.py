@@ -19,33 +19,16 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.proofs.crossing_pass import objections
 from comity._contracts.proofs.expected_trucks import expected_view, expects, is_on_open_route, plate_rows
 from comity._contracts.proofs.pass_code import encode_pass_code
-from comity._contracts.proofs.pass_facts import pass_facts
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
 from tests.border_day.day import PLANNED_AHEAD_S, Day, trucks_of
-from tests.border_day.post import Gate, Ledger, Link
+from tests.border_day.post import Gate, Link, PassLedger
 from tests.border_day.verdict import wrongs
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import KZ_SYSTEM
 from tests.contracts.proving import POLICY, Proven, signed
-from tests.ledger.corridor import ORIGIN
 
 CUT_S = 7200
-
-
-class PassLedger(Ledger):
-    def __init__(self, escort=None):
-        self.is_cut, self.recorded = False, set()
-        super().__init__(escort)
-        self.govern("pass_minutes", 180)
-
-    def send(self, *arguments, **more):
-        assert not self.is_cut
-        return super().send(*arguments, **more)
-
-    def facts(self, mrn, form=3):
-        now = {"size": self.height, "root": bytes(32), "as_of_s": self.now_ms // 1000}
-        return pass_facts(self.state.get, mrn, origin=ORIGIN, form=form, **now)
 
 
 class PassLink(Link):

@@ -21,6 +21,7 @@ from comity._contracts.escort.views import movement_view
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import validate_payload
 from comity._contracts.proofs.expected_trucks import is_on_open_route, plate_rows
+from comity._contracts.proofs.pass_facts import pass_facts
 from comity._contracts.queries.governed_settings import contracts_view
 from comity._contracts.queries.mentions import mentions
 from tests.api.bridge.lane.lane_support import JPEG, Barrier
@@ -28,6 +29,7 @@ from tests.border_day.world import CAMERAS, camera_text
 from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.escort.v8 import customs_support
 from tests.contracts.proving import POLICY, Proven
+from tests.ledger.corridor import ORIGIN
 
 YARD, EXIT, ENTRY = ("load", "seal"), ("reach_border", "offer"), ("accept",)
 OPEN = ("state", "open")  # the entry of the index that lists the open movements
@@ -219,3 +221,18 @@ class Gate:
 
     def why(self):
         return self.alert and " ".join(filter(None, (self.alert.why, self.alert.detail, *self.alert.missing)))
+
+
+class PassLedger(Ledger):
+    def __init__(self, escort=None):
+        self.is_cut, self.recorded = False, set()
+        super().__init__(escort)
+        self.govern("pass_minutes", 180)
+
+    def send(self, *arguments, **more):
+        assert not self.is_cut
+        return super().send(*arguments, **more)
+
+    def facts(self, mrn, form=3):
+        now = {"size": self.height, "root": bytes(32), "as_of_s": self.now_ms // 1000}
+        return pass_facts(self.state.get, mrn, origin=ORIGIN, form=form, **now)

@@ -24,7 +24,7 @@ from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
 from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, WHY, box
 from tests.contracts.escort.v8 import customs_support
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 SPARE = "KZ/905TRK16"
 REASON = ("--reason", "Potash fertiliser")

@@ -14,13 +14,14 @@ from comity._contracts.catalogue import default_versions
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config import load_gateway_config
 from comity._nodes.demo.lanes.devices import running_lane
+from comity._nodes.demo.lanes.run import lanes_scenario
 from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, Truck, enrol
 from comity._nodes.demo.participants import Participants, eventually
-from tests.benchmarks.barrier import GROSS_KG, lanes_scenario, plan_truck, started_truck
 from tests.commands import run_command
 from tests.nodes.network import Processes, Signer, start_gateway, wait_ready
 from tests.nodes.releases_support import network_made_by
 from tests.ports import free_base_port
+from tests.support.load.started_trucks import GROSS_KG, plan_truck, started_truck
 from tests.waiting import PATIENCE_S, until
 
 OFFICER = f"{KZ}/officer"

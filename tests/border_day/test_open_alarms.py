@@ -13,8 +13,8 @@ from comity._nodes.cli.bridges import alarms
 from tests.api.gateway.local_post_support import local_post
 from tests.api.lane_status_support import status_of
 from tests.border_day.alarm_waits import queue_waits_s, standing_time_s
-from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
+from tests.border_day.outage import PassGate
+from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
 from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, after, close_alarm, drives_in, empty, opens, trip
 from tests.border_day.stopped_truck import Scene
 from tests.commands import run_command

@@ -14,8 +14,8 @@ from comity._ledger import cbor
 from comity._ledger.errors import Malformed
 from tests.border_day.__main__ import FLEETS
 from tests.border_day.day import trucks_of
-from tests.border_day.outage import PassGate, PassLedger, both_days, outage_wrongs, stopped
-from tests.border_day.post import ENTRY, EXIT
+from tests.border_day.outage import PassGate, both_days, outage_wrongs, stopped
+from tests.border_day.post import ENTRY, EXIT, PassLedger
 from tests.border_day.single_trucks import PLATE, close_alarm, drives_in, opens, trip
 from tests.contracts import corridor as c
 from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, MINUTE, WHY, grams

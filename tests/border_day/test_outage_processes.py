@@ -14,12 +14,12 @@ from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.lanes.trucks import CARRIER, CN_SYSTEM, ENTRY, EXIT, SIGNS, YARD, enrol
 from comity._nodes.demo.participants import Participants
-from tests.benchmarks import line
-from tests.benchmarks.barrier import GROSS_KG, started_truck
 from tests.commands import run_command
 from tests.nodes.network import Signer
 from tests.nodes.slow_link_support import SlowLink
 from tests.ports import free_port
+from tests.support.load import linked_network
+from tests.support.load.started_trucks import GROSS_KG, started_truck
 from tests.waiting import PATIENCE_S
 
 
@@ -59,7 +59,7 @@ async def check_access(cast, mrn):
 async def test_a_truck_crosses_a_cut_link_and_a_light_one_does_not(tmp_path):
     async with AsyncExitStack() as stack:
         link, enter = stack.enter_context(SlowLink()), stack.enter_async_context
-        ledger = await enter(line.running(None, tmp_path / "net", link.connect, default_versions()))
+        ledger = await enter(linked_network.running(None, tmp_path / "net", link.connect, default_versions()))
         running = SimpleNamespace(network=ledger.network, url=lambda side: f"http://{ledger.gateways[side]}")
         keys = {f"{side}/registrar": Signer(ledger.network, side).key for side in ledger.gateways}
         cast = await enter(aclosing(Participants(running, keys, tmp_path)))

@@ -18,7 +18,6 @@ from tests.api.tables.log_support import built, rows
 from tests.border_day.eventful import HARMLESS, TROUBLES, eventful_day
 from tests.border_day.verdict import WEIGHING_ERROR_KG
 from tests.browser.cases import Case
-from tests.browser.conftest import node  # noqa: F401 (a fixture)
 from tests.browser.modules_support import assert_same_answers, run
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY
@@ -68,7 +67,7 @@ def check_epcis(truth, events):
     assert (verdicts[-1]["disposition"] == "non_conformant") == (truth.fate == "caught")
 
 
-def test_every_reader_agrees_with_the_model(tmp_path, node):  # noqa: F811
+def test_every_reader_agrees_with_the_model(tmp_path, node):
     day, archive, cases = eventful_day(), tmp_path / "exported", []
     assert {each.fate for each in day.truths.values()} == {*HARMLESS, *TROUBLES, "caught"}
     assert any(each.people and not day.had_trouble(each) for each in day.trucks)

@@ -10,8 +10,8 @@ from itertools import permutations
 import pytest
 
 from comity._api.bridge.lane.core.readings import weighing
-from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
+from tests.border_day.outage import PassGate
+from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
 from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, trip
 from tests.border_day.stopped_truck import BAY
 from tests.contracts.escort.v4.post_support import CN, KZ, box, grams

@@ -6,8 +6,8 @@ import shutil
 
 from comity._api.bridge.lane.core.events import OfficersOrder
 from tests.border_day.gateway_site import gateway_site
-from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import EXIT
+from tests.border_day.outage import PassGate
+from tests.border_day.post import EXIT, PassLedger
 from tests.border_day.single_trucks import TRAILER, after, drives_in, opens, trip
 from tests.contracts.escort.v4.post_support import KZ, grams
 from tests.releases import RELEASES, Checkout

@@ -1,9 +1,7 @@
-"""Shared browser fixtures: two running authorities, a browser, computers, and Node."""
+"""Shared browser fixtures: two running authorities, a browser, and computers."""
 
 from __future__ import annotations
 
-import shutil
-import subprocess
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -12,19 +10,6 @@ from playwright.sync_api import Browser, Page
 
 from tests.browser.console_support import Computers, browsing, chromium, page_without_gateway, without_gateway
 from tests.browser.corridor import Corridor
-
-MINIMUM_NODE = 20
-
-
-@pytest.fixture(scope="package")
-def node() -> str:
-    found = shutil.which("node")
-    if found is None:
-        pytest.skip("node is not installed: the page's modules are not run by themselves")
-    version = subprocess.run([found, "--version"], capture_output=True, text=True, check=True).stdout
-    if int(version[1:].split(".")[0]) < MINIMUM_NODE:
-        pytest.skip(f"node {version.strip()} has no WebCrypto with Ed25519")
-    return found
 
 
 @pytest.fixture(scope="module")

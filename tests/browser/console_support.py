@@ -15,13 +15,14 @@ from playwright.sync_api import Browser, BrowserContext, Page, Route, expect, sy
 
 from comity._api.gateway.routes.pages.static import MEDIA_TYPES, pages_of
 from tests.browser.corridor import KZ, Corridor
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_MS, wait_until
 
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 LANGUAGES = ("en", "ru", "kk", "zh")
 DESKTOP = {"width": 1440, "height": 900}
 PHONE = {"width": 390, "height": 844}
-AXE = Path(__file__).parents[2] / "node_modules/axe-core/axe.min.js"
+AXE = ROOT / "node_modules/axe-core/axe.min.js"
 
 expect.set_options(timeout=PATIENCE_MS)
 

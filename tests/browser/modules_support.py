@@ -11,12 +11,13 @@ from comity._api.messages import LANGUAGES
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.proofs.certificate_check import check_certificate
 from tests.browser.cases import Case
+from tests.support.paths import TESTS
 from tests.waiting import PATIENCE_S
 
-HERE = Path(__file__).parent
+SCRIPTS = TESTS / "browser"
 
 
-def run(node: str, cases: tuple[Case, ...], folder: Path, runner: Path = HERE / "run.mjs") -> list[dict[str, Any]]:
+def run(node: str, cases: tuple[Case, ...], folder: Path, runner: Path = SCRIPTS / "run.mjs") -> list[dict[str, Any]]:
     (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
     command = [node, "--no-warnings", str(runner), str(folder / "cases.json")]
     done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)

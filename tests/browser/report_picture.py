@@ -9,7 +9,7 @@ from PIL import ImageOps
 from tests.border_day.month import Month
 from tests.border_day.month_trial import audit_month
 from tests.browser.console_support import browsing
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 PICTURE = ROOT / "docs/pictures/report.png"
 GOALS = "--target", 200_000, "--baseline", 120, "An example"

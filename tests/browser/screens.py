@@ -42,9 +42,10 @@ from tests.browser.console_support import (
 from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.lots_support import crossed_lot, import_number
 from tests.browser.scenes import address
+from tests.support.paths import ROOT
 
 SIZES = {"desktop": DESKTOP, "phone": PHONE}
-EXAMPLES = Path(__file__).parents[2] / "docs/examples"
+EXAMPLES = ROOT / "docs/examples"
 DESIGNED_FORMS = """() => import("./screens/records/profiles.js").then(({ profiles }) =>
   [...profiles].flatMap(([contract, { forms = {} }]) => Object.keys(forms).map((event) => [contract, event])))"""
 

@@ -8,8 +8,9 @@ import sys
 from contextlib import closing
 
 from comity._api.gateway.routes.pages.verify import pages
-from tests.docs.documented_commands_support import ROOT, documented_commands
+from tests.docs.documented_commands_support import documented_commands
 from tests.ports import free_port
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S, wait_until
 
 

@@ -19,7 +19,7 @@ from tests.browser.console_support import go, settled
 from tests.browser.paused_story import MARK
 from tests.browser.scenes import address
 from tests.commands import run_command
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes

@@ -25,7 +25,7 @@ from tests.browser.console_support import (
     sign,
 )
 from tests.commands import run_command
-from tests.docs.documented_commands_support import ROOT
+from tests.support.paths import ROOT
 
 ONWARD = "--other-ledger policy/cn-kz.trust --home kz-kgd --partner az-dgk --contract-version 4"
 BOTH = "--policy policy/cn-kz.trust --policy policy/kz-az.trust"

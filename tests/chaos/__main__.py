@@ -19,8 +19,9 @@ from tests.chaos.disks import DiskFailed
 from tests.chaos.faults import FAULTS
 from tests.chaos.planted import BUGS
 from tests.chaos.run import Outcome, check_again, perform
+from tests.support.paths import ROOT
 
-REPOSITORY = Path(__file__).parents[2]
+REPOSITORY = ROOT
 EXIT_HOLDS, EXIT_VIOLATED, EXIT_MISUSE, EXIT_NO_NETWORK = 0, 1, 2, 3
 
 

@@ -5,12 +5,12 @@ import pickle
 import subprocess
 import sys
 from contextlib import contextmanager
-from pathlib import Path
 
 from comity._api.client.exchange import ClientError, RejectedStatement
 from tests.nodes.network import sources_in
+from tests.support.paths import TESTS
 
-READER = Path(__file__).parent / "in_release" / "reader.py"
+READER = TESTS / "compat" / "in_release" / "reader.py"
 
 
 async def _serve(link, method, *arguments):

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import enum
-import functools
 import importlib
 import inspect
 import os
@@ -16,6 +15,7 @@ from pathlib import Path
 
 import click
 
+from tests.api.gateway.schema_support import openapi
 from tests.compat.imported_names import imported
 
 
@@ -105,17 +105,6 @@ def commands(command, path="comity"):
         context = click.Context(command)
         for name in sorted(command.list_commands(context)):
             yield from commands(command.get_command(context, name), f"{path} {name}")
-
-
-@functools.cache
-def openapi():
-    from comity.api.gateway.config import GatewayConfig
-    from comity.api.gateway.core import Gateway
-    from comity.api.gateway.http import create_app
-    from comity.api.gateway.upstream.pool import ValidatorPool
-
-    config = GatewayConfig("kz-kgd-gateway-1", "kz-kgd", "comity.example/test", ())
-    return create_app(Gateway(config, ValidatorPool((), None))).openapi()
 
 
 def operations(description):

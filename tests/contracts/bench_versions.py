@@ -21,10 +21,11 @@ from tempfile import TemporaryDirectory
 
 import cryptography
 
+from tests.support.paths import ROOT
 from tests.unpacking import take_out
 
 RELEASE = "52e1408"
-HERE = Path(__file__).parents[2]
+HERE = ROOT
 TURNS, CROSSINGS = 30, 12
 
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from comity._contracts.corridors.file import format_corridor_file, parse_corridor_file
 from comity._contracts.corridors.in_force import pilot_corridor
+from tests.support.paths import ROOT
 
-AMUR_FILE = Path(__file__).parents[2] / "docs" / "examples" / "corridor.toml"
+AMUR_FILE = ROOT / "docs" / "examples" / "corridor.toml"
 SECOND_CROSSING = """
 [[posts]]
 code = "KZ/DOSTYK"

@@ -14,8 +14,6 @@ import pytest
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from tests.waiting import PATIENCE_S, wait_until
 
-ROOT = Path(__file__).resolve().parents[2]
-
 
 def documented_commands(page: Path, *sections: str, without: Collection[str] = ()) -> list[list[str]]:
     """The commands of a page, or of those of its sections (headings of level two) that are named."""

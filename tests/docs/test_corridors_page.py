@@ -13,7 +13,7 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._nodes.config import load_gateway_config, load_validator_config
 from comity._nodes.exit_status import EXIT_OK
 from tests.commands import run_command
-from tests.docs.documented_commands_support import ROOT
+from tests.support.paths import ROOT
 
 PAGE = ROOT / "docs" / "reference/corridors.md"
 NODES = ("validators/kz-kgd-1", "validators/kz-kgd-2", "gateways/kz-kgd-gateway-1")

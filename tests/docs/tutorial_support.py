@@ -12,9 +12,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S, wait_until
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
+DOCS = ROOT / "docs"
 PAGE = DOCS / "start" / "tutorial.md"
 PRACTICE = DOCS / "start" / "practice.md"
 _SMALL = ("--validators", "1", "--trucks", "0")

@@ -11,7 +11,6 @@ import itertools
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from pathlib import Path
 
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.exporting import export_draft, format_names
@@ -41,8 +40,8 @@ from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
 from tests.fuzz.devices import DEVICE_TARGETS
 from tests.ledger import corridor
+from tests.support.paths import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 MAX_SEED_BYTES = 16 * 1024
 MAX_STATEMENTS = 64
 

@@ -20,13 +20,13 @@ from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.validator.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
 from comity._nodes.validator.finality.witness_client import WitnessClient, WitnessRequestFailed
 from tests.interop import go
-from tests.interop.witness_support import HERE, SEED, VKEY, signer_key
+from tests.interop.witness_support import SEED, VKEY, WITNESS_SOURCES, signer_key
 from tests.ledger.toy import ORIGIN, World
 
 
 @pytest.fixture(scope="session")
 def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return go.build(HERE, "the witness of others", tmp_path_factory.mktemp("witness") / "witness")
+    return go.build(WITNESS_SOURCES, "the witness of others", tmp_path_factory.mktemp("witness") / "witness")
 
 
 @pytest.fixture

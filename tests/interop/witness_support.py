@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from pathlib import Path
 
 from comity._ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, encode_base64, format_vkey
+from tests.support.paths import TESTS
 
-HERE = Path(__file__).parent / "witness"
+WITNESS_SOURCES = TESTS / "interop" / "witness"
 NAME = "witness.example/w1"
 SEED = sha256(b"the key of a witness of others").digest()
 SIGNER = NoteSigner(SEED)

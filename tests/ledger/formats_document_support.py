@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from comity._contracts.proofs import crossing_pass
 from comity._contracts.registry.record import EnrolledKey, Participant, participant_key
 from comity._ledger import merkle
@@ -19,8 +17,9 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.entry import BlockRecord, Genesis, GenesisAuthority, GenesisValidator
 from tests.ledger import corridor
+from tests.support.paths import TESTS
 
-CROSSING = Path(__file__).parents[1] / "contracts" / "crossing.golden"
+CROSSING = TESTS / "contracts" / "crossing.golden"
 
 
 def genesis() -> Genesis:

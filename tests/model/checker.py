@@ -22,7 +22,8 @@ import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests.support.paths import ROOT
+
 SPECIFICATIONS = ROOT / "docs" / "model"
 REQUIREMENTS = ROOT / "requirements" / "model.txt"
 BUILD = ROOT / "build" / "model"

@@ -20,7 +20,8 @@ from tests.mutation.on_import import try_on_import
 from tests.mutation.search import Search
 from tests.mutation.switches import Switches
 from tests.selection.costs import read_costs
-from tests.selection.runs import ROOT, RUNS
+from tests.selection.runs import RUNS
+from tests.support.paths import ROOT
 
 COSTS = read_costs()
 FROZEN_TABLES = "tests/contracts/test_frozen.py"  # the quickest test that notices a changed table

@@ -4,7 +4,7 @@ import tomllib
 from functools import cache
 from pathlib import Path
 
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 
 HERE = Path(__file__).parent
 AREAS = tomllib.loads((HERE / "areas.toml").read_text(encoding="utf-8"))

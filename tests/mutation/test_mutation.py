@@ -13,7 +13,7 @@ from tests.mutation.areas import AREAS, chosen_files, read_harmless
 from tests.mutation.conditions import mutants_of
 from tests.mutation.journal import Journal
 from tests.mutation.on_import import try_on_import
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S
 
 

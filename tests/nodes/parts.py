@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import datetime
 from functools import cache
-from pathlib import Path
 
 from comity._ledger.tlog.membership import Member, Role
 from comity._ledger.tlog.note import NoteSigner, decode_base64
@@ -12,8 +11,9 @@ from comity._nodes.setup.provisioning.founding_documents import AuthorityPart, N
 from comity._nodes.setup.provisioning.rehearsal_network import AuthorityKeys
 from comity._nodes.validator.transport.certificates import certificate_der, create_authority
 from tests.ledger import corridor
+from tests.support.paths import TESTS
 
-GOLDEN = Path(__file__).with_name("golden.part")
+GOLDEN = TESTS / "nodes" / "golden.part"
 _CONTRACTS = {"declaration": 1, "escort": 2, "governance": 2, "registry": 2}
 TERMS = NetworkTerms(corridor.ORIGIN, corridor.TIME_S * 1000, False, _CONTRACTS, {"offer_lapse_s": 3600})
 COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN", "kg-gts": "KG"}

@@ -23,7 +23,6 @@ from tests.releases import RELEASES, git_output
 from tests.unpacking import take_out
 from tests.waiting import PATIENCE_S
 
-ROOT = Path(__file__).resolve().parents[2]
 # Under the names that every release has.
 MAKE = "import sys, json; from nodes.network import init_network as i; i(sys.argv[1], **json.loads(sys.argv[2]))"
 

@@ -19,9 +19,10 @@ from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import FIGURES as ROWS
 from tests.benchmarks.report import ratios, table
 from tests.benchmarks.workload import Workload
+from tests.support.paths import ROOT
 from tests.waiting import scaled
 
-REPOSITORY = Path(__file__).parents[2]
+REPOSITORY = ROOT
 # Even a short benchmark computes for minutes when other tests share the cores.
 BENCHMARK_S = scaled(900)
 FIGURES = (

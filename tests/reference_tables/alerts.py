@@ -1,14 +1,14 @@
 """The sections of docs/reference/alerts.md, from the rules that Prometheus loads, and the table of conditions."""
 
 import re
-from pathlib import Path
 
 import yaml
 
 from comity._api.messages import Message
 from comity._api.protocol.conditions import CONDITION_TYPES
+from tests.support.paths import ROOT
 
-RULES = Path(__file__).resolve().parents[2] / "docker/watch/alerts.yaml"
+RULES = ROOT / "docker/watch/alerts.yaml"
 CONDITION_OF_ALERT = {
     "ComityNothingFinal": "waiting_for_cosignature",
     "ComityNodeDown": "program_unreachable",

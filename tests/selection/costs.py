@@ -8,7 +8,8 @@ from collections import Counter
 from itertools import groupby
 from pathlib import Path
 
-from tests.selection.runs import ROOT, RUNS
+from tests.selection.runs import RUNS
+from tests.support.paths import ROOT
 
 TABLE = Path(__file__).with_name("costs.txt")
 HEADER = """\

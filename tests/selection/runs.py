@@ -6,7 +6,6 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
 DEFINITIONS = tomllib.loads(Path(__file__).with_name("runs.toml").read_text(encoding="utf-8"))
 
 

@@ -19,7 +19,8 @@ from tests.selection.costs import (
     underestimated_tests,
     updated_costs,
 )
-from tests.selection.runs import DEFINITIONS, PART_BY_NAME, PARTS, ROOT, RUNS, Run, part_of
+from tests.selection.runs import DEFINITIONS, PART_BY_NAME, PARTS, RUNS, Run, part_of
+from tests.support.paths import ROOT
 
 TEST_FILES = [path.relative_to(ROOT).as_posix() for path in (ROOT / "tests").rglob("test_*.py")]
 

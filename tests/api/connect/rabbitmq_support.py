@@ -7,10 +7,11 @@ from pathlib import Path
 
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_listening
 from tests.ports import free_port
+from tests.support.paths import ROOT
 from tests.waiting import wait_until
 
 # Where .ci/run puts conda-forge's build, and where Debian has its own.
-_PLACES = (Path(__file__).parents[3] / "build/rabbitmq/lib/rabbitmq/sbin", Path("/usr/lib/rabbitmq/bin"))
+_PLACES = (ROOT / "build/rabbitmq/lib/rabbitmq/sbin", Path("/usr/lib/rabbitmq/bin"))
 SERVER = next((place / "rabbitmq-server" for place in _PLACES if (place / "rabbitmq-server").exists()), None)
 USER, PASSWORD = "customs", "p@ss word/1"
 

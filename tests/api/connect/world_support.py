@@ -4,7 +4,6 @@ import json
 import secrets
 import time
 from contextlib import contextmanager
-from pathlib import Path
 
 import httpx
 
@@ -18,11 +17,12 @@ from tests.api.tales import key_of
 from tests.commands import run_command
 from tests.contracts import corridor as c
 from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.support.paths import ROOT
 from tests.waiting import PATIENCE_S, wait_until
 
 KZ, CN = "kz-kgd", "cn-gacc"
 TRADER = "kz/declarant/agro"
-EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
+EXAMPLES = ROOT / "docs" / "examples"
 BASIS = 'legal_basis = { agreement = "Smart Customs pilot", article = "4", effective = 2025-07-01 }'
 
 

@@ -24,9 +24,8 @@ from comity._api.protocol.problems import (
 from comity._contracts.kernel.outcome import Outcome
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.gateway.schema_support import closed
+from tests.api.gateway.schema_support import closed, openapi
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.compat.surface import openapi
 from tests.waiting import until
 
 

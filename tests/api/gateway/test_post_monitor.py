@@ -16,7 +16,7 @@ from comity._api.runtime.program_metrics import serving_metrics
 from comity._contracts.release_history import current_release
 from tests.ports import free_base_port
 from tests.reference_tables.alerts import CONDITION_OF_ALERT
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 ALERTS = "".join(
     (ROOT / each).read_text() for each in ("docker/watch/alerts.yaml", "docs/examples/connect-alerts.yaml")

@@ -5,7 +5,6 @@ from contextlib import closing
 from dataclasses import replace
 from functools import cache
 from hashlib import sha256
-from pathlib import Path
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.sealing import seal_content
@@ -23,8 +22,9 @@ from tests.api.people import UCR
 from tests.contracts.declaration.v3.samples import wheat
 from tests.ledger.archives import naive_root, write_tiles
 from tests.nodes.everything_support import Playing
+from tests.support.paths import ROOT
 
-QUERIES = sorted((Path(__file__).resolve().parents[3] / "docs/examples/queries").glob("*.sql"))
+QUERIES = sorted((ROOT / "docs/examples/queries").glob("*.sql"))
 KEYS = {"kz-kgd": EnvelopePrivateKey.generate(), "cn-gacc": EnvelopePrivateKey.generate()}
 SECRET_NAME = "Тайный покупатель 秘密买家"
 

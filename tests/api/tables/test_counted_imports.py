@@ -6,7 +6,7 @@ from tests.api.tables.log_support import built
 from tests.contracts.corridor import make_cn_number
 from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
 from tests.figures.ledger_support import ChainedBorder
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 CENTS_PER_TONNE = 1000
 

@@ -14,8 +14,8 @@ from comity._api.client.exchange import Unreachable
 from tests.border_day.faults.broken_road import BrokenRoad, Killed
 from tests.border_day.faults.portal import Portal
 from tests.border_day.faults.story import KILLS, REPEATING, Arrival
-from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
+from tests.border_day.outage import PassGate
+from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
 from tests.border_day.road import Drive
 from tests.border_day.round_trips import OFFICERS, skip_proofs_and_uploads
 from tests.border_day.single_trucks import trip

@@ -2,9 +2,10 @@
 
 import json
 from functools import cache
-from pathlib import Path
 
-SCHEMAS = Path(__file__).parents[3] / "docs/schemas"
+from tests.support.paths import ROOT
+
+SCHEMAS = ROOT / "docs/schemas"
 
 
 @cache

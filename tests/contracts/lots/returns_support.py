@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 from functools import cache
-from pathlib import Path
 
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.inbound.inputs import Group, read_input
 from comity._api.documents.inbound.procedure import plan
+from tests.support.paths import ROOT
 
-EXAMPLE = Path(__file__).parents[3] / "docs/examples/cn-import.xml"
+EXAMPLE = ROOT / "docs/examples/cn-import.xml"
 RELEASE = (
     "<DEC_RESULT><CUS_CIQ_NO>I1</CUS_CIQ_NO><ENTRY_ID>940520261000000001</ENTRY_ID>"
     "<NOTICE_DATE>2026-11-17T10:00:00</NOTICE_DATE><CHANNEL>P</CHANNEL></DEC_RESULT>"

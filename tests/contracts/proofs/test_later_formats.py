@@ -13,7 +13,6 @@ from comity._ledger.time_format import time_text
 from comity._ledger.tlog.attestation import kid_of
 from comity._ledger.tlog.note import NoteSigner
 from tests.browser.cases import Case, flipped, good
-from tests.browser.conftest import node  # noqa: F401 (a fixture)
 from tests.browser.modules_support import assert_same_answers, run
 from tests.commands import run_command
 from tests.contracts.crossings import POLICY
@@ -23,7 +22,7 @@ from tests.ledger import corridor
 from tests.ledger.evidence.bundles import BUNDLES, WORLD
 
 
-def test_only_a_file_without_a_failure_is_too_new(tmp_path, node):  # noqa: F811
+def test_only_a_file_without_a_failure_is_too_new(tmp_path, node):
     post, later = ChainedPost(6), "comity.crossing.v99"
     mrn = post.trip(post.declare(), "discharged")
     post.book.export(tmp_path / "archive")
@@ -60,7 +59,7 @@ def assert_status(folder, case, status, *command):
     assert not case.expected().facts
 
 
-def test_later_status_proofs_and_tlog_proofs(tmp_path, node):  # noqa: F811
+def test_later_status_proofs_and_tlog_proofs(tmp_path, node):
     proof, state, *_ = good()
     proof = replace(proof, file=proof.file.replace(b"@v1\n", b"@v10\n"))
     state = replace(state, file=state.file.replace(b"comity.status.v1", b"comity.status.v2"))
@@ -77,7 +76,7 @@ def test_later_status_proofs_and_tlog_proofs(tmp_path, node):  # noqa: F811
 
 
 @pytest.mark.parametrize(("version", "more"), [(2, {}), (10, {"axles": 5}), (1, {"axles": 5})])
-def test_a_pass_is_too_new_only_if_both_sides_signed_it_so(tmp_path, node, version, more):  # noqa: F811
+def test_a_pass_is_too_new_only_if_both_sides_signed_it_so(tmp_path, node, version, more):
     known = good()[2]
     _, _, payload, old_signatures = decode(known.file[2:], max_bytes=2**14)
     header = encode({3: f"application/comity.pass.v{version}+cbor"})

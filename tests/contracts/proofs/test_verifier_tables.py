@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.proofs.record_shapes import SHAPES
 from comity._ledger.errors import Untrue
 from tests.contracts.proofs.replay_support import STARTED, replayed, until
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 
 
 def test_the_command_and_the_page_know_the_same_fields():

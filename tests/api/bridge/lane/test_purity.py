@@ -2,7 +2,7 @@
 
 import ast
 
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 PURE = {
     "__future__",

@@ -3,7 +3,6 @@
 import datetime
 import functools
 import re
-from pathlib import Path
 
 from lxml import etree
 
@@ -11,8 +10,8 @@ from comity._api.documents.formats.exporting import export_draft
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile, WriteOptions
 from tests.policy import REFERENCE_DATA
+from tests.support.paths import ROOT
 
-ROOT = Path(__file__).resolve().parents[4]
 EXAMPLE = ROOT / "docs" / "examples" / "wheat-r055.xml"
 EXAMPLE_UCR = "KZ-ZHQQMOHAYQSDRAGCTPGY"
 TRANSIT_SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"

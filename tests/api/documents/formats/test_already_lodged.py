@@ -22,7 +22,8 @@ from comity._api.documents.formats.ucr import _secret_of
 from comity._contracts.declaration.record import content_of
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import PrivateKey
-from tests.api.documents.formats.support import EXAMPLE_UCR, NUMBER, ROOT, imported, many_items, wheat
+from tests.api.documents.formats.support import EXAMPLE_UCR, NUMBER, imported, many_items, wheat
+from tests.support.paths import ROOT
 
 KEYS = {name: bytes(BoxKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}
 OLD, NEW = b"old key", b"new key"

@@ -5,14 +5,12 @@ from __future__ import annotations
 import functools
 import itertools
 
-import pytest
-
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.escort.views import movement_view
 from comity._contracts.kernel.deadlines import next_deadline_ms
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
-from tests.contracts.today import NEWEST_ESCORT, versions_with
+from tests.contracts.today import versions_with
 
 KZ, CN, KZ_SYSTEM, CN_SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system", "cn-gacc/system"
 KZ_REGISTRAR, CN_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
@@ -23,23 +21,6 @@ T, MINUTE, HOUR, DAY = 1_000_000, 60, 3600, 86_400
 WHY = {"reason_code": "checked"}
 MACHINES = "843351"  # goods without a tolerance of their own
 box = c.make_container
-# Marks a test of a rule that version 5 replaces.
-only_version_4 = pytest.mark.parametrize("escort", [4])
-# The same for a rule that version 6 replaces, in a test of version 4 and in one of version 5.
-before_version_6 = pytest.mark.parametrize("escort", [4, 5])
-only_version_5 = pytest.mark.parametrize("escort", [5])
-# Marks a long series of random days. The replay corpus has such days under every released version.
-only_newest_version = pytest.mark.parametrize("escort", [NEWEST_ESCORT], indirect=True)
-
-
-def before_version_7(first):
-    """Mark a test of a rule that applies from this version, and that version 7 replaces."""
-    return pytest.mark.parametrize("escort", sorted({first, 6}))
-
-
-def first_and_newest(first):
-    """Return the versions under which the tests of this one run. The replay corpus protects those in between."""
-    return [first, NEWEST_ESCORT]
 
 
 REJECTIONS = {each.fact for each in Outcome} - {"accepted"}

@@ -21,13 +21,12 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     Post,
     T,
-    before_version_7,
     bolt,
     box,
     grams,
     intact,
-    only_version_4,
 )
+from tests.contracts.escort.versions_support import before_version_7, only_version_4
 
 
 def test_a_navigation_seal_is_locked_again_after_a_control(p):

@@ -33,9 +33,9 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
     intact,
-    only_newest_version,
 )
 from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border
+from tests.contracts.escort.versions_support import only_newest_version
 
 SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")

@@ -5,21 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
-    CN,
-    CN_SYSTEM,
-    FAR,
-    GATE,
-    KZ,
-    WHY,
-    Post,
-    T,
-    before_version_6,
-    bolt,
-    box,
-    grams,
-    intact,
-)
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, Post, T, bolt, box, grams, intact
+from tests.contracts.escort.versions_support import before_version_6
 
 WHEAT, COAL, DIESEL = "100199", "270112", "271019"
 

@@ -18,11 +18,10 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
     T,
-    before_version_6,
     bolt,
     box,
-    only_version_4,
 )
+from tests.contracts.escort.versions_support import before_version_6, only_version_4
 
 
 def minutes_after(began_ms, **minutes):

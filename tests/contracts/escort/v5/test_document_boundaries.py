@@ -7,8 +7,9 @@ from comity._contracts.escort.rules.queries import crossing_obstacles, required_
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt, only_version_5
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
 from tests.contracts.escort.v5.border_support import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
+from tests.contracts.escort.versions_support import only_version_5
 
 
 @pytest.fixture

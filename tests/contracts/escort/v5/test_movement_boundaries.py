@@ -22,13 +22,12 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
     T,
-    before_version_7,
     bolt,
     box,
     grams,
-    only_version_5,
 )
 from tests.contracts.escort.v5.border_support import AGV, EMPTY, PLANTS, UNWEIGHED, Border, under
+from tests.contracts.escort.versions_support import before_version_7, only_version_5
 
 BOXES = [box(1), box(2)]
 

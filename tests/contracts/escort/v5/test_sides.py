@@ -6,26 +6,12 @@ from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
-    CN,
-    DAY,
-    FAR,
-    GATE,
-    KZ,
-    MINUTE,
-    STEPPE,
-    T1,
-    WHY,
-    T,
-    bolt,
-    box,
-    grams,
-    only_version_5,
-)
+from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, MINUTE, STEPPE, T1, WHY, T, bolt, box, grams
 from tests.contracts.escort.v5.border_support import (
     AGV,
     Border,
 )
+from tests.contracts.escort.versions_support import only_version_5
 
 
 @pytest.fixture

@@ -3,22 +3,13 @@
 import pytest
 
 from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
-    CN,
-    FAR,
-    GATE,
-    HOUR,
-    KZ,
-    MINUTE,
-    WHY,
-    T,
-    before_version_7,
-)
+from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, T
 from tests.contracts.escort.v5.border_support import (
     AGV,
     PLANTS,
     Border,
 )
+from tests.contracts.escort.versions_support import before_version_7
 
 
 @pytest.fixture

@@ -3,18 +3,7 @@
 import pytest
 
 from comity._contracts.escort.rules import mass
-from tests.contracts.escort.v4.post_support import (
-    CN,
-    CN_SYSTEM,
-    FAR,
-    GATE,
-    KZ,
-    WHY,
-    T,
-    before_version_7,
-    box,
-    grams,
-)
+from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
 from tests.contracts.escort.v5.border_support import (
     EMPTY,
     UNWEIGHED,
@@ -31,6 +20,7 @@ from tests.contracts.escort.v6.yard_support import (
     remove,
 )
 from tests.contracts.escort.v8.customs_support import second_answers
+from tests.contracts.escort.versions_support import before_version_7
 
 
 def test_a_scale_within_the_tolerance_stops_no_truck_with_an_exact_certificate(farm):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import only_newest_version
 from tests.contracts.escort.v6.day_support import Day
+from tests.contracts.escort.versions_support import only_newest_version
 
 
 def play(escort, seed, steps=30):

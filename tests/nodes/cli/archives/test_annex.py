@@ -14,7 +14,7 @@ from tests.commands import run_command
 from tests.contracts.corridor import make_cn_number
 from tests.nodes.cli.archives.report_support import body_of, part, rows_of
 from tests.nodes.cli_support import run_light
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 
 @pytest.fixture

@@ -41,8 +41,8 @@ from tests.contracts.escort.v8.customs_support import dismissed_shortage, lane, 
 from tests.contracts.notes_support import NotedTruck
 from tests.contracts.timelines_support import ChainedPost
 from tests.contracts.today import NEWEST_ESCORT
-from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
+from tests.support.paths import ROOT
 
 
 def last_entry(post):

@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.execute import BlockExecution
 from comity._ledger.algorithms.eddsa import IncompatibleLibsodium
 from comity._nodes.cli import main
-from tests.selection.runs import ROOT
+from tests.support.paths import ROOT
 
 EXAMPLES = ROOT / "docs/examples"
 

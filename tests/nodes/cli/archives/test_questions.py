@@ -17,8 +17,8 @@ from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY
 from tests.contracts.escort.v4.post_support import AGRO, KZ, KZ_SYSTEM
 from tests.contracts.timelines_support import ChainedPost
-from tests.installed import ROOT
 from tests.ledger.archives import edit, flip
+from tests.support.paths import ROOT
 
 
 def compare(ours="archive", theirs="their-archive"):

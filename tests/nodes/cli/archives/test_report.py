@@ -17,7 +17,7 @@ from tests.commands import run_command
 from tests.contracts.crossings import POLICY, crossed
 from tests.nodes.cli.archives.report_support import body_of, headlines, listed, part, rows_of, text_of
 from tests.nodes.cli_support import run_light
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 SAMPLE = ROOT / "docs/examples/archive", "--policy", ROOT / "docs/examples/archive.trust"
 

@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 from tests.waiting import scaled
 
 _numbers = itertools.count()

@@ -9,7 +9,7 @@ import yaml
 
 from tests.nodes.setup.installation.namespaces_support import Machine, create_switch, run_isolated
 from tests.nodes.trial_visitor import visit
-from tests.releases import ROOT
+from tests.support.paths import ROOT
 
 
 def container(folder, name, service, addresses):

@@ -31,7 +31,7 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 from tests.commands import run_command
 from tests.interop import go
-from tests.interop.witness_support import HERE, VKEY, signer_key
+from tests.interop.witness_support import VKEY, WITNESS_SOURCES, signer_key
 from tests.nodes.cli_support import run_light
 from tests.nodes.network import Border, all_final, gateway_of, make_network, until, wait_ready
 from tests.nodes.validator.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
@@ -136,7 +136,7 @@ def vkey_of_nobody() -> str:
 def witness(tmp_path: Path) -> Iterator[Witness]:
     made: Witness
     try:
-        made = WitnessOfOthers(go.build(HERE, "the witness of others", tmp_path / "witness"))
+        made = WitnessOfOthers(go.build(WITNESS_SOURCES, "the witness of others", tmp_path / "witness"))
     except pytest.skip.Exception:
         made = OwnWitness()
     yield made

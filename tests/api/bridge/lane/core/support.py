@@ -9,8 +9,7 @@ from comity._api.bridge.lane.core.matching import identify
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
-from tests.border_day.outage import PassLedger
-from tests.border_day.post import EXIT
+from tests.border_day.post import EXIT, PassLedger
 from tests.border_day.single_trucks import PLATE, TRAILER, trip
 from tests.contracts.escort.v4.post_support import bolt, grams
 

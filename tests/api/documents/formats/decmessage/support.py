@@ -1,13 +1,11 @@
 """Model-written Chinese declarations and receipts, and third parties' samples where the shared data is present."""
 
-from pathlib import Path
-
 from comity._api.documents.formats import registry
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.report import Report
 from tests.policy import REFERENCE_DATA
+from tests.support.paths import ROOT
 
-ROOT = Path(__file__).parents[5]
 EXAMPLES = ROOT / "docs/examples"
 SHARED = REFERENCE_DATA / "national"
 NUMBER = "940520261000000017"

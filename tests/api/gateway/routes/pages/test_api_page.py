@@ -13,7 +13,7 @@ from comity._api.gateway.routes.pages.api_description import ROLE_GROUPS, curl_l
 from comity._api.gateway.routes.pages.static import pages_of
 from comity._nodes.docgen.http_reference import operations
 from tests.api.conftest import Running
-from tests.compat.surface import openapi
+from tests.api.gateway.schema_support import openapi
 
 
 async def test_every_file_of_the_page_is_sandboxed_and_may_connect_to_nothing(running: Running) -> None:
