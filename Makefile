@@ -63,7 +63,7 @@ typescript: web-tools
 # Regenerate the screenshot of the console.
 picture: setup
 	$(BIN)/python -m tests.browser.picture
-	$(BIN)/python -m tests.browser.report_picture
+	$(BIN)/python -m tests.tools.report_picture
 
 # make demo DEMO="--trucks 12 --out out". Without --out, the files replace those of the last run in build/demo.
 # The call with --help stops at an unknown option before they are removed.
@@ -103,7 +103,7 @@ check: setup web-check
 	$(BIN)/ruff check --no-cache .
 	$(BIN)/mypy $(SOURCES)
 	$(BIN)/lint-imports --config pyproject.toml
-	$(BIN)/python -m tests.generated
+	$(BIN)/python -m tests.tools.generated
 	$(BIN)/hadolint -c docker/.hadolint.yaml docker/Dockerfile
 	$(BIN)/yamllint --strict -c docker/.yamllint.yaml docker
 	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml docker/compose.shared.yaml
@@ -152,7 +152,7 @@ soak: setup
 
 # Remove each condition of the safety code, and look for a test that fails. make mutate MUTATE="consensus --resume"
 mutate: setup
-	$(BIN)/python -m tests.mutation $(MUTATE)
+	$(BIN)/python -m tests.tools.mutation $(MUTATE)
 
 # make chaos MINUTES=30 SEED=7 CHAOS="--only kill,loss"; a report in build/chaos
 MINUTES ?= 5
@@ -174,13 +174,13 @@ fuzz: setup $(call installed,fuzz)
 
 # Record the names, contract definitions and replay corpus of a release. It takes HEAD, or COMMIT=.
 release: setup
-	$(BIN)/python -m tests.record_release $(COMMIT)
+	$(BIN)/python -m tests.tools.record_release $(COMMIT)
 
 clean:
 	rm -rf $(VENV) build out
 
 generate: setup
-	$(BIN)/python -m tests.generated --write
+	$(BIN)/python -m tests.tools.generated --write
 
 # Pin the same version of each package in all lock files, so that they can be installed together.
 LOCK = $(BIN)/uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate --no-header

@@ -15,7 +15,7 @@ exclude_docs: |
   /reference/pages.toml
   /reference/chapters/
 extra_css: [site.css]
-hooks: [tests/site_hooks.py]
+hooks: [tests/tools/site_hooks.py]
 plugins:
   - search
   - offline

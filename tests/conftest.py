@@ -12,19 +12,19 @@ import pytest
 import structlog
 from hypothesis import HealthCheck, Phase, settings
 
-from tests import once
-from tests.ports import own_block
-from tests.waiting import scaled
+from tests.support import once
+from tests.support.ports import own_block
+from tests.support.waiting import scaled
 
 MINIMUM_NODE = 20
 
 pytest_plugins = [
-    "tests.contained_errors",
-    "tests.policy",
+    "tests.support.plugins.contained_errors",
+    "tests.support.plugins.policy",
     "tests.selection.plugin",
     "tests.selection.recorder",
-    "tests.stop_workers",
-    "tests.temporary_files",
+    "tests.support.plugins.stop_workers",
+    "tests.support.plugins.temporary_files",
 ]
 
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
@@ -110,7 +110,7 @@ def restore_log_settings():
 @pytest.fixture
 async def clock():
     """Stop the time of the test's event loop. The test moves it with `clock.advance` or `clock.advance_until`."""
-    from tests.clock import Clock  # it imports gRPC, which most tests do not need
+    from tests.support.clock import Clock  # it imports gRPC, which most tests do not need
 
     with Clock() as clock:
         yield clock

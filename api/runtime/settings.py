@@ -7,7 +7,7 @@ The field's name is the key, and its type says how the value is read. A field is
 be None. `nodes.config.declared` reads and writes tables by these declarations. Limits apply only to files: a program
 that constructs the class may pass any value.
 
-A `#:` comment above a field gives its meaning in the reference (`tests/reference_tables/configuration.py`).
+A `#:` comment above a field gives its meaning in the reference (`tests/tools/reference_tables/configuration.py`).
 """
 
 from __future__ import annotations

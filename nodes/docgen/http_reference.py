@@ -1,7 +1,7 @@
 """Generates `docs/reference/http.md`, the reference of the gateway's HTTP operations.
 
-`make generate` writes the page, and `python -m tests.generated` checks it. Everything about an operation comes from the
-gateway's OpenAPI description: access, parameters, bodies, responses with an example, and problems.
+`make generate` writes the page, and `python -m tests.tools.generated` checks it. Everything about an operation comes
+from the gateway's OpenAPI description: access, parameters, bodies, responses with an example, and problems.
 `tests/nodes/docgen/test_http_reference.py` compares the page with the routes.
 """
 

@@ -1,6 +1,6 @@
 """Generates `docs/reference/metrics.md` from the metric registries of a validator and a gateway.
 
-`make generate` writes the page, and `python -m tests.generated` checks it, so it lists every metric.
+`make generate` writes the page, and `python -m tests.tools.generated` checks it, so it lists every metric.
 """
 
 from __future__ import annotations

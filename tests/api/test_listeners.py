@@ -12,9 +12,9 @@ from starlette.applications import Starlette
 from comity._api.bridge.lane.devices.intake import ReadingServer
 from comity._api.connect.config import Listener
 from comity._api.connect.transports.webhook_listener import MAX_WEBHOOK_CONNECTIONS, WebhookListener
-from tests.api.connect.receiver_support import SECRET
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S
+from tests.support.connectors.receiver import SECRET
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S
 
 
 def refuses_a_huge_head(port):

@@ -16,9 +16,9 @@ from typing import Any
 from tests.benchmarks import baseline, cometbft, line
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.report import checks_a_statement, ratios, table
-from tests.benchmarks.shape import add_shape_options, shape_of
 from tests.benchmarks.signatures import beside_checks, measure_signatures
 from tests.benchmarks.whole import FULL, QUICK, STAGES, Scale, measure_whole
+from tests.support.load.shape import add_shape_options, shape_of
 from tests.support.paths import ROOT
 
 # A ledger for itself, of which a validator starts and another is sent a snapshot: not a stage of the one network.
@@ -101,7 +101,7 @@ def run(scale: Scale, only: list[str] | None, directory: Path) -> dict[str, Any]
     report["bare_signature_checks"] = bare
     if "micro" in wanted or "signatures" in wanted:
         from tests.benchmarks.executing import measure_execute
-        from tests.benchmarks.micro import measure_micro
+        from tests.support.load.micro import measure_micro
 
         progress("single operations")
         report["micro_us"], report["signature_checks_per_s"] = measure_micro(scale.signature_s)

@@ -46,10 +46,10 @@ from comity._nodes.validator.statesync import fetch, serve
 from comity._nodes.validator.storage.install_snapshot import install_staged_snapshot
 from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
-from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import bare_check_us
-from tests.nodes.network import AUTHORITIES, ORIGIN, Processes, wait_indexed, wait_ready
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Processes, wait_indexed, wait_ready
+from tests.support.load.long_ledger import copy_ledger, make_long_ledger
 
 WAYS = ("increment", "whole")
 TIMEOUT_S = 1800.0

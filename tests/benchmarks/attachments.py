@@ -33,7 +33,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import free_ports
 from tests.api.gateway.storage.seaweed_support import PLAIN, configure_sharing, running_seaweed
 from tests.api.tables.postgres_support import running_postgres
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.nodes.network import make_network, start_gateway
+from tests.support.harnesses.validator_processes import make_network, start_gateway
 
 TARGET = 1.2
 SETUPS = ("folder", "shared")

@@ -22,11 +22,11 @@ from comity._nodes.demo.lanes import trucks
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
 from tests.benchmarks import line
-from tests.benchmarks.shape import PRODUCTION, REHEARSAL
-from tests.nodes.network import Signer
-from tests.nodes.slow_link_support import SlowLink
+from tests.support.harnesses.validator_processes import Signer
 from tests.support.load import linked_network
+from tests.support.load.shape import PRODUCTION, REHEARSAL
 from tests.support.load.started_trucks import GROSS_KG, started_truck
+from tests.support.nodes.slow_link import SlowLink
 
 DRIVING_IN_S = 3
 SHUTTLE = "KZ/001SHT18"

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.paths import ROOT
-from tests.unpacking import take_out
+from tests.support.releases.unpacking import take_out
 
 # A commit without this option never measures with production settings.
 NO_PRODUCTION = "--no-production"

@@ -22,10 +22,10 @@ from typing import Any
 
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.support.load.block_executor import BlockExecutor
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 BLOCK_STATEMENTS = 200
 BLOCK_TIME_MS = 200

@@ -29,11 +29,11 @@ from comity._api.bridge.fleet.synthetic import SyntheticVehicle
 from comity._contracts.escort.telemetry import parse_telemetry
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
-from tests.api.bridge.fleet.fleets import Mosquitto
 from tests.benchmarks.baseline import check_out, commit_of
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
-from tests.contracts.corridor import make_mrn
+from tests.support.contracts.corridor import make_mrn
+from tests.support.lanes.fleets import Mosquitto
 from tests.support.paths import ROOT
 
 MEBIBYTE = 1024 * 1024

@@ -38,9 +38,17 @@ from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
-from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import describe_machine, percentiles
-from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, wait_indexed, wait_ready
+from tests.support.harnesses.validator_processes import (
+    AUTHORITIES,
+    ORIGIN,
+    Client,
+    Processes,
+    Signer,
+    wait_indexed,
+    wait_ready,
+)
+from tests.support.load.long_ledger import copy_ledger, make_long_ledger
 from tests.support.paths import ROOT
 
 STAGES = ("snapshot", "start", "network")

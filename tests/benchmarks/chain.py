@@ -18,7 +18,7 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.statement import Statement, verify_statement
 from comity._ledger.store.leveldb import LevelDBStore
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
 
 
 def say(text: str) -> None:

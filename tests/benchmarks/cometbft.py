@@ -28,11 +28,11 @@ import httpx
 from comity._nodes.config import Address
 from comity._nodes.setup.provisioning.rehearsal_network import Network, free_ports
 from tests.benchmarks.machine import percentiles
-from tests.benchmarks.paced import Latencies, Request, run_paced
-from tests.benchmarks.raw_http import Answer, HttpConnection
-from tests.nodes.slow_link_support import SlowLink
+from tests.support.load.paced import Latencies, Request, run_paced
+from tests.support.load.raw_http import Answer, HttpConnection
+from tests.support.nodes.slow_link import SlowLink
 from tests.support.paths import ROOT
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 MODULE = "github.com/cometbft/cometbft/cmd/cometbft"
 VERSION = "v0.38.17"

@@ -20,13 +20,13 @@ import psutil
 
 from comity._api.client.responses import Receipt
 from tests.api.connect import rabbitmq_support
-from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import KZ, World
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
-from tests.benchmarks.unlimited import lift_limits
-from tests.benchmarks.workload import Workload
-from tests.ports import free_port
+from tests.support.connectors.receiver import SECRET, receiver
+from tests.support.harnesses.connector_network import KZ, World
+from tests.support.load.unlimited import lift_limits
+from tests.support.load.workload import Workload
+from tests.support.ports import free_port
 
 TRANSPORTS = ("folder", "webhook", "amqp")
 LANES = 200

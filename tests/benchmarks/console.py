@@ -31,8 +31,8 @@ from playwright.sync_api import CDPSession, Page
 from comity._api.client.http import ProblemError
 from comity._nodes.demo.authoring.story import positions_along
 from comity._nodes.demo.traffic import TrafficGenerator, Trip
-from tests.browser.console_support import Computers, browsing, go, settled
-from tests.browser.corridor import KZ, Corridor
+from tests.support.browser.console import Computers, browsing, go, settled
+from tests.support.harnesses.demo_network import KZ, Corridor
 
 TARGET_MS = 100
 AT_ONCE = 250

@@ -21,13 +21,13 @@ from typing import Any
 import psutil
 
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.benchmarks.paced import Request, run_paced
-from tests.benchmarks.processes import RunningNetwork, Usage
 from tests.benchmarks.saturated import LoadFailed, drive_all
-from tests.benchmarks.shape import Shape
 from tests.benchmarks.signatures import bare_check_us
 from tests.benchmarks.whole import FINAL, judge_submission
-from tests.benchmarks.workload import Workload
+from tests.support.load.paced import Request, run_paced
+from tests.support.load.processes import RunningNetwork, Usage
+from tests.support.load.shape import Shape
+from tests.support.load.workload import Workload
 
 SETTLE_S = 5.0
 LANES = 10

@@ -14,9 +14,9 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.benchmarks.blocks import BLOCK_STATEMENTS, LANES
-from tests.benchmarks.long_ledger import give_order, make_final
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.support.load.block_executor import BlockExecutor
+from tests.support.load.long_ledger import give_order, make_final
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 
 def make_crossings_ledger(

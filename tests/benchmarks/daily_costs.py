@@ -14,7 +14,7 @@ from pathlib import Path
 from comity._nodes.config import Tuning
 from comity._nodes.validator.intake.budgets import Budgets
 from comity._nodes.validator.machine.clock import SystemClock
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 from tests.support.load.metered_executor import (
     CARRIERS,
     DECLARANT,

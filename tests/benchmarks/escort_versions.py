@@ -21,9 +21,9 @@ from comity._contracts import escort
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.execute import BlockExecution
 from comity._ledger.statement import parse_statement
-from tests.contracts import corridor as c
-from tests.contracts.crossings import RealLedger, check_signature
-from tests.contracts.today import versions_with
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import versions_with
+from tests.support.harnesses.signed_chain import RealLedger, check_signature
 
 POSITIONS = 8  # on each leg
 

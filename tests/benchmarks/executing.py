@@ -1,6 +1,6 @@
 """Measures the cost of executing a statement (`execute_us`): ``python -m tests.benchmarks.executing``.
 
-The contracts execute the crossings of `tests.benchmarks.workload` in blocks of 200, over a state map on LevelDB. A
+The contracts execute the crossings of `tests.support.load.workload` in blocks of 200, over a state map on LevelDB. A
 statement's cost is the thread's CPU time in the contract plus its share of the block's cost: encoding changed
 records, hashing state map pages, and writing both. Parsing, signature checks and the log are excluded. The raw cost
 of one signature check is reported for reference.
@@ -25,9 +25,9 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from tests.benchmarks.machine import percentiles
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 BLOCK_STATEMENTS = 200
 BARE_CHECKS = 20

@@ -41,15 +41,15 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.cli.archives.periods import enrolled_keys
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.long_ledger import make_final
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.recovery import measure_recovery
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
-from tests.commands import run_command
-from tests.figures.ledger_support import _LocalPool
 from tests.figures.overview_support import load_overview
+from tests.support.commands import run_command
+from tests.support.harnesses.indexed_post import _LocalPool
 from tests.support.load.block_executor import BlockExecutor
+from tests.support.load.long_ledger import make_final
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.recovery import measure_recovery
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 HOUR_MS = 3_600_000
 CONSOLES = 10

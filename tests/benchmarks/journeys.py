@@ -14,7 +14,7 @@ import time
 from comity._contracts.proofs.file_verifier import Context, verify_file
 from comity._contracts.proofs.journey.file import encode_journey
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.contracts.proofs.journey_support import chain_of
+from tests.support.proofs.journey import chain_of
 
 COUNTRIES = ("CN", "KZ", "AZ", "GE", "TR", "BG", "RO", "HU", "AT", "DE", "NL")
 RATIO_LIMIT = 12

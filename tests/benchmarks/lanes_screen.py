@@ -19,9 +19,9 @@ from unittest import mock
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes import devices, trucks
 from tests.benchmarks import barrier
-from tests.browser.console_support import Computers, browsing
-from tests.browser.corridor import Corridor
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
+from tests.support.browser.console import Computers, browsing
+from tests.support.harnesses.demo_network import Corridor
 
 LANES, SCREENS, POLL_S = 12, 5, 0.7
 # A bridge that reports only while a file exists.

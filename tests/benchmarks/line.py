@@ -25,13 +25,13 @@ from typing import Any
 from comity._ledger.merkle import leaf_hash
 from tests.benchmarks import baseline, cometbft
 from tests.benchmarks.machine import percentiles
-from tests.benchmarks.paced import Latencies
 from tests.benchmarks.report import aligned
-from tests.benchmarks.shape import Shape
-from tests.nodes.network import until
-from tests.nodes.releases_support import install_old_names
-from tests.nodes.slow_link_support import SlowLink
+from tests.support.harnesses.validator_processes import until
 from tests.support.load.linked_network import Ledger, running
+from tests.support.load.paced import Latencies
+from tests.support.load.shape import Shape
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.releases.networks import install_old_names
 
 RELEASE = "3ab2e4ef"
 SMALL_PER_S = 5

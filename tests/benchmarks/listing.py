@@ -29,12 +29,12 @@ from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import RecordsDeferred, StateLists
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.api.people import declaration, movement
 from tests.benchmarks.blocks import BLOCK_TIME_MS
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.workload import Workload
-from tests.nodes.world import World
+from tests.support.gateway.people import declaration, movement
+from tests.support.harnesses.memory_validators import World
 from tests.support.load.block_executor import BlockExecutor
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import Workload
 
 PAGE = 50
 LANES = 40

@@ -41,11 +41,11 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network, load_network
 from tests.benchmarks.auditing import folder_bytes
 from tests.benchmarks.catching_up import progress
-from tests.benchmarks.long_ledger import copy_ledger
 from tests.benchmarks.machine import describe_machine
 from tests.benchmarks.signatures import bare_check_us
-from tests.nodes.network import Client, Processes, until
+from tests.support.harnesses.validator_processes import Client, Processes, until
 from tests.support.load.archives import LANES, make_archives
+from tests.support.load.long_ledger import copy_ledger
 from tests.support.paths import ROOT
 
 # No way back takes a thousandth of a second an entry for ever: past that something hangs.

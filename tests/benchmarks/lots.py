@@ -12,10 +12,10 @@ from pathlib import Path
 
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity.verify import Context, verify_file
-from tests.contracts.crossings import POLICY
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.readers_support import readers_of
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lots.lot import Lot
+from tests.support.lots.readers import readers_of
 
 REPEATS = 5
 

@@ -13,8 +13,8 @@ from collections.abc import AsyncIterator, Sequence
 from comity._api.proto import gateway_pb2
 from comity._ledger.merkle import leaf_hash
 from comity._nodes.config import Address
-from tests.benchmarks.paced import Latencies
 from tests.benchmarks.saturated import GATHER_S, converse
+from tests.support.load.paced import Latencies
 
 FINAL = "final"
 

@@ -30,7 +30,7 @@ from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import TrafficTiming, Trip
 from comity._nodes.demo.up import DemoNetwork, demonstration
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
-from tests.ports import free_port
+from tests.support.ports import free_port
 
 AT_ONCE = 8
 TARE_G = 15_000_000

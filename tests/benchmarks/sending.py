@@ -56,7 +56,7 @@ async def drain(path):
 
 def backlog(folder, sizes, rounds):
     from comity._api.client.sender.queue import Queue
-    from tests.api.fakes import signed_statement
+    from tests.support.harnesses.fake_validator import signed_statement
 
     for size in sizes:
         queue = Queue(folder / f"{size}.outbox")
@@ -77,8 +77,8 @@ def backlog(folder, sizes, rounds):
 
 
 def streams(folder, positions, rounds):
-    from tests.api.connect.world_support import CN, KZ, TRADER, World
-    from tests.contracts import corridor as c
+    from tests.support.contracts import corridor as c
+    from tests.support.harnesses.connector_network import CN, KZ, TRADER, World
 
     (folder / "release").mkdir()
     check_out(RELEASE, folder / "release")

@@ -35,11 +35,19 @@ from comity._ledger.merkle import TILE_WIDTH, leaf_hash
 from comity._ledger.tlog.tiles import ENTRIES, tile_path
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
-from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
-from tests.benchmarks.raw_http import HttpConnection
 from tests.benchmarks.signatures import bare_check_us
-from tests.nodes.network import AUTHORITIES, ORIGIN, Processes, start_gateway, until, wait_indexed, wait_ready
+from tests.support.harnesses.validator_processes import (
+    AUTHORITIES,
+    ORIGIN,
+    Processes,
+    start_gateway,
+    until,
+    wait_indexed,
+    wait_ready,
+)
+from tests.support.load.long_ledger import copy_ledger, make_long_ledger
+from tests.support.load.raw_http import HttpConnection
 
 AUTHORITY = "kz-kgd"
 ENTRIES_MADE = 60_000

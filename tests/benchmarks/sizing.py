@@ -20,8 +20,8 @@ from comity._ledger.merkle import HASH_BYTES
 from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.config import load_validator_config
-from tests.benchmarks.processes import RunningNetwork
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.support.load.processes import RunningNetwork
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 LANES = 10
 # One minute at the bridge's default of two fixes a second.

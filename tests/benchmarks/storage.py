@@ -20,7 +20,7 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.repair import check
 from tests.nodes.stored import make
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 ROUNDS = 15
 RECORDS = 2000

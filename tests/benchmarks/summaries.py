@@ -16,7 +16,7 @@ RELEASE = "90a06966"
 TURN = """
 import json, time
 from comity._api.gateway.records.trips import _board_row
-from tests.contracts.escort.v4.post_support import Post
+from tests.support.harnesses.memory_post import Post
 
 post, states = Post(6), ("sealed", "started", "offered", "handed_over", "discharged")
 began = time.process_time()

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from comity.client import connect
 from tests.api.client.faults_support import photo_of
-from tests.api.connect.world_support import KZ, World
+from tests.support.harnesses.connector_network import KZ, World
 
 TRUCK, POSITIONS, PACKET_BYTES = "kz/truck/t-001", 900, 1_400
 

@@ -21,14 +21,14 @@ from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from tests.benchmarks import cometbft
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.raw_http import HttpConnection
 from tests.benchmarks.saturated import LoadFailed, drive_all
-from tests.benchmarks.shape import add_shape_options, shape_of
-from tests.benchmarks.unlimited import lift_limits
-from tests.benchmarks.workload import Workload
-from tests.nodes.network import Client
+from tests.support.harnesses.validator_processes import Client
 from tests.support.load import linked_network
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.raw_http import HttpConnection
+from tests.support.load.shape import add_shape_options, shape_of
+from tests.support.load.unlimited import lift_limits
+from tests.support.load.workload import Workload
 
 WINDOW = 800
 # As a console's queue does.

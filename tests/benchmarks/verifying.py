@@ -23,10 +23,10 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.tlog.proof import Proof, format_proof
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
-from tests.benchmarks.long_ledger import make_long_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
+from tests.support.load.long_ledger import make_long_ledger
+from tests.support.load.processes import AUTHORITIES, ORIGIN
 from tests.support.paths import ROOT
 
 ENTRIES_MADE = 20_000

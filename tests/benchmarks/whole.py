@@ -24,13 +24,13 @@ from typing import Any
 
 from tests.benchmarks.archive import export_and_audit
 from tests.benchmarks.machine import percentiles
-from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.paced_streams import FINAL, run_paced_streams
-from tests.benchmarks.processes import RunningNetwork, Usage, cpu_us_per_statement
-from tests.benchmarks.raw_http import Answer, HttpConnection
 from tests.benchmarks.saturated import LoadFailed, StreamTally, drive_all
-from tests.benchmarks.shape import PRODUCTION, Shape
-from tests.benchmarks.workload import Workload
+from tests.support.load.paced import Latencies, Request, run_paced
+from tests.support.load.processes import RunningNetwork, Usage, cpu_us_per_statement
+from tests.support.load.raw_http import Answer, HttpConnection
+from tests.support.load.shape import PRODUCTION, Shape
+from tests.support.load.workload import Workload
 
 STAGES = ("saturated", "memory", "latency", "proofs", "half", "audit")
 FETCHED = "fetched"

@@ -27,12 +27,12 @@ from comity._ledger.statement import sign_statement
 from comity._nodes.validator.indexes.log_index import MAX_NAMES_SCANNED
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from tests.benchmarks import daily_costs
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
-from tests.contracts.escort.v5.border_support import CITES, WHEAT
-from tests.contracts.official_documents.support import PLANTS
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder, _key, gateway_of
+from tests.support.contracts import corridor as c
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.freight import CITES, WHEAT
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder, _key, gateway_of
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
 
 BLOCK_STATEMENTS = 500
 NAMES_PER_DECLARATION = 18

@@ -13,10 +13,10 @@ from statistics import mean, quantiles
 from unittest import mock
 
 from comity._api.bridge.lane.core.events import OfficersOrder
-from tests.border_day.post import EXIT, Gate, Ledger
 from tests.border_day.round_trips import skip_proofs_and_uploads
-from tests.border_day.single_trucks import PLATE, TRAILER, trip
-from tests.contracts.escort.v4.post_support import KZ, grams
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.memory_post import KZ, grams
+from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
 # What a truck needs to drive on and off the scale, and for its statements to become final. This is an assumption.
 DRIVING_S = 25

@@ -5,10 +5,10 @@ import heapq
 import itertools
 from unittest import mock
 
-from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
-from tests.border_day.world import GOODS, SWAPS, make_truck, read_twice, scale
-from tests.contracts.corridor import PHOTO
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, KZ, KZ_SYSTEM, WHY, bolt, intact
+from tests.support.contracts.corridor import PHOTO
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, KZ, KZ_SYSTEM, WHY, bolt, intact
+from tests.support.lanes.trucks import GOODS, SWAPS, make_truck, read_twice, scale
 
 HEADWAY_S = 96  # 900 trucks a day
 PLANNED_AHEAD_S = 1800

@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
-from tests.border_day.chained import ChainedLedger
 from tests.border_day.day import Day, trucks_of
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, WHY, grams
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, WHY, grams
+from tests.support.lanes.chained import ChainedLedger
 
 PART_KG = 1500
 HARMLESS = ("", "crossed_on_paper")

@@ -20,13 +20,13 @@ from comity._api.gateway.routes.records import alarm_holds
 from comity._nodes.cli import session as sessions
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
-from tests.api.gateway.local_post_support import local_post
 from tests.border_day.outage import PassGate, PassLink
-from tests.border_day.post import ENTRY, EXIT, PassLedger
-from tests.commands import run_command
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY, grams
-from tests.figures.ledger_support import ChainedBorder
-from tests.nodes.config.lane_config_support import written
+from tests.support.commands import run_command
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassLedger
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, KZ, WHY, grams
+from tests.support.nodes.lane_config import written
 
 GATEWAY = ("--gateway", "http://127.0.0.1")  # never dialled
 

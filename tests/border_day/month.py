@@ -29,15 +29,15 @@ from comity._contracts.queries.mentions import mentions
 from comity._ledger.archive.export import export_archive
 from comity._ledger.tlog.checkpoint import Checkpoint
 from tests.border_day.day import CLEARING_S, Day
-from tests.border_day.post import ENTRY, EXIT, OPEN, YARD, Gate, Ledger
 from tests.border_day.round_trips import ABROAD, OFFICERS, SYSTEMS, note_change, skip_proofs_and_uploads
-from tests.border_day.world import DRIVER_KG, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
-from tests.contracts import corridor as c
-from tests.contracts.crossings import COSIGNERS
-from tests.contracts.escort.v4.post_support import AGRO, DAY, MILL, SILK, STEPPE, WHY, intact
-from tests.contracts.escort.v8.customs_support import in_order, second_answers
-from tests.figures.ledger_support import ChainedBorder
-from tests.ledger import corridor
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import in_order, second_answers
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, OPEN, YARD, Gate, Ledger
+from tests.support.harnesses.memory_post import AGRO, DAY, MILL, SILK, STEPPE, WHY, intact
+from tests.support.harnesses.signed_chain import COSIGNERS
+from tests.support.lanes.trucks import DRIVER_KG, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
+from tests.support.ledger import corridor
 
 
 class Goods(NamedTuple):

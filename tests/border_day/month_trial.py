@@ -17,8 +17,8 @@ from comity._contracts.queries.figures.carriers import compare_carriers
 from comity._contracts.queries.figures.peers import MIN_CARRIERS
 from comity._contracts.queries.figures.scales import compare_scales
 from tests.border_day.month import RATES, THIEF, WRONG_SCALE, Month
-from tests.commands import run_command
-from tests.nodes.cli.archives.report_support import body_of, listed, part, rows_of
+from tests.support.commands import run_command
+from tests.support.nodes.report import body_of, listed, part, rows_of
 
 
 def audit_month(folder, month, *options):

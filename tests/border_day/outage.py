@@ -22,11 +22,11 @@ from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
 from tests.border_day.day import PLANNED_AHEAD_S, Day, trucks_of
-from tests.border_day.post import Gate, Link, PassLedger
 from tests.border_day.verdict import wrongs
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import KZ_SYSTEM
-from tests.contracts.proving import POLICY, Proven, signed
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.lane_on_contracts import Gate, Link, PassLedger
+from tests.support.harnesses.memory_post import KZ_SYSTEM
+from tests.support.proofs.proving import POLICY, Proven, signed
 
 CUT_S = 7200
 

@@ -10,8 +10,8 @@ from functools import partial
 
 from comity._api.bridge.lane.core.readings import weighing
 from comity._contracts.escort.lane_steps import is_for_figures
-from tests.api.bridge.lane.lane_support import JPEG
-from tests.border_day.world import Truck, camera_text, scale
+from tests.support.harnesses.scripted_lane import JPEG
+from tests.support.lanes.trucks import Truck, camera_text, scale
 
 SCALE_M, STOP_M, TRUCK_M, SPEED_M_S, GAP_M = 20, 18, 16.5, 3, 3.5
 CAMERA_M, QUEUE_M, HALF_ON_M = -3, -6, 9

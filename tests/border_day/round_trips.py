@@ -26,12 +26,12 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.queries.figures.interventions import causes_of
 from comity._nodes.config.founding_parameters import with_recommended_values
 from tests.border_day.day import Day, trucks_of
-from tests.border_day.post import ENTRY, EXIT, YARD, Gate
 from tests.border_day.road import Drive, Road
-from tests.border_day.world import CAMERAS, DRIVER_KG, GOODS, PRODUCE_LOSS, STEPS_OUT_RATE, read_twice
-from tests.contracts.corridor import PHOTO, decision, fake_statement, make_kz_number
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MILL, SILK, STEPPE, bolt, intact
-from tests.contracts.escort.v8.customs_support import attest, declare_weather, second_answers
+from tests.support.contracts.corridor import PHOTO, decision, fake_statement, make_kz_number
+from tests.support.contracts.customs import attest, declare_weather, second_answers
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MILL, SILK, STEPPE, bolt, intact
+from tests.support.lanes.trucks import CAMERAS, DRIVER_KG, GOODS, PRODUCE_LOSS, STEPS_OUT_RATE, read_twice
 
 _LANES_OF_A_SIDE = {
     "yard": ("weigh_in", *YARD),

@@ -12,8 +12,9 @@ from comity._api.bridge.lane.core.visit import READING
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.client.exchange import Unreachable, error_of
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger
-from tests.border_day.single_trucks import (
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger
+from tests.support.harnesses.memory_post import KZ, grams
+from tests.support.lanes.single_trucks import (
     BEHIND,
     NEAR,
     PLATE,
@@ -25,8 +26,7 @@ from tests.border_day.single_trucks import (
     opens,
     trip,
 )
-from tests.border_day.stopped_truck import Scene
-from tests.contracts.escort.v4.post_support import KZ, grams
+from tests.support.lanes.stopped_truck import Scene
 
 MISREAD = "KZ/778A8C18"
 NAMED = {"plate": PLATE}

@@ -6,9 +6,9 @@ import pytest
 
 from comity._api.bridge.drivers.command_errors import AnswerLost
 from comity._api.client.exchange import error_of
-from tests.border_day.single_trucks import BEHIND, PLATE, drives_in, opens
-from tests.border_day.stopped_truck import Scene
-from tests.contracts.escort.v4.post_support import KZ, grams
+from tests.support.harnesses.memory_post import KZ, grams
+from tests.support.lanes.single_trucks import BEHIND, PLATE, drives_in, opens
+from tests.support.lanes.stopped_truck import Scene
 
 
 def fault_of(lane):

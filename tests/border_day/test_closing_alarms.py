@@ -19,11 +19,11 @@ from comity._api.gateway.trucks import truck_holds
 from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
 from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.lanes import alarm_hold_id
-from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, WHY, box
-from tests.contracts.escort.v8 import customs_support
+from tests.support.contracts import customs
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, WHY, box
+from tests.support.lanes.lane_status import status_of
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
 from tests.support.paths import ROOT
 
 SPARE = "KZ/905TRK16"
@@ -257,7 +257,7 @@ def test_freeing_the_tractor_on_the_lanes_machine_still_passes_the_trailer_on(si
 
 
 def test_a_hold_is_passed_on_while_the_validators_do_not_answer_and_is_extended_later(site):
-    customs_support.lane(site.ledger, site.first.who, "reach_border", "offer")
+    customs.lane(site.ledger, site.first.who, "reach_border", "offer")
     mrn = trip(site.ledger, "sealed")
     site.command(*raise_alarm(site, is_cut_off=True), "--truck", PLATE, "--unexpected", status=0)
     site.wait(1)
@@ -461,7 +461,7 @@ def reported_hold(name, **more):
 def test_only_a_customs_lanes_hold_for_an_alarm_reaches_the_other_lanes(site, steps, closure, is_taken):
     mrn = trip(site.ledger, "started")
     terminal = site.ledger.enrol("kz/lane/third", "terminal")
-    customs_support.lane(site.ledger, terminal, *steps)
+    customs.lane(site.ledger, terminal, *steps)
     hold = reported_hold(PLATE, **({"closure": {"id": "1", "since_ms": 1}} if closure else {}))
     site.gateway.ask("lanes/status", terminal, "PUT", json=status_of(mrn) | {"other_holds": [hold]})
     assert site.passes(site.second, mrn) != is_taken

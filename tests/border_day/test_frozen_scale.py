@@ -11,7 +11,7 @@ from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, w
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
 from comity._api.bridge.lane.core.tracker import VisitTracker
-from tests.border_day.post import EXIT
+from tests.support.harnesses.lane_on_contracts import EXIT
 
 PLATES = {"first": "CN/新G12345", "second": "KZ/118ABC18"}
 WEIGHED = "0 first whole 45000"

@@ -17,12 +17,12 @@ from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.lanes.run import lanes_scenario
 from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, Truck, enrol
 from comity._nodes.demo.participants import Participants, eventually
-from tests.commands import run_command
-from tests.nodes.network import Processes, Signer, start_gateway, wait_ready
-from tests.nodes.releases_support import network_made_by
-from tests.ports import free_base_port
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import Processes, Signer, start_gateway, wait_ready
 from tests.support.load.started_trucks import GROSS_KG, plan_truck, started_truck
-from tests.waiting import PATIENCE_S, until
+from tests.support.ports import free_base_port
+from tests.support.releases.networks import network_made_by
+from tests.support.waiting import PATIENCE_S, until
 
 OFFICER = f"{KZ}/officer"
 SECOND_EXIT = "kz/bakhty/second-exit"

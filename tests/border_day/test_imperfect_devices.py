@@ -8,8 +8,9 @@ from comity._api.bridge.lane.core.events import PlatesInUse, SideHolds
 from comity._api.bridge.lane.core.readings import weighing
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
-from tests.border_day.post import EXIT, Gate, Ledger
-from tests.border_day.single_trucks import (
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.memory_post import FAR, KZ, grams
+from tests.support.lanes.single_trucks import (
     BEHIND,
     NEAR,
     PLATE,
@@ -21,7 +22,6 @@ from tests.border_day.single_trucks import (
     opens,
     trip,
 )
-from tests.contracts.escort.v4.post_support import FAR, KZ, grams
 
 
 @pytest.fixture

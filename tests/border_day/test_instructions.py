@@ -14,13 +14,13 @@ from comity._api.bridge.lane.core.instruction import BACK_OUT, Instruction, Situ
 from comity._api.bridge.lane.shell.dispatch import publish_instructions
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
-from tests.border_day.post import EXIT, Gate
 from tests.border_day.round_trips import play
 from tests.border_day.side_exits import SideExits
-from tests.border_day.single_trucks import PLATE, TRAILER, drives_in
-from tests.border_day.stopped_truck import BAY, MISREAD, Scene
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, grams
-from tests.waiting import wait_until
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, grams
+from tests.support.lanes.single_trucks import PLATE, TRAILER, drives_in
+from tests.support.lanes.stopped_truck import BAY, MISREAD, Scene
+from tests.support.waiting import wait_until
 
 
 async def stuck():

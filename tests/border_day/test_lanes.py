@@ -4,10 +4,10 @@ import pytest
 
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
-from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
-from tests.border_day.single_trucks import PLATE, TRAILER, drives_in, opens, trip
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, MINUTE, WHY, box, grams
-from tests.contracts.escort.v5.border_support import EMPTY
+from tests.support.contracts.freight import EMPTY
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, MINUTE, WHY, box, grams
+from tests.support.lanes.single_trucks import PLATE, TRAILER, drives_in, opens, trip
 
 
 @pytest.fixture

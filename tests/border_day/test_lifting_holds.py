@@ -17,14 +17,14 @@ from comity._contracts.escort.summary.movement import summarise
 from comity._nodes.cli import truck_hold_review
 from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds
-from tests.api.gateway.local_post_support import local_post
-from tests.api.lane_status_support import status_of
 from tests.border_day.gateway_site import GATEWAY, gateway_site
-from tests.border_day.single_trucks import PLATE, trip
-from tests.commands import run_command
-from tests.contracts.crossings import RealLedger
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
-from tests.figures.ledger_support import POLICY, ChainedBorder
+from tests.support.commands import run_command
+from tests.support.harnesses.indexed_post import POLICY, ChainedBorder
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
+from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.lanes.lane_status import status_of
+from tests.support.lanes.single_trucks import PLATE, trip
 
 STRANGER = "KZ/905TRK16"
 

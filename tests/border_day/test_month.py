@@ -13,10 +13,10 @@ from comity._contracts.queries.figures.scales import SCALE_TRIPS, compare_scales
 from comity._contracts.queries.figures.weighings import PLACES, weighed_trip
 from comity._ledger.cbor import encode
 from comity._nodes.validator.indexes import state_lists
-from tests.api.tables.log_support import built, rows
 from tests.border_day.month import WRONG_SCALE, Month, with_wrong_scale
-from tests.contracts.escort.v4.post_support import CN, KZ, STEPPE
-from tests.figures.ledger_support import commands_of, gateway_of
+from tests.support.harnesses.indexed_post import commands_of, gateway_of
+from tests.support.harnesses.memory_post import CN, KZ, STEPPE
+from tests.support.tables.log import built, rows
 
 DAYS = {"from": "2026-12-01", "to": "2026-12-31"}
 

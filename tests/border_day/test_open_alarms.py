@@ -10,16 +10,16 @@ import pytest
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._nodes.cli.bridges import alarms
-from tests.api.gateway.local_post_support import local_post
-from tests.api.lane_status_support import status_of
 from tests.border_day.alarm_waits import queue_waits_s, standing_time_s
 from tests.border_day.outage import PassGate
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, after, close_alarm, drives_in, empty, opens, trip
-from tests.border_day.stopped_truck import Scene
-from tests.commands import run_command
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ
-from tests.nodes.config.lane_config_support import written
+from tests.support.commands import run_command
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, GATE, KZ
+from tests.support.lanes.lane_status import status_of
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, after, close_alarm, drives_in, empty, opens, trip
+from tests.support.lanes.stopped_truck import Scene
+from tests.support.nodes.lane_config import written
 
 
 @pytest.mark.parametrize(("signs", "until", "officer"), [(EXIT, "started", KZ), (ENTRY, "offered", CN)])

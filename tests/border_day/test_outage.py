@@ -15,12 +15,12 @@ from comity._ledger.errors import Malformed
 from tests.border_day.__main__ import FLEETS
 from tests.border_day.day import trucks_of
 from tests.border_day.outage import PassGate, both_days, outage_wrongs, stopped
-from tests.border_day.post import ENTRY, EXIT, PassLedger
-from tests.border_day.single_trucks import PLATE, close_alarm, drives_in, opens, trip
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, MINUTE, WHY, grams
-from tests.contracts.escort.v5.border_support import EMPTY
-from tests.contracts.proving import signed
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import EMPTY
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassLedger
+from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, MINUTE, WHY, grams
+from tests.support.lanes.single_trucks import PLATE, close_alarm, drives_in, opens, trip
+from tests.support.proofs.proving import signed
 
 EITHER_FIRST = pytest.mark.parametrize("first", ["exit", "entry"])
 

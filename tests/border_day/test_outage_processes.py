@@ -14,13 +14,13 @@ from comity._nodes.demo.checks.archive import run_comity
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.lanes.trucks import CARRIER, CN_SYSTEM, ENTRY, EXIT, SIGNS, YARD, enrol
 from comity._nodes.demo.participants import Participants
-from tests.commands import run_command
-from tests.nodes.network import Signer
-from tests.nodes.slow_link_support import SlowLink
-from tests.ports import free_port
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import Signer
 from tests.support.load import linked_network
 from tests.support.load.started_trucks import GROSS_KG, started_truck
-from tests.waiting import PATIENCE_S
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S
 
 
 def command(*words):

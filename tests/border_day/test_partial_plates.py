@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.border_day.post import EXIT, Gate, Ledger
-from tests.border_day.single_trucks import drives_in, empty, opens, trip
-from tests.border_day.world import CAMERAS
-from tests.contracts.escort.v4.post_support import KZ
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.memory_post import KZ
+from tests.support.lanes.single_trucks import drives_in, empty, opens, trip
+from tests.support.lanes.trucks import CAMERAS
 
 OWN = {"vehicle": "CN/新G12345", "trailer": "CN/新G1234挂"}
 NAMESAKE = {"vehicle": "CN/甘G12345", "trailer": "CN/甘A9876挂"}

@@ -14,13 +14,13 @@ from comity._api.gateway.routes.proofs.bundle_index import BundledTrip
 from comity._contracts.escort.summary.declaration import summarise_declaration
 from comity._contracts.escort.summary.movement import summarise
 from comity.verify import Context, verify_file
-from tests.api.tables.log_support import built, rows
 from tests.border_day.eventful import HARMLESS, TROUBLES, eventful_day
 from tests.border_day.verdict import WEIGHING_ERROR_KG
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.tables.log import built, rows
 
 
 def in_grams(masses_kg):

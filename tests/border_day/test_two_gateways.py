@@ -14,9 +14,9 @@ from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.models.lanes import LaneStatus
 from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
-from tests.border_day.post import EXIT, Gate, Ledger
-from tests.border_day.single_trucks import BEHIND, PLATE, empty
-from tests.contracts.escort.v4.post_support import KZ
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.memory_post import KZ
+from tests.support.lanes.single_trucks import BEHIND, PLATE, empty
 
 
 class Gateway:

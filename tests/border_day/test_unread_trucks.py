@@ -11,11 +11,11 @@ import pytest
 
 from comity._api.bridge.lane.core.readings import weighing
 from tests.border_day.outage import PassGate
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
-from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER, after, trip
-from tests.border_day.stopped_truck import BAY
-from tests.contracts.escort.v4.post_support import CN, KZ, box, grams
-from tests.contracts.escort.v5.day_support import fork
+from tests.support.border_model.day import fork
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
+from tests.support.harnesses.memory_post import CN, KZ, box, grams
+from tests.support.lanes.single_trucks import BEHIND, PLATE, TRAILER, after, trip
+from tests.support.lanes.stopped_truck import BAY
 
 FLEETS = {
     "kazakh": {"A": (PLATE, TRAILER), "B": (BEHIND, "KZ/99ZZZ02")},

@@ -7,10 +7,10 @@ import shutil
 from comity._api.bridge.lane.core.events import OfficersOrder
 from tests.border_day.gateway_site import gateway_site
 from tests.border_day.outage import PassGate
-from tests.border_day.post import EXIT, PassLedger
-from tests.border_day.single_trucks import TRAILER, after, drives_in, opens, trip
-from tests.contracts.escort.v4.post_support import KZ, grams
-from tests.releases import RELEASES, Checkout
+from tests.support.harnesses.lane_on_contracts import EXIT, PassLedger
+from tests.support.harnesses.memory_post import KZ, grams
+from tests.support.lanes.single_trucks import TRAILER, after, drives_in, opens, trip
+from tests.support.releases.history import RELEASES, Checkout
 
 PLATES = ("KZ/111AAA01", "CN/新G22222", "KZ/333CCC03", "KZ/444DDD04")
 # It runs with the release's own code and test support.
@@ -18,8 +18,8 @@ BEFORE = f"""
 import asyncio, pathlib, pickle, sys
 from comity._api.bridge.lane.director import OfficersOrder
 from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import EXIT
-from tests.border_day.single_trucks import drives_in, trip
+from tests.support.harnesses.lane_on_contracts import EXIT
+from tests.support.lanes.single_trucks import drives_in, trip
 
 async def main(folder):
     ledger = PassLedger()
@@ -91,8 +91,8 @@ async def test_the_truck_on_the_scale_the_one_aside_and_the_unsent_statements_ar
 WITH_ALARMS = f"""
 import asyncio, pathlib, sys
 from tests.border_day.outage import PassGate, PassLedger
-from tests.border_day.post import EXIT
-from tests.border_day.single_trucks import after, close_alarm, trip
+from tests.support.harnesses.lane_on_contracts import EXIT
+from tests.support.lanes.single_trucks import after, close_alarm, trip
 
 async def main(folder):
     ledger = PassLedger()

@@ -8,10 +8,10 @@ from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event,
 from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine.referrals import referral_of
 from comity._contracts.queries.figures.interventions import causes_of
-from tests.border_day.post import ENTRY, EXIT, YARD, Gate, Ledger
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, WHY, bolt, box, grams
-from tests.contracts.escort.v8.customs_support import attest
+from tests.support.contracts.customs import attest
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, bolt, box, grams
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page
 
-from tests.browser.console_support import Computers, browsing, chromium, page_without_gateway, without_gateway
-from tests.browser.corridor import Corridor
+from tests.support.browser.console import Computers, browsing, chromium, page_without_gateway, without_gateway
+from tests.support.harnesses.demo_network import Corridor
 
 
 @pytest.fixture(scope="module")

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from tests.waiting import PATIENCE_MS, PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_MS, PATIENCE_S, wait_until
 
 PROGRAMS = ("firefox-esr", "firefox")
 # With port 0, Firefox chooses a free one and writes it into the profile.

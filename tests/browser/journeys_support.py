@@ -6,7 +6,7 @@ from pathlib import Path
 
 from comity._api.documents.assessment_text import answers, assessment_json, lead
 from comity._contracts.proofs.file_verifier import Context, verify_file
-from tests.waiting import scaled
+from tests.support.waiting import scaled
 
 
 def verified_by_both(cases, node, tmp_path):

@@ -4,8 +4,8 @@ import time
 from dataclasses import replace
 
 from comity.verify import Context, verify_file
-from tests.browser.corridor import CN
 from tests.browser.scenes import client_of
+from tests.support.harnesses.demo_network import CN
 
 NET_G = 33_000_000  # of the example's import declaration
 GROSS_G = 33_066_000

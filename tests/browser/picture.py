@@ -16,11 +16,11 @@ from comity._nodes.demo.authoring.story import positions_along
 from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import DIFFERS, Trip
 from tests.browser import scenes
-from tests.browser.console_support import Computers, browsing, give_reason, go, settled
-from tests.browser.corridor import CN, Corridor
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
 from tests.browser.lots_support import crossed_lot, import_number
-from tests.docs.tutorial_support import DOCS, steps, terminals
+from tests.support.browser.console import Computers, browsing, give_reason, go, settled
+from tests.support.harnesses.demo_network import CN, Corridor
+from tests.support.manual.tutorial import DOCS, steps, terminals
 
 PICTURE = DOCS / "pictures/console.png"
 LANES_PICTURE = DOCS / "pictures/lanes.png"

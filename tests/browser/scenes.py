@@ -16,9 +16,9 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.official_documents.ids import document_id
 from comity._nodes.demo.traffic import Trip
-from tests.browser.corridor import CN, KZ, Corridor
-from tests.contracts.declaration.v3.samples import import_figures, lodging, usd, wheat
-from tests.waiting import wait_until
+from tests.support.contracts.samples import import_figures, lodging, usd, wheat
+from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.waiting import wait_until
 
 DECLARANT, GATE = "kz/abai-agro", "kz/bakhty/gate-1"
 INVOICE = b"%PDF-1.4\n% an invoice\n"

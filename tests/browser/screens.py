@@ -27,7 +27,9 @@ from comity._contracts.kernel.recall_notes import opening_note, recalling_note
 from comity._contracts.reference.json_schema import payload_schema
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.browser import scenes
-from tests.browser.console_support import (
+from tests.browser.lots_support import crossed_lot, import_number
+from tests.browser.scenes import address
+from tests.support.browser.console import (
     DESKTOP,
     LANGUAGES,
     PHONE,
@@ -39,9 +41,7 @@ from tests.browser.console_support import (
     speak,
     upload,
 )
-from tests.browser.corridor import CN, KZ, Corridor
-from tests.browser.lots_support import crossed_lot, import_number
-from tests.browser.scenes import address
+from tests.support.harnesses.demo_network import CN, KZ, Corridor
 from tests.support.paths import ROOT
 
 SIZES = {"desktop": DESKTOP, "phone": PHONE}

@@ -7,10 +7,10 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import accessibility_faults, give_reason, go, sign
-from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, entered
-from tests.waiting import wait_until
+from tests.support.browser.console import accessibility_faults, give_reason, go, sign
+from tests.support.harnesses.demo_network import KZ
+from tests.support.waiting import wait_until
 
 COUNT_CLICKS = "() => addEventListener('pointerdown', () => (window.clicks = (window.clicks ?? 0) + 1), true)"
 LIFT_AS_A_RELEASED_PROGRAM = """async (mrn) => {

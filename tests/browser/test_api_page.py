@@ -2,8 +2,8 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import PHONE, overflows, stored
-from tests.browser.corridor import KZ
+from tests.support.browser.console import PHONE, overflows, stored
+from tests.support.harnesses.demo_network import KZ
 
 # What a hostile viewer would try. Each attempt gives the name of its error, or "reached".
 _ATTEMPTS = """async () => {

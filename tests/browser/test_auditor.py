@@ -9,8 +9,8 @@ import zipfile
 from playwright.sync_api import expect
 
 from comity._nodes.demo.processes import comity_command
-from tests.browser.cases import POLICY as FOREIGN_POLICY
-from tests.browser.console_support import downloaded, go, upload
+from tests.support.browser.cases import POLICY as FOREIGN_POLICY
+from tests.support.browser.console import downloaded, go, upload
 
 
 def test_an_auditor_browses_the_log_verifies_an_entry_and_audits_the_download(corridor, computers, tmp_path):

@@ -8,10 +8,10 @@ from playwright.sync_api import expect
 
 from comity._api.client.http import RejectedStatement
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, sign, speak, wait_until_cached
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, record_of, say
-from tests.waiting import PATIENCE_S
+from tests.support.browser.console import give_reason, go, sign, speak, wait_until_cached
+from tests.support.harnesses.demo_network import CN, KZ
+from tests.support.waiting import PATIENCE_S
 
 
 def expect_all_final(page, count):

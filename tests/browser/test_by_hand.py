@@ -10,9 +10,9 @@ from comity._contracts.catalogue import default_versions
 from comity._contracts.escort.special_cases import GENERAL_FORMS
 from comity._nodes.demo.pictures import picture
 from comity._nodes.setup.provisioning import rehearsal_network
-from tests.browser.console_support import PHONE, confirm, downloaded, give_reason, go, sign
-from tests.browser.corridor import CN, Corridor
 from tests.browser.scenes import address
+from tests.support.browser.console import PHONE, confirm, downloaded, give_reason, go, sign
+from tests.support.harnesses.demo_network import CN, Corridor
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 HISTORY = """async (mrn) =>

@@ -4,9 +4,9 @@ import re
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import give_reason, go, settled, wait_until_cached
-from tests.browser.corridor import KZ
 from tests.browser.scenes import address
+from tests.support.browser.console import give_reason, go, settled, wait_until_cached
+from tests.support.harnesses.demo_network import KZ
 
 MAKE_OLD = """async (key) => {
   const { recall, remember } = await import("./core/data.js");

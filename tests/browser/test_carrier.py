@@ -11,9 +11,9 @@ from playwright.sync_api import expect
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.proofs.pass_code import decode_pass_code
-from tests.browser.console_support import downloaded, go, sign
-from tests.browser.corridor import KZ
 from tests.browser.scenes import client_of, request_trip
+from tests.support.browser.console import downloaded, go, sign
+from tests.support.harnesses.demo_network import KZ
 
 
 def test_a_carrier_requests_a_trip_follows_it_prints_its_pass_and_gets_its_certificate(corridor, computers):

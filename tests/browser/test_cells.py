@@ -13,7 +13,7 @@ from comity._api.documents.formats.tabular.mapping import ColumnMapping
 from comity._api.documents.formats.tabular.units import Names
 from comity._api.documents.formats.tabular.vocabulary import KILOGRAMS, as_mass_unit
 from comity._api.gateway.routes.pages.static import pages_of
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 LANGUAGES = ("en", "ru", "kk", "zh")
 TABLES = CodeTables()

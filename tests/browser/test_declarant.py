@@ -11,12 +11,12 @@ import openpyxl
 import pytest
 from playwright.sync_api import expect
 
-from tests.api.documents.formats.profile_support import NEXT_WHEAT, chinese_import
-from tests.api.documents.formats.support import wheat
-from tests.browser.console_support import confirm, downloaded, go, sign, speak, upload
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import record_of
-from tests.waiting import wait_until
+from tests.support.browser.console import confirm, downloaded, go, sign, speak, upload
+from tests.support.formats.profiles import NEXT_WHEAT, chinese_import
+from tests.support.formats.r055 import wheat
+from tests.support.harnesses.demo_network import CN, KZ
+from tests.support.waiting import wait_until
 
 DECLARANT = "kz/urzhar-meat"
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"

@@ -8,10 +8,10 @@ import sys
 from contextlib import closing
 
 from comity._api.gateway.routes.pages.verify import pages
-from tests.docs.documented_commands_support import documented_commands
-from tests.ports import free_port
+from tests.support.manual.documented_commands import documented_commands
 from tests.support.paths import ROOT
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 
 def test_the_page_is_served_by_the_command_that_the_document_gives() -> None:

@@ -8,9 +8,9 @@ from comity._api.protocol.tokens import parse_token
 from comity._ledger.algorithms import ES256, PrivateKey
 from comity._ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity._ledger.statement import parse_statement
-from tests.browser.console_support import accessibility_faults, give_reason, go, settled, sign, stored
-from tests.browser.corridor import KZ
 from tests.browser.scenes import address, say
+from tests.support.browser.console import accessibility_faults, give_reason, go, settled, sign, stored
+from tests.support.harnesses.demo_network import KZ
 
 PIN = "704913"
 

@@ -3,9 +3,9 @@
 from playwright.sync_api import expect
 
 from comity._ledger.algorithms import PrivateKey
-from tests.browser.console_support import go, sign, upload
-from tests.browser.corridor import KZ
 from tests.browser.scenes import DECLARANT, address, lodged, record_of, say
+from tests.support.browser.console import go, sign, upload
+from tests.support.harnesses.demo_network import KZ
 
 FULL_WIDTH = {code: code + 0xFEE0 for code in range(ord("!"), ord("~") + 1)}
 

@@ -12,11 +12,11 @@ from comity._nodes.config import production
 from comity._nodes.demo.checks.archive import archive_entries
 from comity._nodes.demo.farm_goods import freight
 from comity._nodes.demo.farm_goods.verdicts import BANK
-from tests.browser.console_support import upload
 from tests.browser.served_support import served_verifier
-from tests.commands import run_command
-from tests.docs import documented_commands_support as manual
-from tests.waiting import PATIENCE_S
+from tests.support.browser.console import upload
+from tests.support.commands import run_command
+from tests.support.manual import documented_commands as manual
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

@@ -15,12 +15,12 @@ from playwright.sync_api import expect
 
 from comity._nodes.demo.farm_goods import freight
 from comity._nodes.demo.farm_goods.freight import TONNE_G
-from tests.browser.console_support import go, settled
 from tests.browser.paused_story import MARK
 from tests.browser.scenes import address
-from tests.commands import run_command
+from tests.support.browser.console import go, settled
+from tests.support.commands import run_command
 from tests.support.paths import ROOT
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 ROLES = dict.fromkeys(freight.CARRIERS, "carrier") | dict.fromkeys(freight.DECLARANTS, "declarant")

@@ -11,10 +11,10 @@ from anyio.from_thread import start_blocking_portal
 from playwright.sync_api import expect
 
 from comity._contracts.queries.timeline_dwell import border_wait
-from tests.browser.console_support import downloaded, go, settled
-from tests.contracts import corridor as c
-from tests.figures.day_support import date_of, played_day, query_tables
-from tests.figures.ledger_support import KHORGOS, commands_of, gateway_of
+from tests.support.browser.console import downloaded, go, settled
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.indexed_post import KHORGOS, commands_of, gateway_of
+from tests.support.tables.trading_day import date_of, played_day, query_tables
 
 BASELINES = {KHORGOS: (5_400_000, "<b>survey</b>")}
 

@@ -3,8 +3,8 @@
 import httpx
 
 from tests.browser import scenes
-from tests.browser.corridor import KZ
 from tests.browser.firefox_support import firefox
+from tests.support.harnesses.demo_network import KZ
 
 PIN = "704913"
 

@@ -1,9 +1,9 @@
 """The verification page's modules refuse the certificates that `comity verify` refuses."""
 
-from tests.browser.cases import Case
-from tests.browser.modules_support import run
-from tests.contracts.proofs.forgery_support import FORGERIES, genuine_certificates
-from tests.contracts.proofs.replay_support import IMPOSSIBLE, STATES, certificate_of
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import run
+from tests.support.proofs.forgery import FORGERIES, genuine_certificates
+from tests.support.proofs.replay import IMPOSSIBLE, STATES, certificate_of
 
 
 def test_the_page_refuses_each_forgery_by_the_same_check(node, tmp_path):

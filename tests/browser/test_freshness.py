@@ -14,10 +14,10 @@ from comity._contracts.proofs.freshness.check import AFTERWARDS
 from comity._ledger.errors import Untrue
 from comity._ledger.merkle import consistency_proof, root_from_tiles, verify_consistency
 from comity.verify import Context, verify_file
-from tests.browser.console_support import upload
-from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.freshness_support import Showing, answer_of, false_answers, later_day
-from tests.ledger.periods import Periods, three_periods
+from tests.support.browser.console import upload
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.periods import Periods, three_periods
+from tests.support.proofs.freshness import Showing, answer_of, false_answers, later_day
 
 
 def asked(node, tmp_path, files=(), trees=()):

@@ -7,11 +7,11 @@ import re
 from playwright.sync_api import expect
 
 from comity._api.documents.attachments.documents import Document
-from tests.api.documents.formats.support import wheat
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, paste, sign, upload
-from tests.browser.corridor import KZ
 from tests.browser.scenes import address, opened_content, say
+from tests.support.browser.console import give_reason, go, paste, sign, upload
+from tests.support.formats.r055 import wheat
+from tests.support.harnesses.demo_network import KZ
 
 ITEMS = "screens/lodging/items"
 SETTING = {"country": "CN", "currency": "USD"}

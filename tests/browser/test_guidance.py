@@ -5,10 +5,10 @@ import re
 from playwright.sync_api import expect
 
 from tests.browser import scenes
-from tests.browser.console_support import downloaded, give_reason, go, settled, sign
-from tests.browser.corridor import CN, KZ
 from tests.browser.main_button_support import MAIN_BUTTONS
 from tests.browser.scenes import address, record_of, say
+from tests.support.browser.console import downloaded, give_reason, go, settled, sign
+from tests.support.harnesses.demo_network import CN, KZ
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 

@@ -7,8 +7,8 @@ import io
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import downloaded, go, settled, speak
-from tests.browser.corridor import KZ
+from tests.support.browser.console import downloaded, go, settled, speak
+from tests.support.harnesses.demo_network import KZ
 
 
 def rows_of(page, scope):

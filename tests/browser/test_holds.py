@@ -4,10 +4,10 @@ import pytest
 from playwright.sync_api import expect
 
 from comity._nodes.demo.lane_photos import lane_photo
-from tests.api.gateway.local_post_support import local_post
-from tests.api.lane_status_support import status_of
-from tests.browser.console_support import go
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, STEPPE, box
+from tests.support.browser.console import go
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, GATE, KZ, STEPPE, box
+from tests.support.lanes.lane_status import status_of
 
 ENTER = """async (record) => {
   const { session, callerOf } = await import("./core/session.js");

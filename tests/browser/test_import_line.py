@@ -6,12 +6,12 @@ import pytest
 from comity._api.documents.assessment_text import lead
 from comity._api.documents.certificates import first_page
 from comity._api.documents.certificates.pdf import certificate_pdf
-from tests.api.documents.certificates.form_support import NamedPost
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import MACHINES
-from tests.contracts.lots.lot_support import Lot
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.certificates.form import NamedPost
+from tests.support.harnesses.memory_post import MACHINES
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lots.lot import Lot
 
 OF_LOT = "Import of the whole export, not only this truck:"
 

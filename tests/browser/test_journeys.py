@@ -11,8 +11,8 @@ from comity._contracts.proofs.journey.differences import DIFFERENCES
 from comity._contracts.proofs.journey.file import MAX_LEGS, TAG
 from comity._ledger.cbor import encode
 from tests.browser.journeys_support import verified_by_both
-from tests.contracts.proofs.journey_script_support import plays
-from tests.contracts.proofs.journey_support import journeys
+from tests.support.proofs.journey import journeys
+from tests.support.proofs.journey_script import plays
 
 
 def test_the_catalogue_has_the_texts_of_the_command_line():

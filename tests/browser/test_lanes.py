@@ -7,10 +7,10 @@ from playwright.sync_api import expect
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.browser.console_support import PHONE, accessibility_faults, give_reason, go, overflows, sign, speak
-from tests.browser.corridor import KZ
 from tests.browser.lanes_support import TARE_G, at_the_border, bakhty_lane, drive_in, entered
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.browser.console import PHONE, accessibility_faults, give_reason, go, overflows, sign, speak
+from tests.support.harnesses.demo_network import KZ
+from tests.support.waiting import PATIENCE_S, wait_until
 
 
 def case_of(page, trip):

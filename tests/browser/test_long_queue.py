@@ -5,10 +5,10 @@ import asyncio
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.console_support import confirm, go
-from tests.browser.corridor import KZ
 from tests.browser.scenes import DECLARANT, address, lodged, say
-from tests.contracts.declaration.v3.samples import lodging, wheat
+from tests.support.browser.console import confirm, go
+from tests.support.contracts.samples import lodging, wheat
+from tests.support.harnesses.demo_network import KZ
 
 LAPTOP = {"width": 1366, "height": 768}
 WAITING = 110

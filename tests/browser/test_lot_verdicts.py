@@ -7,18 +7,18 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.audit.movement_review import MovementReviewer
-from tests.browser import modules_support
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY, RealLedger
-from tests.contracts.lots.checks import play, verdict
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.readers_support import readers_of
-from tests.contracts.lots.stories import FEW_LOADS_KEPT, STORIES
-from tests.contracts.lots.year import Year
-from tests.figures.ledger_support import ChainedBorder
-from tests.releases import RELEASES, Checkout
+from tests.support.browser import modules
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.commands import run_command
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.signed_chain import POLICY, RealLedger
+from tests.support.lots.checks import play, verdict
+from tests.support.lots.lot import Lot
+from tests.support.lots.readers import readers_of
+from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
+from tests.support.lots.year import Year
+from tests.support.releases.history import RELEASES, Checkout
 
 VERIFY = """
 import json, pathlib
@@ -110,7 +110,7 @@ def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers,
     keep_certificate()
     lot.declare(1)
     keep_certificate()
-    monkeypatch.setattr(modules_support, "HERE", release.folder / "tests/browser")
+    monkeypatch.setattr(modules, "HERE", release.folder / "tests/browser")
     assert [each["assessment"]["in_order"] for each in run(node, cases, tmp_path)] == ["yes", "no", "no"]
     (release.folder / "policy").write_bytes(POLICY)
     release.python("-c", VERIFY)

@@ -2,12 +2,12 @@
 
 from playwright.sync_api import expect
 
-from tests.api.documents.formats.decmessage.support import example, receipt
-from tests.browser.console_support import go, sign
-from tests.browser.corridor import CN, KZ
 from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
 from tests.browser.scenes import address, client_of, record_of, say, weighed_short
-from tests.commands import run_command
+from tests.support.browser.console import go, sign
+from tests.support.commands import run_command
+from tests.support.formats.decmessage import example, receipt
+from tests.support.harnesses.demo_network import CN, KZ
 
 
 def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):

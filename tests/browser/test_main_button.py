@@ -17,8 +17,8 @@ from comity._contracts.queries.allowed_actions import allowed_actions
 from comity._contracts.queries.names import states_of
 from comity._contracts.queries.work import LISTINGS, work_of
 from tests.browser.main_button_support import MAIN_BUTTONS
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_SYSTEM,

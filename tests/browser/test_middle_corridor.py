@@ -13,7 +13,7 @@ import pytest
 from playwright.sync_api import expect
 
 from comity._nodes.demo.middle_corridor import story
-from tests.browser.console_support import (
+from tests.support.browser.console import (
     Computers,
     accessibility_faults,
     browsing,
@@ -24,7 +24,7 @@ from tests.browser.console_support import (
     settled,
     sign,
 )
-from tests.commands import run_command
+from tests.support.commands import run_command
 from tests.support.paths import ROOT
 
 ONWARD = "--other-ledger policy/cn-kz.trust --home kz-kgd --partner az-dgk --contract-version 4"

@@ -17,12 +17,12 @@ from comity._nodes.demo.lanes.connectors import connector_process
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.processes import NodeProcesses
-from tests.browser.console_support import chromium, give_reason, go, sign, upload
-from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.lanes_support import entered
 from tests.browser.scenes import address, client_of, record_of, say, weighed_short
-from tests.commands import run_command
-from tests.waiting import wait_until
+from tests.support.browser.console import chromium, give_reason, go, sign, upload
+from tests.support.commands import run_command
+from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.waiting import wait_until
 
 LANES = {
     "cn/lane/yard": ("weigh_in", "load", "seal"),
@@ -37,7 +37,9 @@ def corridor(tmp_path_factory):
     """The network of `comity up`, without its traffic and its own connectors."""
     chromium()
     with (
-        mock.patch("tests.browser.corridor.demonstration", partial(up.demonstration, _routine=lambda *_: False)),
+        mock.patch(
+            "tests.support.harnesses.demo_network.demonstration", partial(up.demonstration, _routine=lambda *_: False)
+        ),
         mock.patch.object(up, "routine_steps", return_value=nullcontext()),
         mock.patch.dict("comity._nodes.demo.mixed_fleet._TRUCKS", clear=True),
         closing(Corridor(tmp_path_factory.mktemp("network"))) as corridor,

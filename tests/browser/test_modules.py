@@ -14,18 +14,18 @@ from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_BYTES
 from comity._ledger import cbor
 from comity._ledger.tlog.proof_check import Verdict
-from tests.api.documents.certificates.form_support import named_crossing
-from tests.browser.cases import Case, good, on_the_way, tampered
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts import corridor as c
-from tests.contracts import floods
-from tests.contracts.crossings import DECLARED, POLICY, RealLedger
-from tests.contracts.escort.v5.certificate_support import certificates
-from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
-from tests.contracts.escort.v8.certificate_support import certificates as certificates_8
-from tests.contracts.proofs.assessment_support import SEED, crossings, cuts
-from tests.contracts.proofs.forgery_support import forged_certificates
-from tests.contracts.timelines_support import eventful_day
+from tests.support.browser.cases import Case, good, on_the_way, tampered
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.certificates.form import named_crossing
+from tests.support.contracts import corridor as c
+from tests.support.contracts import floods
+from tests.support.harnesses.chained_post import eventful_day
+from tests.support.harnesses.signed_chain import DECLARED, POLICY, RealLedger
+from tests.support.proofs.assessment import SEED, crossings, cuts
+from tests.support.proofs.forgery import forged_certificates
+from tests.support.proofs.mass_certificates import certificates as certificates_6
+from tests.support.proofs.ruled_certificates import certificates
+from tests.support.proofs.second_source_certificates import certificates as certificates_8
 
 
 def test_valid_files_pass_with_the_same_checks_and_wording(node: str, tmp_path: Path) -> None:

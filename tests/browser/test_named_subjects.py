@@ -7,10 +7,10 @@ from playwright.sync_api import expect
 from comity._contracts.official_documents.ids import document_id
 from comity._ledger.algorithms import PrivateKey
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, sign
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, record_of, say
-from tests.contracts.declaration.v3.samples import wheat
+from tests.support.browser.console import give_reason, go, sign
+from tests.support.contracts.samples import wheat
+from tests.support.harnesses.demo_network import CN, KZ
 
 OFFICER = f"{KZ}/officer"
 

@@ -8,9 +8,9 @@ import pytest
 from playwright.sync_api import expect
 
 from comity._contracts.official_documents.ids import document_id
-from tests.browser.console_support import confirm, give_reason, go, sign
-from tests.browser.corridor import CN, KZ, Corridor
 from tests.browser.scenes import address, say
+from tests.support.browser.console import confirm, give_reason, go, sign
+from tests.support.harnesses.demo_network import CN, KZ, Corridor
 
 WHY = {"reason_code": "checked"}
 

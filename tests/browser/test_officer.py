@@ -10,10 +10,10 @@ from comity._api.documents.attachments.documents import Document
 from comity._api.documents.attachments.erasure import sign_request
 from comity._contracts.official_documents.ids import document_id
 from tests.browser import scenes
-from tests.browser.console_support import downloaded, give_reason, go, sign, speak, upload
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, client_of, record_of, say
-from tests.contracts.declaration.v3.samples import import_figures, usd, wheat
+from tests.support.browser.console import downloaded, give_reason, go, sign, speak, upload
+from tests.support.contracts.samples import import_figures, usd, wheat
+from tests.support.harnesses.demo_network import CN, KZ
 
 # Counts the sounds and notifications that the page asks the browser for.
 LISTEN = """() => {

@@ -4,10 +4,10 @@ from playwright.sync_api import expect
 
 from comity._nodes.setup.provisioning import rehearsal_network
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, sign
-from tests.browser.corridor import CN, Corridor
 from tests.browser.scenes import address
-from tests.contracts.declaration.v3.samples import wheat
+from tests.support.browser.console import give_reason, go, sign
+from tests.support.contracts.samples import wheat
+from tests.support.harnesses.demo_network import CN, Corridor
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
 

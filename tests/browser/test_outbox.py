@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from comity._api.protocol.early import ALWAYS_EARLY
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 
 def test_the_outbox_passes_the_shared_vectors_and_keeps_its_photos(node, tmp_path):

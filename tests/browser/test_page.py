@@ -26,11 +26,11 @@ from comity._api.gateway.routes.pages.verify import HEADERS, MEDIA_TYPES, pages
 from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.evidence.bundle import Claim
 from comity._ledger.tlog.proof_check import Verdict
-from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust
-from tests.ledger.evidence.bundles import BUNDLES
-from tests.ledger.formats_document_support import crossing as crossing_pass
-from tests.ledger.periods import three_periods
-from tests.waiting import PATIENCE_S
+from tests.support.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust
+from tests.support.ledger.bundles import BUNDLES
+from tests.support.ledger.formats_document import crossing as crossing_pass
+from tests.support.ledger.periods import three_periods
+from tests.support.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")

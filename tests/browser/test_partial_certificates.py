@@ -8,11 +8,11 @@ import pytest
 from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.official_documents.write_offs import _FINISHED_KEPT
 from comity._contracts.proofs.certificate import parse_certificate
-from tests.api.access.wheat_support import AGENCY, WheatPost
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN
+from tests.support.access.wheat import AGENCY, WheatPost
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.harnesses.memory_post import CN
+from tests.support.harnesses.signed_chain import POLICY
 
 
 @pytest.fixture

@@ -16,7 +16,9 @@ from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.cbor import decode, encode
 from comity.verify import Context, proven_boxes, verify_file
-from tests.api.documents.certificates.pdf_support import (
+from tests.browser.served_support import served_verifier
+from tests.support.browser.console import downloaded, go, sign, upload
+from tests.support.certificates.pdf import (
     BUYER,
     FORMER_BUYER,
     REFUSED,
@@ -26,10 +28,8 @@ from tests.api.documents.certificates.pdf_support import (
     rewritten,
     sale,
 )
-from tests.browser.console_support import downloaded, go, sign, upload
-from tests.browser.served_support import served_verifier
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import POLICY
 
 # Chromium on Linux has no scanner. This one takes the bytes of a picture for the text of its code.
 SCANNER = """() => {

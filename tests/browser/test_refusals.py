@@ -7,10 +7,10 @@ from comity._api.documents.attachments.kinds import ENVELOPE
 from comity._api.documents.inbound.figures import seal_figures
 from comity._api.messages.formatting import translate
 from comity._contracts.catalogue import contract_of
-from tests.browser.console_support import PHONE, accessibility_faults, confirm, downloaded, give_reason, go, overflows
-from tests.browser.corridor import CN, KZ
 from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
 from tests.browser.scenes import address, client_of, record_of, say
+from tests.support.browser.console import PHONE, accessibility_faults, confirm, downloaded, give_reason, go, overflows
+from tests.support.harnesses.demo_network import CN, KZ
 
 LAPTOP = {"width": 1366, "height": 768}
 MAX_CLICKS = 10

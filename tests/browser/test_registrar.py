@@ -13,10 +13,10 @@ from comity._api.client.http import Unreachable
 from comity._api.messages import catalogue
 from comity._contracts.catalogue import default_versions
 from comity._ledger.algorithms import ES256, PrivateKey
-from tests.browser.console_support import go, settled, sign, upload
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import say
-from tests.waiting import PATIENCE_S
+from tests.support.browser.console import go, settled, sign, upload
+from tests.support.harnesses.demo_network import CN, KZ
+from tests.support.waiting import PATIENCE_S
 
 REGISTRAR = "customs.registrar"
 

@@ -4,16 +4,16 @@ from functools import partial
 
 import pytest
 
-from tests.api.documents.certificates.form_support import NamedPost
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.compat.released_reader_support import released_reader
-from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, CN_SYSTEM, KZ, MACHINES, WHY, T
-from tests.contracts.escort.v8.customs_support import dismissed_shortage, second_answers
-from tests.contracts.lots.lot_support import number
-from tests.contracts.notes_support import FINDINGS, NotedTruck
-from tests.nodes.releases_support import sources
-from tests.releases import RELEASES
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.certificates.form import NamedPost
+from tests.support.contracts.customs import dismissed_shortage, second_answers
+from tests.support.contracts.notes import FINDINGS, NotedTruck
+from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, CN_SYSTEM, KZ, MACHINES, WHY, T
+from tests.support.lots.lot import number
+from tests.support.releases.history import RELEASES
+from tests.support.releases.networks import sources
+from tests.support.releases.readers import released_reader
 
 FIGURES = {"goods": [{"hs": MACHINES, "mass_g": 30 * T}]}
 

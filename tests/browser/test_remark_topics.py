@@ -7,22 +7,22 @@ import pytest
 
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.certificate import parse_certificate
-from tests.api.access.wheat_support import AGENCY, WheatPost
-from tests.api.documents.certificates.alarm_support import certificate_with_alarms
-from tests.api.documents.certificates.form_support import NamedPost
-from tests.api.documents.certificates.witness_support import WitnessedPost
-from tests.browser.cases import Case
 from tests.browser.journeys_support import verified_by_both
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED, RealLedger
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, T
-from tests.contracts.escort.v5.border_support import crossing_certificate
-from tests.contracts.escort.v8.customs_support import dismissed_shortage
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.proofs.assessment_support import played
-from tests.contracts.proofs.journey_support import journeys
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.access.wheat import AGENCY, WheatPost
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.certificates.alarm import certificate_with_alarms
+from tests.support.certificates.form import NamedPost
+from tests.support.certificates.witness import WitnessedPost
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import dismissed_shortage
+from tests.support.contracts.freight import crossing_certificate
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, T
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, RealLedger
+from tests.support.lots.lot import Lot
+from tests.support.proofs.assessment import played
+from tests.support.proofs.journey import journeys
 
 REASON = {"reason": "as decided"}
 # Each function that makes a file, and the topics that the file must have.

@@ -12,7 +12,7 @@ from comity._contracts.queries.figures.scales import ScaleComparison, ScaleResul
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._ledger.audit.attention import Category
 from comity._nodes.cli.archives.report import summary
-from tests.commands import run_command
+from tests.support.commands import run_command
 from tests.support.paths import ROOT
 
 SAMPLE = ROOT / "docs/examples/archive", "--policy", ROOT / "docs/examples/archive.trust"

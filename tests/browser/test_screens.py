@@ -5,8 +5,6 @@ import re
 
 import pytest
 
-from tests.browser.console_support import LANGUAGES, accessibility_faults, overflows, speak
-from tests.browser.corridor import KZ
 from tests.browser.screens import (
     SIZES,
     designed_forms,
@@ -17,6 +15,8 @@ from tests.browser.screens import (
     screens_of,
     steps_without_an_address,
 )
+from tests.support.browser.console import LANGUAGES, accessibility_faults, overflows, speak
+from tests.support.harnesses.demo_network import KZ
 
 # A translation's key, a placeholder, or a value that was never meant for people.
 UNFINISHED = re.compile(r"(?<![\w/.-])[a-z]+\.[a-z_]{4,}(?![\w/-])|\{\w+\}|\b(?:undefined|null|NaN)\b|\[object")

@@ -4,12 +4,12 @@ import pytest
 from playwright.sync_api import expect
 
 from comity._ledger.algorithms import PrivateKey
-from tests.browser.console_support import accessibility_faults, confirm, give_reason, go, sign
-from tests.browser.corridor import CN, KZ
 from tests.browser.lots_support import certified_verdicts, crossed_lot
 from tests.browser.scenes import address, record_of, say
-from tests.commands import run_command
-from tests.contracts.notes_support import FINDINGS
+from tests.support.browser.console import accessibility_faults, confirm, give_reason, go, sign
+from tests.support.commands import run_command
+from tests.support.contracts.notes import FINDINGS
+from tests.support.harnesses.demo_network import CN, KZ
 
 
 @pytest.fixture

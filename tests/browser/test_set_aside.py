@@ -2,8 +2,8 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.console_support import go
 from tests.browser.scenes import lodged
+from tests.support.browser.console import go
 
 MISSING = "escort/26KZ000000000001J9"
 

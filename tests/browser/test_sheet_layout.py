@@ -2,9 +2,9 @@
 
 from playwright.sync_api import expect
 
-from tests.api.documents.formats.tabular.sheets import as_csv, as_xlsx, rows_of
-from tests.browser.console_support import sign, upload
-from tests.browser.corridor import KZ
+from tests.support.browser.console import sign, upload
+from tests.support.formats.sheets import as_csv, as_xlsx, rows_of
+from tests.support.harnesses.demo_network import KZ
 
 TURKISH = """Fatura no: {number}
 Satıcı;{seller}

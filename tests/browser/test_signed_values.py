@@ -12,9 +12,9 @@ from comity._api.messages import catalogue
 from comity._contracts.official_documents.ids import document_id
 from comity._ledger.statement import parse_statement
 from tests.browser import scenes
-from tests.browser.console_support import give_reason, go, paste, settled, upload
-from tests.browser.corridor import CN, KZ
 from tests.browser.scenes import address, client_of, opened_content, say
+from tests.support.browser.console import give_reason, go, paste, settled, upload
+from tests.support.harnesses.demo_network import CN, KZ
 
 WORDS = catalogue("verify", "console")
 NAMES = {"KZ": "Kazakhstan", KZ: "Kazakhstan", "CN": "China", CN: "China", "RU": "Russia", "TNE": " t"}

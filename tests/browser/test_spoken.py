@@ -17,7 +17,7 @@ from comity._contracts.escort.v1_2 import guards
 from comity._contracts.escort.v3 import guards as guards_3
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.reasons import REASON_CODES
-from tests.browser.console_support import LANGUAGES
+from tests.support.browser.console import LANGUAGES
 
 OTHERS = LANGUAGES[1:]
 # What only a program can do wrong, and what the console never asks for: the gateway's own words are enough there.

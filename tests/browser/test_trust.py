@@ -13,10 +13,10 @@ from comity._ledger.tlog.cosignature import MlDsaCosigner
 from comity._ledger.tlog.membership import Step, StepAction, add_step, appoint_step, ca_credential
 from comity._ledger.tlog.note import COSIGNATURE_V1, format_vkey
 from comity._ledger.tlog.signed_changes import signer_key
-from tests.browser.cases import Case, flipped, under_trust
-from tests.ledger.periods import CN, DAY_MS, KZ, SPACING_EDITS, Periods, invented, invented_pass, three_periods
-from tests.ledger.trust_updates import updates
-from tests.waiting import PATIENCE_S
+from tests.support.browser.cases import Case, flipped, under_trust
+from tests.support.ledger.periods import CN, DAY_MS, KZ, SPACING_EDITS, Periods, invented, invented_pass, three_periods
+from tests.support.ledger.trust_updates import updates
+from tests.support.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 

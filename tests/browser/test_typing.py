@@ -7,9 +7,9 @@ import random
 from comity._contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity._contracts.kernel.identifiers import parse_container, parse_participant_id, parse_seal, parse_vehicle
 from comity._contracts.official_documents.ids import document_id
-from tests.api.tables.formula_cases import INERT_CELLS
-from tests.browser.console_support import LANGUAGES
-from tests.contracts.kernel.plates_support import DOUBTS, SPELLINGS
+from tests.support.browser.console import LANGUAGES
+from tests.support.contracts.plates import DOUBTS, SPELLINGS
+from tests.support.tables.formula_cases import INERT_CELLS
 
 VALUES = (0, 1, 12, 60, 100, 999, 3_600, 33_400, 33_412, 1_000_000, 33_400_000, 33_412_000, 33_412_007, 9_999_999_999)
 IN_GRAMS = {"scale": 1000}

@@ -9,12 +9,12 @@ from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.proofs.certificate import make_certificate, parse_certificate
 from comity._ledger.cbor import decode, encode
 from comity.verify import Context, verify_file
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts.crossings import POLICY, RealLedger
-from tests.contracts.escort.v4.post_support import CN
-from tests.contracts.lots.lot_support import number
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import CN
+from tests.support.harnesses.signed_chain import POLICY, RealLedger
+from tests.support.lots.lot import number
 
 # The positions that lead to a part of a record.
 PARTS = {

@@ -12,13 +12,13 @@ import sys
 import time
 from pathlib import Path
 
-from tests.benchmarks.shape import add_shape_options, shape_of
 from tests.chaos import machine, report
 from tests.chaos.cluster import ClusterFailed
 from tests.chaos.disks import DiskFailed
 from tests.chaos.faults import FAULTS
 from tests.chaos.planted import BUGS
 from tests.chaos.run import Outcome, check_again, perform
+from tests.support.load.shape import add_shape_options, shape_of
 from tests.support.paths import ROOT
 
 REPOSITORY = ROOT

@@ -29,12 +29,12 @@ import httpx
 from comity._nodes.demo.processes import NodeProcess, comity_command
 from comity._nodes.setup.provisioning.new_validator import NewValidator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, load_network
-from tests.benchmarks.shape import PRODUCTION, Shape
-from tests.benchmarks.unlimited import UNLIMITED_BUDGETS
 from tests.chaos.disks import Disk
 from tests.chaos.link import Link
 from tests.chaos.machine import CLOCK, DISKS, SWITCH, Ability
-from tests.ports import free_port
+from tests.support.load.shape import PRODUCTION, Shape
+from tests.support.load.unlimited import UNLIMITED_BUDGETS
+from tests.support.ports import free_port
 
 SUBNET: Final = "10.77.0"
 CLIENT: Final = "client"

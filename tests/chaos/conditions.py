@@ -65,7 +65,7 @@ class Places:
         return set(re.findall(r'(?m)^comity_condition\{code="(\w+)"', text))
 
     def console(self) -> set[str]:
-        from tests.browser.console_support import browsing
+        from tests.support.browser.console import browsing
 
         url = httpx.URL(self._url)
         # Without HTTPS, a browser lets the console run only on localhost.

@@ -1,6 +1,6 @@
 """Rate-limited clients that generate typical border traffic and record every operation in the history.
 
-- *lanes*: trucks that cross repeatedly (`tests.benchmarks.workload`), one statement at a time. Like a device, a
+- *lanes*: trucks that cross repeatedly (`tests.support.load.workload`), one statement at a time. Like a device, a
   truck retries through either gateway until it gets a definitive response. Every statement must be accepted, because
   all earlier ones were acknowledged.
 - *registrars*: enrol a new participant with every statement and never retry; some statements go to both gateways at
@@ -45,7 +45,6 @@ from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import parse_statement, sign_statement
 from comity._ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity._ledger.tlog.proof import parse_proof, verify_proof
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
 from tests.chaos.cluster import Cluster
 from tests.chaos.history import (
     ABSENT,
@@ -66,6 +65,7 @@ from tests.chaos.history import (
     History,
     Operation,
 )
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 LANES: Final = 6
 ANSWER_TIMEOUT_S: Final = 12.0

@@ -22,7 +22,7 @@ from comity._nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from tests.chaos.cluster import BASE_PORT, Cluster
-from tests.nodes.network import Client
+from tests.support.harnesses.validator_processes import Client
 
 CHANGE_TIMEOUT_S: Final = 60.0
 CALL_TIMEOUT_S: Final = 15.0

@@ -11,7 +11,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from tests.benchmarks.shape import PRODUCTION, Shape
 from tests.chaos import conditions, faults
 from tests.chaos.archives import audit_all, entries_of, export_all, read_archive
 from tests.chaos.checker import ArchiveView, Evidence, Violation, check
@@ -23,6 +22,7 @@ from tests.chaos.load import Load
 from tests.chaos.machine import Ability
 from tests.chaos.replay import StateHistory
 from tests.chaos.schedule import Injection, Round, rounds
+from tests.support.load.shape import PRODUCTION, Shape
 
 UP_TIMEOUT_S: Final = 60.0
 # Everything must be back so soon after the last fault of a round was healed.

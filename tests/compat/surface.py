@@ -15,8 +15,8 @@ from pathlib import Path
 
 import click
 
-from tests.api.gateway.schema_support import openapi
 from tests.compat.imported_names import imported
+from tests.support.gateway.schema import openapi
 
 
 def public(name):

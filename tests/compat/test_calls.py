@@ -21,7 +21,7 @@ from comity.ledger.statement import sign_statement
 from comity.ledger.store.interface import MemoryStore
 from prometheus_client import CollectorRegistry
 
-from tests.api import people
+from tests.support.gateway import people
 
 
 def released(target):

@@ -15,11 +15,11 @@ from comity.api.attachments.kinds import TELEMETRY
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.problems import Problem
 
-from tests.api.conftest import ledger, running, validators
-from tests.api.fakes import signed_statement
-from tests.api.gateway.attachments_http_support import BATCH, TRUCK
-from tests.api.gateway.erasures_http_support import MRN, OFFICER
-from tests.api.people import movement, put_movement
+from tests.support.gateway.attachments_http import BATCH, TRUCK
+from tests.support.gateway.erasures_http import MRN, OFFICER
+from tests.support.gateway.people import movement, put_movement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import ledger, running, validators
 
 __all__ = ["ledger", "running", "validators"]  # fixtures
 

@@ -15,7 +15,7 @@ import pytest
 from comity.compat._finder import new_name
 from comity.compat._paths import COLLISIONS, GROUPS, PACKAGES, VIEWED_PACKAGES, current_path
 from comity.compat._renames import MODULES, NAMES
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED_MODULES = [

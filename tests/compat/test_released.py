@@ -21,9 +21,9 @@ from comity.nodes.config import load_gateway_config, load_validator_config
 from comity._contracts.release_history import release_number
 from tests.compat import surface
 from tests.compat.imported_names import lost_names, shadowed_names
-from tests.releases import RELEASES
 from tests.support.paths import ROOT
-from tests.waiting import PATIENCE_S
+from tests.support.releases.history import RELEASES
+from tests.support.waiting import PATIENCE_S
 
 RELEASED = Path(__file__).parent / "released"
 MISSING = object()

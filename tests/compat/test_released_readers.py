@@ -6,18 +6,18 @@ import pytest
 
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context
-from tests.api.bridge.lane.lane_support import FAR_GATE, GATE, Link
-from tests.compat.released_reader_support import contradictions, released_reader
-from tests.contracts import corridor as c
-from tests.contracts import crossings
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T, bolt
-from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border, crossing_certificate
-from tests.contracts.escort.v5.certificate_support import certificates
-from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
-from tests.contracts.escort.v8.certificate_support import certificates as certificates_8
-from tests.contracts.proving import AT_S, POLICY, Proven, signed
-from tests.contracts.timelines_support import ChainedPost, eventful_day
-from tests.nodes.releases_support import sources
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import CITES, PLANTS, WHEAT, Border, crossing_certificate
+from tests.support.harnesses import signed_chain
+from tests.support.harnesses.chained_post import ChainedPost, eventful_day
+from tests.support.harnesses.memory_post import CN, KZ, WHY, T, bolt
+from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, Link
+from tests.support.proofs.mass_certificates import certificates as certificates_6
+from tests.support.proofs.proving import AT_S, POLICY, Proven, signed
+from tests.support.proofs.ruled_certificates import certificates
+from tests.support.proofs.second_source_certificates import certificates as certificates_8
+from tests.support.releases.networks import sources
+from tests.support.releases.readers import contradictions, released_reader
 
 LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
 LIGHT_G = c.MASS - 5 * T
@@ -109,7 +109,7 @@ def test_certificates_say_the_same_or_are_refused(released):
     post, movements = eventful_day(5)
     day = {name: getattr(movements, name) for name in ("plain", "light", "waived", "breached", "undone")}
     files = certificates() | {name: crossing_certificate(post, mrn) for name, mrn in day.items()}
-    found = {name: compared(released, data, crossings.POLICY) for name, data in files.items()}
+    found = {name: compared(released, data, signed_chain.POLICY) for name, data in files.items()}
     refused = ("signed on", "listed", "seal added", "seal restated")
     assert found == {name: None if name in refused else set() for name in files}
 
@@ -118,7 +118,7 @@ def test_a_seal_that_was_restated_under_escort_4_is_still_verified(released):
     post = ChainedPost(4)
     mrn = post.trip(post.declare(), "handed_over", seals=[bolt("KZ1")])
     post.do("amend", CN, mrn, {"seals": [bolt("KZ1"), bolt("CN1")], **WHY})
-    assert compared(released, crossing_certificate(post, mrn), crossings.POLICY) == set()
+    assert compared(released, crossing_certificate(post, mrn), signed_chain.POLICY) == set()
 
 
 @pytest.mark.parametrize("release", ["released", "latest"])
@@ -145,7 +145,7 @@ def test_a_lane_opens_on_a_record_with_the_additions_of_escort_7(request, releas
 
 
 def test_certificates_of_escort_6_say_the_same_or_are_refused(latest):
-    found = {name: compared(latest, data, crossings.POLICY) for name, data in certificates_6().items()}
+    found = {name: compared(latest, data, signed_chain.POLICY) for name, data in certificates_6().items()}
     assert found == {name: None if name in ("dwindling", "undeclared") else set() for name in found}
 
 
@@ -157,7 +157,7 @@ def release_6(tmp_path_factory):
 
 def test_a_verifier_of_0_6_gives_a_record_of_escort_8_the_same_verdict(release_6):
     for name, (data, verdict) in certificates_8(8).items():
-        assert release_6("verdict", data, crossings.POLICY, AT_S) == verdict, name
+        assert release_6("verdict", data, signed_chain.POLICY, AT_S) == verdict, name
 
 
 def test_a_lane_of_0_6_opens_for_a_truck_that_awaits_a_second_source(release_6, tmp_path):

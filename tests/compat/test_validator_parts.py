@@ -12,7 +12,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.proto import peer_pb2
 from comity.nodes.validator import Validator
 
-from tests.nodes.network import make_network
+from tests.support.harnesses.validator_processes import make_network
 
 
 def released(target):

@@ -16,8 +16,8 @@ from comity._consensus import (
     encode_change,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import allow, work
 from tests.consensus.thesis_support import lead
+from tests.support.harnesses.raft_group import allow, work
 
 TIMEOUT_TICKS = 10
 THREE = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}, learners=frozenset({"learner"})))

@@ -21,7 +21,7 @@ from comity._consensus import (
 )
 from comity._consensus.configuration import MAX_AUTHORISATION_BYTES, MAX_CHANGE_BYTES, MAX_STEPS, ConfigurationHistory
 from comity._consensus.quorum import MAX_MEMBERS
-from tests.consensus import oracle
+from tests.support.nodes import membership_oracle
 
 NAMES = ("k1", "k2", "k3", "c1", "c2", "w1")
 SIDES = ("kz", "cn")
@@ -54,15 +54,15 @@ def changes(draw: st.DrawFn, names: tuple[str, ...] = NAMES, most: int = 4) -> C
 
 @given(genesis(), st.lists(changes(), max_size=8))
 def test_a_membership_changes_as_the_oracle_says(membership: Membership, script: list[ConfigurationChange]) -> None:
-    halves = oracle.halves_of(membership)
+    halves = membership_oracle.halves_of(membership)
     for change in script:
-        expected = oracle.changed(halves, change)
+        expected = membership_oracle.changed(halves, change)
         try:
             membership = apply_change(membership, change)
         except ChangeRefused:
             assert expected is None
             continue
-        assert expected == oracle.halves_of(membership)
+        assert expected == membership_oracle.halves_of(membership)
         halves = expected
 
 
@@ -73,7 +73,7 @@ def test_quorums_of_consecutive_memberships_overlap(membership: Membership, scri
             after = apply_change(membership, change)
         except ChangeRefused:
             continue
-        assert oracle.all_meet(oracle.halves_of(membership), oracle.halves_of(after))
+        assert membership_oracle.all_meet(membership_oracle.halves_of(membership), membership_oracle.halves_of(after))
         membership = after
 
 
@@ -88,9 +88,9 @@ def test_every_commit_quorum_includes_every_authority_in_both_halves(
             continue
         for half in (membership.incoming, membership.outgoing):
             assert half is None or set(half.authorities) == set(SIDES)
-        for chosen in oracle.subsets(membership.members):
+        for chosen in membership_oracle.subsets(membership.members):
             committed = membership.committed_index(dict.fromkeys(chosen, 1)) == 1
-            assert committed == oracle.commits(oracle.halves_of(membership), chosen)
+            assert committed == membership_oracle.commits(membership_oracle.halves_of(membership), chosen)
 
 
 def test_one_step_takes_effect_at_once_and_several_go_through_a_joint_configuration() -> None:

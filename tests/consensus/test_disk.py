@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from comity._consensus import Entry, Message, MessageType, NotReadable, Role
-from tests.consensus.group import work
 from tests.consensus.thesis_support import TRIO, lead, node_of
+from tests.support.harnesses.raft_group import work
 
 
 def test_a_leader_with_an_unreadable_log_continues_and_sends_the_missing_entries_later() -> None:

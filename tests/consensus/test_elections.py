@@ -19,7 +19,7 @@ from comity._consensus import (
 )
 from comity._consensus.messages import MAX_TERM
 from tests.consensus.member import FOUR, THREE, TIMEOUT_TICKS, Member, change_entry, leader_of, learners, removal
-from tests.consensus.recovery_support import recovery
+from tests.support.nodes.recovery import recovery
 
 RECOVERY = recovery(("k1", "k2"), ("k3",))
 

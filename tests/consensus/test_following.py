@@ -18,7 +18,7 @@ from comity._consensus import (
 )
 from comity._consensus.messages import MAX_CONTEXT_BYTES, MAX_INDEX, MAX_TERM
 from tests.consensus.member import FOUR, THREE, Member, change_entry, leader_of, learners, receivers
-from tests.consensus.recovery_support import recovery
+from tests.support.nodes.recovery import recovery
 
 ENTRIES = (Entry(1, 1), Entry(1, 2), Entry(1, 3))
 APPEND = Message(MessageType.APPEND, "k1", "c1", 1)

@@ -23,8 +23,8 @@ from comity._consensus import (
     encode_change,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus import oracle
-from tests.consensus.group import allow
+from tests.support.harnesses.raft_group import allow
+from tests.support.nodes import membership_oracle
 
 GENESIS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}, frozenset({"w1"}), frozenset({"c2"})))
 SENDERS = ("k2", "c1", "w1", "c2", "stranger")
@@ -96,7 +96,7 @@ def messages(draw: st.DrawFn) -> Message:
 def test_no_message_breaks_a_node_or_removes_all_voters_of_an_authority(script: list[Message | str]) -> None:
     storage = MemoryStorage(GENESIS)
     node = RawNode(Config("k1", 1, election_timeout_ticks=3, authorise=allow), storage)
-    sides = oracle.authorities(oracle.halves_of(GENESIS)[0])
+    sides = membership_oracle.authorities(membership_oracle.halves_of(GENESIS)[0])
     voted: dict[int, str] = {}
     committed = applied = reads = 0
     for act in script:
@@ -135,5 +135,5 @@ def test_no_message_breaks_a_node_or_removes_all_voters_of_an_authority(script: 
         status = node.status()
         assert status.committed_index >= committed
         committed = status.committed_index
-        for roles in oracle.halves_of(status.membership):
-            assert roles is None or oracle.authorities(roles) == sides
+        for roles in membership_oracle.halves_of(status.membership):
+            assert roles is None or membership_oracle.authorities(roles) == sides

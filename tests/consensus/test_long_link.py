@@ -20,7 +20,7 @@ from comity._consensus import (
     Role,
 )
 from comity._consensus.log import Log
-from tests.consensus.group import Group
+from tests.support.harnesses.raft_group import Group
 
 VOTERS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 TIMEOUT_TICKS = 5

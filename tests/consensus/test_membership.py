@@ -30,7 +30,7 @@ from comity._consensus import (
     leave_joint,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import Group
+from tests.support.harnesses.raft_group import Group
 
 PAIR = Membership(Configuration({"k1": "kz", "c1": "cn"}))
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))

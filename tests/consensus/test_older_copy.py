@@ -7,7 +7,7 @@ from itertools import permutations
 import pytest
 
 from comity._consensus import Configuration, Membership
-from tests.consensus.group import Group
+from tests.support.harnesses.raft_group import Group
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 THREE = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}))

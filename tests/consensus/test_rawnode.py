@@ -28,7 +28,7 @@ from comity._consensus import (
 from comity._consensus.messages import MAX_ENTRY_BYTES, MAX_TERM, MAX_UNCOMMITTED_ENTRIES, verify_message
 from comity._consensus.raft import MAX_TERM_JUMP
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import work
+from tests.support.harnesses.raft_group import work
 
 ALONE = Membership(Configuration({"k1": "kz"}))
 BOTH = Membership(Configuration({"k1": "kz", "c1": "cn"}))

@@ -24,7 +24,7 @@ from comity._consensus import (
 from comity._consensus.messages import MAX_CONTEXT_BYTES
 from comity._consensus.reads import MAX_WAITING_READS
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import Group
+from tests.support.harnesses.raft_group import Group
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}, learners=frozenset({"l1"})))
 

@@ -22,8 +22,8 @@ from comity._consensus import (
     encode_change,
     leave_joint,
 )
-from tests.consensus.group import Group, allow
-from tests.consensus.recovery_support import recovery
+from tests.support.harnesses.raft_group import Group, allow
+from tests.support.nodes.recovery import recovery
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 # The lost side had a majority: its machines, should they come back, elect a leader among themselves.

@@ -36,8 +36,8 @@ from comity._consensus import (
 )
 from comity._consensus.leadership import SNAPSHOT_GRACE_ROUNDS
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import Group, allow, work
 from tests.consensus.thesis_support import TRIO, lead, node_of
+from tests.support.harnesses.raft_group import Group, allow, work
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 WITNESSED = Membership(Configuration({"k1": "kz", "c1": "cn"}, witnesses=frozenset({"w1"})))

@@ -14,7 +14,7 @@ from comity._consensus import (
     Role,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import allow, work
+from tests.support.harnesses.raft_group import allow, work
 
 TRIO = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}))
 

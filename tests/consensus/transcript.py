@@ -55,7 +55,7 @@ from comity._consensus import (
     encode_change,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.group import allow
+from tests.support.harnesses.raft_group import allow
 
 TRANSCRIPTS = Path(__file__).parent / "transcripts"
 

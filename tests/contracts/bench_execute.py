@@ -16,7 +16,7 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.statement import Statement
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 BUDGET_US = 60
 ROUNDS = 2000

@@ -22,7 +22,7 @@ from tempfile import TemporaryDirectory
 import cryptography
 
 from tests.support.paths import ROOT
-from tests.unpacking import take_out
+from tests.support.releases.unpacking import take_out
 
 RELEASE = "52e1408"
 HERE = ROOT

@@ -14,8 +14,8 @@ from hashlib import sha256
 
 from comity._contracts.catalogue import default_versions
 from comity._contracts.execute import BlockExecution
-from tests.benchmarks import workload
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.load import workload
 
 NAMES = ("kz-kgd", "cn-gacc")
 LANES, PASSES = 40, 8

@@ -11,8 +11,8 @@ from typing import Any
 
 from comity._contracts.escort.record import Movement
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 KZ, CN = "kz-kgd/officer", "cn-gacc/officer"
 KZ_SYSTEM, CN_SYSTEM = "kz-kgd/system", "cn-gacc/system"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from tests.contracts import border as b
-from tests.contracts import corridor as c
 from tests.contracts.border import FAR_GATE, GATE, KZ, PHOTO, PLAIN, TRUCK
+from tests.support.contracts import corridor as c
 
 BOXES = [c.make_container(number) for number in (11, 12, 13)]
 UCRS = [c.make_ucr(number) for number in (11, 12, 13)]

@@ -15,7 +15,7 @@ from typing import Any
 TREE, VERSION, LIBRARIES = sys.argv[1], int(sys.argv[2]), sys.argv[3]
 sys.path[:0] = [TREE, LIBRARIES]
 
-from tests.contracts import corridor as c  # noqa: E402
+from tests.support.contracts import corridor as c  # noqa: E402
 
 execute: Any = sys.modules.get("comity._contracts.execute") or sys.modules["contracts.execute"]
 POSITIONS = 8  # a crossing has about twenty statements, most of them positions

@@ -3,7 +3,7 @@
 Each movement reached its state under version 3, so the table also says what can be done with it after the changeover.
 """
 
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 _PLANNED = "planned loaded sealed sealed+suspended sealed+cleared"
 _DEPARTING = "started started+truck started+gate at_border held overdue"

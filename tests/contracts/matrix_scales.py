@@ -1,6 +1,6 @@
 """The permission tables of `equipment` and `weather`, for `test_matrix`. The home officer has signed first."""
 
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 SUBJECTS = {"equipment": "KZ/778ABC18", "weather": "SNOW-1"}
 PAYLOADS = {

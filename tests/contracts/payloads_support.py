@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 GOOD: list[tuple[str, dict[str, Any]]] = [
     ("registry.enrol", {"key": b"\x01", "roles": ["truck"]}),

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts.corridor import Ledger
+from tests.support.contracts.corridor import Ledger
 
 L = TypeVar("L", bound=Ledger)
 

@@ -9,11 +9,11 @@ import pytest
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import border as b
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts import today
 from tests.contracts.border import BECAUSE, CN, FAR_GATE, GATE, KZ, NO_SEALS, PHOTO, PLAIN, READ, TRUCK, WEIGHED
 from tests.contracts.border_corrections_support import BOXES, UCRS, groupage
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts import today
 
 AS_DECLARED = {"as_declared": True, **READ}
 

@@ -8,9 +8,9 @@ import pytest
 
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import border as b
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
 from tests.contracts.border import BECAUSE, CN, FAR_GATE, GATE, KZ, NO_SEALS, PHOTO, PLAIN, READ, TRUCK, WEIGHED
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 NEW_SEAL = {"seals": [s.NEW_SEAL]}
 

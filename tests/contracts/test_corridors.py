@@ -13,10 +13,10 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.registry.record import participant_key
 from comity._ledger.parsing.text import UnparsableInput
-from tests.contracts import corridor as c
-from tests.contracts.corridors_support import AMUR_FILE, pilot_with
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY
-from tests.contracts.escort.v5.border_support import Border, under
+from tests.support.contracts import corridor as c
+from tests.support.contracts.corridor_files import AMUR_FILE, pilot_with
+from tests.support.contracts.freight import Border, under
+from tests.support.harnesses.memory_post import CN, KZ, WHY
 
 AMUR = AMUR_FILE.read_text()
 BAKHTY, DOSTYK = "KZ/BAKHTY@46672000,82735000", "KZ/DOSTYK@45250000,82480000"

@@ -22,8 +22,8 @@ from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.statement import Statement
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 # Two declarations and three movements eastbound, one and two westbound.
 UCRS = (c.make_ucr(1), c.make_ucr(2), "CN26-000003")

@@ -6,8 +6,8 @@ from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.execute import BlockExecution
 from comity._contracts.queries.endings import endings_of, possibly_ended
-from tests.contracts.escort.v4.post_support import Post
 from tests.contracts.escort.v6.day_support import Day
+from tests.support.harnesses.memory_post import Post
 
 
 @pytest.mark.parametrize("escort", [6, newest_versions()["escort"]])

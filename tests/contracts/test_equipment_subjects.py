@@ -8,8 +8,8 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.errors import Misuse
-from tests.contracts import corridor as c
 from tests.contracts.matrix_scales import ledger_in
+from tests.support.contracts import corridor as c
 
 TARE = {"tare_g": 8_000_000}
 OFFICER = "kz-kgd/officer"

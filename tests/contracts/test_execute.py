@@ -18,8 +18,8 @@ from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, sign_statement, verify_statement
 from comity._ledger.tlog.entry import Genesis
 from tests.contracts import bench_workload
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 
 def test_a_declaration_and_its_movement_go_from_lodging_to_discharge() -> None:

@@ -11,8 +11,8 @@ from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import Misuse
-from tests.contracts import corridor as c
-from tests.contracts.governing import KZ, Governed, parameter
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import KZ, Governed, parameter
 
 TRUCK = "kz/truck/t-001"
 

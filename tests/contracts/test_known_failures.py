@@ -6,11 +6,11 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.trial import predict
 from comity._ledger.errors import Misuse
-from tests.contained_errors import expected
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.escort.v4.post_support import KZ_SYSTEM
 from tests.contracts.replay import corpus, known_failures
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.harnesses.memory_post import KZ_SYSTEM
+from tests.support.plugins.contained_errors import expected
 
 
 @pytest.fixture

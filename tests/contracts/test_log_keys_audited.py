@@ -12,7 +12,7 @@ from comity._ledger.audit.run import AuditCheck, AuditReport, audit_archive
 from comity._ledger.tlog.key_periods import KeyPeriod
 from comity._ledger.tlog.note import NoteSigner
 from comity._ledger.tlog.policy import parse_policy
-from tests.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
+from tests.support.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
 
 
 def audit(world: RotatedWorld, directory: Path, policy: list[NoteSigner], lines: list[NoteSigner]) -> AuditReport:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.contracts.today import OFFICER, T, cross
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.contracts.today import OFFICER, T, cross
 
 LOADED = 30 * T
 

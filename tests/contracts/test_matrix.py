@@ -20,11 +20,12 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity._ledger.algorithms import PublicKey
-from tests.contracts import corridor as c
-from tests.contracts import governing, matrix_document, matrix_escort_4, matrix_scales
-from tests.contracts import stages as s
+from tests.contracts import matrix_document, matrix_escort_4, matrix_scales
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
 from tests.contracts.matrix_declaration_3 import IMPORT_STATES, ON_BEHALF
+from tests.support.contracts import corridor as c
+from tests.support.contracts import governing
+from tests.support.contracts import stages as s
 
 NAMES = [f"{name}-{version}" for name, version in TABLES]
 

@@ -9,12 +9,12 @@ import pytest
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts import today
 from tests.contracts.phytosanitary.v1_support import CN, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.reaching import Move, Reached, search
-from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts import today
+from tests.support.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
 
 WRONG, RIGHT = c.make_kz_number(1), c.make_kz_number(8)
 # Import declarations and notes have state machines of their own, which no other event depends on.

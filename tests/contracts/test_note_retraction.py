@@ -3,10 +3,10 @@
 import pytest
 
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, Post
-from tests.contracts.escort.v8.customs_support import colleague, dismissed_shortage, in_order, remarks
-from tests.contracts.notes_support import FINDINGS, MISTAKE, NotedTruck
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, remarks
+from tests.support.contracts.notes import FINDINGS, MISTAKE, NotedTruck
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, Post
 
 CONTRACTS = ["escort", "declaration"]
 AWAITED = {"kind": "laboratory", "pending": True}

@@ -5,11 +5,11 @@ from itertools import combinations
 import pytest
 
 from comity._api.protocol.activation import ACTIVATED_TOGETHER
-from tests.contracts.escort.v4.post_support import KZ, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import colleague, in_order
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.notes_support import NotedTruck
+from tests.support.contracts.customs import colleague, in_order
+from tests.support.contracts.freight import Border
+from tests.support.contracts.notes import NotedTruck
+from tests.support.harnesses.memory_post import KZ, T
+from tests.support.lots.lot import Lot
 
 VERSIONS = ACTIVATED_TOGETHER[0]
 

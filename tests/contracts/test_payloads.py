@@ -9,9 +9,9 @@ import pytest
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
 from comity._contracts.payloads import SCHEMAS, validate_payload, validate_subject
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
 from tests.contracts.payloads_support import GOOD
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)

@@ -23,8 +23,8 @@ from comity._contracts.kernel.plain_record import create_record, load_plain, pla
 from comity._contracts.kernel.working_set import RecordCache, UnreadableRecord, WorkingSet
 from comity._contracts.phytosanitary import v1 as p
 from comity._ledger.cbor import decode, encode
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 FIRST, SECOND = "KZ/2026-004711", "KZ/2026-004712"
 KZ, CN = "kz-kgd/system", "cn-gacc/officer"

@@ -16,10 +16,10 @@ from comity._contracts.escort import additions, record, timeline
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.reference.view_schemas import REFERENCE, VIEW_TYPES, name_of, view_schemas
-from tests.api.gateway.example_views import example_records
-from tests.api.gateway.schema_support import closed
 from tests.contracts.escort.v6.day_support import Day
 from tests.contracts.replay import corpus
+from tests.support.gateway.example_views import example_records
+from tests.support.gateway.schema import closed
 
 EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"
 CDDL = (EXAMPLES / "certificate.cddl").read_text()

@@ -10,7 +10,7 @@ from comity._contracts.kernel.working_set import ROOM_FOR_DEADLINES_BYTES, Worki
 from comity._ledger.cbor import MAX_CBOR_ITEMS, encode
 from comity._ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES, check_sizes
 from tests.contracts import border as b
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 KEY = f"escort/{c.MRN}"
 FULL_BYTES = MAX_STATE_VALUE_BYTES - ROOM_FOR_DEADLINES_BYTES

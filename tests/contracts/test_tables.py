@@ -15,8 +15,8 @@ from comity._contracts.kernel.machine import ABSENT, ROLES, Transitions
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.registry.v1_2 import contract as r
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 # from | event | roles | to. Written from the domain's tables, not from the code.
 DECLARATION_SPECIFICATION = """

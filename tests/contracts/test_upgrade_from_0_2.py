@@ -3,16 +3,16 @@
 from comity._contracts.catalogue import default_versions
 from comity._contracts.execute import contract_key
 from comity._ledger.cbor import decode
-from tests.contracts import timelines_support
-from tests.contracts.escort.v4.post_support import CN, CN_REGISTRAR, KZ_REGISTRAR
+from tests.support.harnesses import chained_post
+from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, KZ_REGISTRAR
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
 PROPOSALS = (tuple(default_versions()),)
 
 
 def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):
-    monkeypatch.setattr(timelines_support, "default_versions", lambda: RELEASED)
-    post, newest = timelines_support.ChainedPost(escort=3), default_versions()
+    monkeypatch.setattr(chained_post, "default_versions", lambda: RELEASED)
+    post, newest = chained_post.ChainedPost(escort=3), default_versions()
     mrn = post.trip(post.declare(), "at_border")
     for number, names in enumerate(PROPOSALS):
         changes = [

@@ -8,8 +8,8 @@ import pytest
 
 from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.views import declaration_view, movement_view, participant_view
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 
 def test_every_record_of_every_stage_is_shown_as_json() -> None:

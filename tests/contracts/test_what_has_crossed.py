@@ -8,11 +8,11 @@ import pytest
 
 from comity._contracts.declaration.views import declaration_pending
 from tests.contracts import border as b
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts import today
 from tests.contracts.border import BECAUSE, CN, FAR_GATE, GATE, KZ, NO_SEALS, PHOTO, PLAIN, TRUCK
-from tests.contracts.today import T
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts import today
+from tests.support.contracts.today import T
 
 SECOND, THIRD = c.make_mrn(2), c.make_mrn(3)
 NOT_WEIGHED = b.BROKEN_SCALE

@@ -15,11 +15,11 @@ from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.withdrawn_signers import Withdrawal
 from comity._nodes.cli.record_text import fact_lines, retraction_lines
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_REGISTRAR, WHY, Post, T
-from tests.contracts.escort.v8.customs_support import colleague, lane
-from tests.contracts.notes_support import MISTAKE, NotedTruck
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import colleague, lane
+from tests.support.contracts.notes import MISTAKE, NotedTruck
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_REGISTRAR, WHY, Post, T
 
 FIRST = "kz-kgd/first"
 PLATE = "KZ/123ABC02"

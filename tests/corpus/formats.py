@@ -41,8 +41,8 @@ from comity._ledger.tlog.tiles import decode_entry_bundle, encode_entry_bundle, 
 from comity._nodes.setup.provisioning.founding_documents import parse_part, parse_terms
 from comity._nodes.validator.ordering.blocks import decode_block, encode_block
 from tests.corpus.mutations import Rule, as_bytes, as_cbor, as_text
-from tests.ledger import corridor
-from tests.ledger.formats_document_support import (
+from tests.support.ledger import corridor
+from tests.support.ledger.formats_document import (
     CROSSING,
     block_record,
     crossing,
@@ -51,7 +51,7 @@ from tests.ledger.formats_document_support import (
     transparent,
     two_roots,
 )
-from tests.nodes.parts import GOLDEN, TERMS
+from tests.support.nodes.parts import GOLDEN, TERMS
 
 BYTES = (as_bytes,)
 TEXT = (as_bytes, as_text)

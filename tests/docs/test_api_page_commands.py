@@ -10,7 +10,7 @@ import pytest
 
 from comity._api.gateway.routes.pages.api_description import ROLE_GROUPS, curl_line
 from comity._nodes.docgen.http_reference import operations
-from tests.docs.tutorial_support import terminals
+from tests.support.manual.tutorial import terminals
 
 
 @pytest.mark.processes

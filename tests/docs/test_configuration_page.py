@@ -10,7 +10,7 @@ import pytest
 
 from comity._nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.nodes.config.keys_support import known_keys
+from tests.support.nodes.keys import known_keys
 
 DOCS = Path(__file__).parents[2] / "docs"
 PAGE = (DOCS / "reference/configuration.md").read_text()

@@ -12,7 +12,7 @@ from comity._contracts.corridors.file import format_corridor_file
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._nodes.config import load_gateway_config, load_validator_config
 from comity._nodes.exit_status import EXIT_OK
-from tests.commands import run_command
+from tests.support.commands import run_command
 from tests.support.paths import ROOT
 
 PAGE = ROOT / "docs" / "reference/corridors.md"

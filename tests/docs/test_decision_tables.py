@@ -7,14 +7,14 @@ import click
 import pytest
 
 from comity._nodes.cli.statements.groups import declaration, movement
-from tests.contracts import corridor as c
-from tests.contracts.corridors_support import PILOT
-from tests.contracts.escort.v4.post_support import AGRO, CN, DAY, KZ, SILK, STEPPE, T1, bolt
-from tests.contracts.escort.v5.border_support import AGV, Border
-from tests.contracts.escort.v8.customs_support import in_order
-from tests.contracts.today import NEWEST_ESCORT
-from tests.docs.tutorial_support import DOCS
-from tests.nodes.cli.memory_gateway_support import gateway as gateway
+from tests.support.contracts import corridor as c
+from tests.support.contracts.corridor_files import PILOT
+from tests.support.contracts.customs import in_order
+from tests.support.contracts.freight import AGV, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_commands import gateway as gateway
+from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, SILK, STEPPE, T1, bolt
+from tests.support.manual.tutorial import DOCS
 
 WHY = "--reason-code checked"
 BASIS = f"--legal-basis Pilot,4,2025-07-01 {WHY}"

@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from tests import installed
-from tests.docs.tutorial_support import DOCS, practice_network, steps
+from tests.support.manual.tutorial import DOCS, practice_network, steps
+from tests.support.releases import installed
 
 GUIDES = DOCS / "guides"
 

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.api.bridge.fleet.fleets import mosquitto
-from tests.docs.tutorial_support import DOCS, Terminals, practice_network
-from tests.ports import free_port
+from tests.support.lanes.fleets import mosquitto
+from tests.support.manual.tutorial import DOCS, Terminals, practice_network
+from tests.support.ports import free_port
 
 
 class Devices:

@@ -6,10 +6,10 @@ import re
 import pytest
 
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.docs.documented_commands_support import processes as processes
-from tests.docs.operator_guides_support import border, section
-from tests.docs.tutorial_support import DOCS, practice_network
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.manual.documented_commands import processes as processes
+from tests.support.manual.operator_guides import border, section
+from tests.support.manual.tutorial import DOCS, practice_network
+from tests.support.waiting import PATIENCE_S, wait_until
 
 ARCHIVE = """\
 comity keys new auditor.key

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.contract_pages import SITE_ONLY
-from tests.docs.documents_support import anchors
+from tests.support.manual.documents import anchors
+from tests.tools.contract_pages import SITE_ONLY
 
 ROOT = Path(__file__).resolve().parents[2]
 # Chapters are checked as parts of the reference pages that include them.

@@ -11,10 +11,10 @@ import pytest
 
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.enrol_request import key_digits
-from tests.docs.documented_commands_support import processes as processes
-from tests.docs.operator_guides_support import Operator, section
-from tests.docs.tutorial_support import DOCS
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.manual.documented_commands import processes as processes
+from tests.support.manual.operator_guides import Operator, section
+from tests.support.manual.tutorial import DOCS
+from tests.support.waiting import PATIENCE_S, wait_until
 
 PAGE = "guides/install.md"
 OTHER = {"Russia": "China", "China": "Russia"}

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from tests.docs.tutorial_support import DOCS, is_shown, steps, terminals
+from tests.support.manual.tutorial import DOCS, is_shown, steps, terminals
 
 
 @pytest.mark.processes

@@ -15,11 +15,11 @@ from comity._ledger.keys.loader import private_key
 from comity._ledger.statement import parse_statement
 from comity._nodes.config import load_validator_config
 from comity._nodes.validator.membership.identity import load_identity
-from tests.docs.operator_guides_support import section
-from tests.docs.tutorial_support import is_shown
-from tests.nodes.network import make_network
-from tests.tokens import MODULE, forget_tokens
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.manual.operator_guides import section
+from tests.support.manual.tutorial import is_shown
+from tests.support.tokens import MODULE, forget_tokens
+from tests.support.waiting import PATIENCE_S, scaled
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference/keys.md"
 # What the manual describes without commands.

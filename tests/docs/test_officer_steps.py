@@ -1,8 +1,8 @@
 """The officer's guide gives steps in the console. These tests take them on the contracts, in the guide's order."""
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import GATE, KZ, WHY, bolt
-from tests.contracts.escort.v5.border_support import Border
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import GATE, KZ, WHY, bolt
 
 
 def test_a_truck_with_a_broken_seal_stays_stopped_until_it_has_a_new_one_and_the_finding_is_confirmed():

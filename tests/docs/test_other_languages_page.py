@@ -14,8 +14,8 @@ from comity._ledger.binding import is_bound, is_bound_elsewhere
 from comity._ledger.cbor import encode
 from comity._ledger.statement import parse_statement, verify_statement
 from comity.verify import Context, verify_file
-from tests.docs.tutorial_support import DOCS
-from tests.installed_typescript import run
+from tests.support.manual.tutorial import DOCS
+from tests.support.releases.installed_typescript import run
 
 PAGE = (DOCS / "guides/other-languages.md").read_text()
 VECTORS = dict(re.findall(r"(?m)^(\w+) +(\S{12,})$", PAGE))

@@ -5,10 +5,10 @@ import re
 import pytest
 
 from comity._nodes.config.founding_parameters import _RECOMMENDED
-from tests.contracts.escort.v4.post_support import DAY, GATE, KZ
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
-from tests.docs.tutorial_support import DOCS
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import DAY, GATE, KZ
+from tests.support.manual.tutorial import DOCS
 
 
 def may_plan(post, days):

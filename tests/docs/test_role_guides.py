@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from tests import installed
-from tests.docs.tutorial_support import DOCS, is_shown, practice_network, steps
+from tests.support.manual.tutorial import DOCS, is_shown, practice_network, steps
+from tests.support.releases import installed
 
 GUIDES = DOCS / "guides"
 pytestmark = pytest.mark.processes

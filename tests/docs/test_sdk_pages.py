@@ -11,9 +11,9 @@ from pathlib import Path
 import cddl_verifier
 import pytest
 
-from tests import installed, installed_typescript
-from tests.docs.tutorial_support import DOCS, is_shown, practice_network, steps
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.manual.tutorial import DOCS, is_shown, practice_network, steps
+from tests.support.releases import installed, installed_typescript
+from tests.support.waiting import PATIENCE_S, scaled
 
 BLOCK = re.compile(r"(?s)```(\w+)\n(.*?)```\n(?:\n```output\n(.*?)```)?")
 TSC = "npx tsc --strict --module nodenext --types node"

@@ -1,7 +1,7 @@
 """The requests of the console's overview, and a small ledger with history to send them to."""
 
 from comity._contracts.queries.dwell import DAY_MS, date_text, day_of
-from tests.figures.ledger_support import BAKHTY, ChainedBorder
+from tests.support.harnesses.indexed_post import BAKHTY, ChainedBorder
 
 DAYS, UNDER_WAY = 14, 5
 

@@ -10,10 +10,21 @@ from comity._api.tables.schema import TABLES, time_text
 from comity._contracts.queries.dwell import DAY_MS, date_text, day_of
 from comity._nodes.exit_status import EXIT_USAGE
 from comity._nodes.validator.indexes import state_lists
-from tests.api.tables.log_support import built, rows
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED
-from tests.contracts.escort.v4.post_support import (
+from tests.figures import overview_support as overview
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import shares
+from tests.support.harnesses.indexed_post import (
+    BAKETU,
+    BAKHTY,
+    KHORGOS,
+    NUR_ZHOLY,
+    POSTS,
+    SECOND_ROUTE,
+    ChainedBorder,
+    commands_of,
+    gateway_of,
+)
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_SYSTEM,
@@ -27,20 +38,9 @@ from tests.contracts.escort.v4.post_support import (
     T,
     bolt,
 )
-from tests.contracts.escort.v5.border_support import shares
-from tests.figures import overview_support as overview
-from tests.figures.day_support import query_tables
-from tests.figures.ledger_support import (
-    BAKETU,
-    BAKHTY,
-    KHORGOS,
-    NUR_ZHOLY,
-    POSTS,
-    SECOND_ROUTE,
-    ChainedBorder,
-    commands_of,
-    gateway_of,
-)
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED
+from tests.support.tables.log import built, rows
+from tests.support.tables.trading_day import query_tables
 
 DAYS = {"from": date_text(day_of(c.NUMBERS_MS) - 3), "to": date_text(day_of(c.NUMBERS_MS) + 3)}
 MONTHS = dict.fromkeys(DAYS, date_text(day_of(c.NUMBERS_MS))[:7])

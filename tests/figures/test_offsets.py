@@ -11,10 +11,10 @@ from comity._api.gateway.server.http import create_app
 from comity._contracts.queries.day_range import day_range
 from comity._ledger.errors import Misuse
 from comity._nodes.cli.questions.lists import _period_query
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import HOUR, STEPPE
-from tests.figures.ledger_support import ChainedBorder, commands_of, gateway_of
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.indexed_post import ChainedBorder, commands_of, gateway_of
+from tests.support.harnesses.memory_post import HOUR, STEPPE
 
 BEIJING = ZoneInfo("Asia/Shanghai")
 BERLIN = ZoneInfo("Europe/Berlin")

@@ -5,16 +5,16 @@ from collections import Counter
 import pytest
 
 from comity._nodes.validator.indexes.state_lists import AT, PREFIX, StateLists
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import T
-from tests.figures.day_support import MACHINES, TRACTORS, UNCOMPARED_TONNES, date_of, played_day, query_tables
-from tests.figures.ledger_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.indexed_post import (
     BAKETU,
     BAKHTY,
     KHORGOS,
     commands_of,
     gateway_of,
 )
+from tests.support.harnesses.memory_post import T
+from tests.support.tables.trading_day import MACHINES, TRACTORS, UNCOMPARED_TONNES, date_of, played_day, query_tables
 
 AMOUNTS = ("declared_g", "recognised_g", "undecided_g", "contested_g", "compared_g", "imported_g")
 # On this day a truck crosses again on another certificate, and the released contract writes its goods off both.

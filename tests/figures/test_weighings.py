@@ -9,9 +9,9 @@ from comity._contracts.queries import period_figures
 from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.scales import scale_samples
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
-from tests.contracts.escort.v4.post_support import CN, FAR, WHY
-from tests.contracts.escort.v5.border_support import Border
 from tests.figures.trial import Corridor, with_error
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, FAR, WHY
 
 
 def unloaded(tare_g=15_000_000, **amendment):

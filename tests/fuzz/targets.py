@@ -39,7 +39,7 @@ from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
 from tests.fuzz.devices import DEVICE_TARGETS
-from tests.ledger import corridor
+from tests.support.ledger import corridor
 from tests.support.paths import ROOT
 
 MAX_SEED_BYTES = 16 * 1024

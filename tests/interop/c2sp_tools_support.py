@@ -7,7 +7,7 @@ from pathlib import Path
 from comity._ledger import merkle
 from comity._ledger.tlog import tiles
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.ledger import corridor
+from tests.support.ledger import corridor
 
 
 def write_archive(folder: Path, entries: list[bytes]) -> None:

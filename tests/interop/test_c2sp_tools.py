@@ -17,11 +17,11 @@ from comity._ledger.tlog import tiles
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import Proof, format_proof, verify_proof
-from tests.interop import go
 from tests.interop.c2sp_tools_support import write_archive
-from tests.ledger import corridor
-from tests.ledger.tlog.cosignature_mldsa_support import QUANTUM_SAFE, note_with
-from tests.waiting import PATIENCE_S
+from tests.support import go
+from tests.support.ledger import corridor
+from tests.support.ledger.cosignature_mldsa import QUANTUM_SAFE, note_with
+from tests.support.waiting import PATIENCE_S
 
 HERE = Path(__file__).parent
 

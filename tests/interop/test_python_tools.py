@@ -21,9 +21,9 @@ from comity._ledger.tlog.cosignature import MlDsaCosigner, verify_cosignature
 from comity._ledger.tlog.note import Note, NoteSignature, format_note, format_vkey, parse_note
 from comity._ledger.tlog.receipt import Receipt, parse_receipt, sign_receipt
 from tests.interop.c2sp_tools_support import write_archive
-from tests.ledger import corridor
-from tests.ledger.archives import naive_root
-from tests.ledger.tlog.cosignature_mldsa_support import PQ_KEYS, note_with
+from tests.support.ledger import corridor
+from tests.support.ledger.archives import naive_root
+from tests.support.ledger.cosignature_mldsa import PQ_KEYS, note_with
 
 scales = pytest.importorskip("tlog_scales.tlog", reason="tlog-scales is not installed")
 signing = pytest.importorskip("tlog_scales.signing", reason="tlog-scales is not installed")

@@ -19,9 +19,9 @@ from comity._ledger.tlog.note import ED25519, NoteSigner, format_vkey, parse_not
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.validator.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
 from comity._nodes.validator.finality.witness_client import WitnessClient, WitnessRequestFailed
-from tests.interop import go
-from tests.interop.witness_support import SEED, VKEY, WITNESS_SOURCES, signer_key
-from tests.ledger.toy import ORIGIN, World
+from tests.support import go
+from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.nodes.witness import SEED, VKEY, WITNESS_SOURCES, signer_key
 
 
 @pytest.fixture(scope="session")

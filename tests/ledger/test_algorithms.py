@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 from comity._ledger import algorithms, cbor
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, eddsa, es256
 from comity._ledger.errors import Malformed, Misuse, Untrue
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.ledger.loose_keys import spelled_loosely
 
 BOTH = pytest.mark.parametrize("alg", [EDDSA, ES256], ids=["EdDSA", "ES256"])
 

@@ -22,8 +22,8 @@ from comity._ledger.evidence.check import check_evidence
 from comity._ledger.state import stateproof, status_proof
 from comity._ledger.tlog import attestation, entry, multiproof, note, policy, proof, receipt, tiles, trust
 from comity._ledger.tlog.cosignature import subtree_message
-from tests.ledger import corridor
-from tests.ledger.formats_document_support import (
+from tests.support.ledger import corridor
+from tests.support.ledger.formats_document import (
     CROSSING,
     block_record,
     crossing,
@@ -113,7 +113,7 @@ def examples() -> dict[str, str]:
 
 
 def key_history() -> str:
-    from tests.ledger.periods import Periods  # it builds on this module's genesis record
+    from tests.support.ledger.periods import Periods  # it builds on this module's genesis record
 
     ledger = Periods()
     ledger.replace_validators()

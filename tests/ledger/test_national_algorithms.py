@@ -18,8 +18,8 @@ from comity._ledger.algorithms.streebog import streebog512
 from comity._ledger.algorithms.weierstrass import Curve, TimingLeakWarning
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.keys.pkcs12 import private_key_pem
-from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs8, kazakh_pkcs12
-from tests.waiting import PATIENCE_S
+from tests.support.ledger.kazakh_keys import PASSWORD, kazakh_pkcs8, kazakh_pkcs12
+from tests.support.waiting import PATIENCE_S
 
 BOTH = pytest.mark.parametrize("module", [sm2, gost3410], ids=["SM2", "GOST"])
 

@@ -15,8 +15,8 @@ from comity._ledger.tlog.policy import Policy
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.finality.attestations import AttestationService, AttesterContext
 from comity._nodes.validator.finality.final_state import FinalStateViews
-from tests.contracts import corridor as c
-from tests.nodes.world import AUTHORITIES, HandClock, World
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_validators import AUTHORITIES, HandClock, World
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2")
 

@@ -9,8 +9,8 @@ from typing import Any
 
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import Statement, sign_statement
-from tests.contracts import corridor as c
-from tests.nodes.network import Client, Processes, all_final
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.validator_processes import Client, Processes, all_final
 
 
 class Cast:

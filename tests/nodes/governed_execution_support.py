@@ -16,10 +16,10 @@ from comity._ledger.tlog.note import Note, format_note
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, ExecutedBlock, Rejected
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.api import tales
-from tests.contracts.corridor import CAST
-from tests.contracts.crossings import registrar_of
-from tests.nodes.world import World
+from tests.support.contracts import tales
+from tests.support.contracts.corridor import CAST
+from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.signed_chain import registrar_of
 
 KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
 

@@ -10,7 +10,7 @@ from comity._api.client.http import Client, TokenSigner
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network
-from tests.nodes.network import ORIGIN
+from tests.support.harnesses.validator_processes import ORIGIN
 
 DECLARANT = "kz/declarant/agro"
 

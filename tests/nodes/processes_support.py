@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._ledger.statement import Statement
-from tests.nodes.network import (
+from tests.support.harnesses.validator_processes import (
     Client,
 )
 

@@ -15,7 +15,7 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.signing_watermark import SigningWatermark, max_ledger_growth
-from tests.nodes.world import Node, World
+from tests.support.harnesses.memory_validators import Node, World
 
 NODE = "kz-kgd-1"
 NETWORK = bytes(32)

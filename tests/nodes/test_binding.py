@@ -25,10 +25,10 @@ from comity._nodes.validator.intake.pending import TemporaryRefusal
 from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.contracts.governing import contract, parameter
-from tests.nodes.two_ledgers import KINDS, REGISTRAR, signed
-from tests.nodes.world import HandClock, World
-from tests.waiting import PATIENCE_S
+from tests.support.contracts.governing import contract, parameter
+from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.nodes.two_ledgers import KINDS, REGISTRAR, signed
+from tests.support.waiting import PATIENCE_S
 
 LOOKS_BOUND = MARKER + bytes(12)
 

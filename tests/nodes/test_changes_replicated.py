@@ -19,8 +19,8 @@ from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.transport import codec as wire
 from tests.nodes.validator.membership.roster_support import Log
-from tests.nodes.world import HandClock
-from tests.waiting import until
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.waiting import until
 
 FOLLOWER, LEADER = "kz-kgd-2", "cn-gacc-1"
 

@@ -9,11 +9,11 @@ import pytest
 
 from comity._ledger.installation import install_command
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts.proving import started
-from tests.ledger import corridor
-from tests.ledger.tlog.proof_check_support import POLICY, STATEMENT, proof_of
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.ledger import corridor
+from tests.support.ledger.proof_check import POLICY, STATEMENT, proof_of
+from tests.support.nodes.light_install import run_light
+from tests.support.proofs.proving import started
 
 
 @pytest.fixture

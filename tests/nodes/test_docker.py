@@ -20,10 +20,10 @@ import yaml
 
 from comity._nodes.config import load_gateway_config, load_validator_config
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, init_network
-from tests import installed
-from tests.commands import run_command
-from tests.releases import git_output
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.releases import installed
+from tests.support.releases.history import git_output
+from tests.support.waiting import PATIENCE_S
 
 DOCKER = Path(__file__).resolve().parents[2] / "docker"
 

@@ -14,9 +14,9 @@ from comity._contracts.escort.record import decode_movement
 from comity._ledger.audit.run import audit_archive
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Rejected
-from tests.contracts import corridor as c
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
-from tests.nodes.world import World
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_validators import World
 
 OFFICER, OTHER, GATE = "kz-kgd/officer", "cn-gacc/officer", "kz/terminal/bakhty"
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")

@@ -19,8 +19,8 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import write_script
-from tests.api.documents.formats.epcis.document_support import OUR_SCHEMA, SCHEMA
-from tests.nodes.everything_support import Playing
+from tests.support.formats.epcis import OUR_SCHEMA, SCHEMA
+from tests.support.nodes.everything import Playing
 
 
 class Tales:

@@ -21,7 +21,7 @@ from comity._ledger.audit.run import audit_archive
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, ExecutionHalted, Rejected
 from tests.nodes.governed_execution_support import KZ, Governed, _archive
-from tests.nodes.world import Node
+from tests.support.harnesses.memory_validators import Node
 
 
 @pytest.fixture

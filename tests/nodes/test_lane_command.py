@@ -17,12 +17,12 @@ from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
-from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.proving import POLICY
-from tests.nodes.config.lane_config_support import written
-from tests.waiting import PATIENCE_S, until
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, Link
+from tests.support.nodes.lane_config import written
+from tests.support.proofs.proving import POLICY
+from tests.support.waiting import PATIENCE_S, until
 
 
 class Said:

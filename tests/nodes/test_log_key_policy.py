@@ -10,8 +10,8 @@ from comity._ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity._ledger.tlog.policy import format_policy, parse_policy
 from comity._nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
-from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
+from tests.support.ledger.agreed_cosigners import DEMANDED
 
 WORLD = World()
 KZ = "kz-kgd"

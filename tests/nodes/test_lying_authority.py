@@ -29,7 +29,7 @@ from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._nodes.validator.finality.cosigning import FinalityTracker
 from comity._nodes.validator.membership.member_policy import policy_of_members, requires_several_cosigners
 from tests.nodes.lying_authority_support import WORLD, _Beginning, participation, wanting
-from tests.nodes.world import ORIGIN
+from tests.support.harnesses.memory_validators import ORIGIN
 
 HONEST = ("kz-kgd-1", "kz-kgd-2")
 LIAR, OTHER_LIAR = "cn-gacc-1", "cn-gacc-2"

@@ -12,7 +12,7 @@ import pytest
 
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.lifecycle import EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_HALTED, EXIT_REMOVED
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 UNITS = ROOT / "docker" / "systemd"

@@ -16,9 +16,9 @@ from comity._contracts.escort.rules.payloads import RESULTS
 from comity._contracts.queries.dwell import INTERVALS
 from comity._ledger.audit.attention import Category
 from comity._ledger.audit.report import AuditCheck
-from tests.commands import run_command
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
 from tests.support.load.archives import make_archives
+from tests.support.nodes.light_install import run_light
 from tests.support.paths import ROOT
 
 

@@ -21,7 +21,7 @@ from comity._api.runtime.connection_errors import (
 )
 from comity._api.runtime.proxies import WITHOUT_PROXY
 from comity._nodes.validator.transport.certificates import CertificateAuthority, create_authority, issue
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 NOW = datetime.datetime.now(datetime.UTC)
 

@@ -23,9 +23,9 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.docgen.metrics_reference import registries
 from comity._nodes.validator import run
 from comity._nodes.validator.monitoring.health_server import HealthServer
-from tests.docs.documents_support import anchors
-from tests.nodes.network import make_network
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.manual.documents import anchors
+from tests.support.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"

@@ -14,7 +14,7 @@ from comity._api.runtime.store_record import StoreRecord
 from comity._nodes.setup.provisioning.node_folders import ca_files, write_files
 from comity._nodes.validator.machine.ledger_clock import LedgerClock, rejoining_time_s
 from comity._nodes.validator.transport import certificates
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 NAME, DAY_MS = "kz-kgd-gateway-1", 86_400_000
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 BEFORE = {"registry": 2, "declaration": 1, "escort": 2, "governance": 2, "phytosanitary": 1}
 AFTER = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3, "phytosanitary": 2}

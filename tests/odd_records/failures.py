@@ -8,7 +8,7 @@ from typing import NamedTuple
 from comity._api.tables.set_aside import UnstorableValue
 from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._ledger.errors import Misuse
-from tests import contained_errors
+from tests.support.plugins import contained_errors
 
 _ROOT = Path(__file__).resolve().parents[2]
 

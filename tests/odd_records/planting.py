@@ -4,7 +4,7 @@ import inspect
 import sys
 
 from comity._contracts.escort.record import Movement
-from tests.contained_errors import PlantedError
+from tests.support.plugins.contained_errors import PlantedError
 
 _CALLERS = ("comity._api.gateway", "comity._contracts.escort.views")
 

@@ -19,13 +19,13 @@ from comity._contracts.proofs.crossing_pass import objections, parse_facts
 from comity._contracts.proofs.pass_facts import pass_facts
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, KZ
-from tests.figures.ledger_support import LogIndex, MemoryStore, StateLists
-from tests.ledger.corridor import ORIGIN
 from tests.odd_records.failures import Failure, failure_of, noted_in
 from tests.odd_records.routes import ask_everything
+from tests.support.commands import run_command
+from tests.support.harnesses.indexed_post import LogIndex, MemoryStore, StateLists
+from tests.support.harnesses.memory_post import AGRO, KZ
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.corridor import ORIGIN
 
 _DAYS = ("--from", "2026-12-01", "--to", "2026-12-31", "--allow-partial")
 _MONTHS = ("--from", "2026-12", "--to", "2027-01", "--allow-partial")

@@ -19,14 +19,14 @@ from comity._api.proto.validator_pb2 import ValidatorStatus
 from comity._contracts.catalogue import default_versions
 from comity._ledger.state.status_proof import parse_status_proof
 from comity._nodes.validator.finality.proof_service import ProofService
-from tests.api.conftest import bearer
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, STEPPE
-from tests.figures.ledger_support import _key, _LocalPool
-from tests.ledger.corridor import ORIGIN
-from tests.odd_records import histories as h
-from tests.odd_records.borders import ProvingBorder
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.indexed_post import _key, _LocalPool
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, STEPPE
+from tests.support.harnesses.served_gateway import bearer
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.corridor import ORIGIN
+from tests.support.odd_records import histories as h
+from tests.support.odd_records.borders import ProvingBorder
 
 # Routes that begin with one of these are left out, for the reason that is their key.
 NOT_ASKED = {

@@ -7,12 +7,12 @@ from random import Random
 from typing import NamedTuple
 
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts.today import NEWEST_ESCORT
-from tests.odd_records.borders import ProvingBorder, UnchainedBorder
 from tests.odd_records.failures import noted_in
-from tests.odd_records.histories import HISTORIES, SETTLEMENT
 from tests.odd_records.readers import READERS, read
-from tests.odd_records.variations import CATEGORIES, Insert, Rename, describe, draw_variation, varied
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.odd_records.borders import ProvingBorder, UnchainedBorder
+from tests.support.odd_records.histories import HISTORIES, SETTLEMENT
+from tests.support.odd_records.variations import CATEGORIES, Insert, Rename, describe, draw_variation, varied
 
 # How often a seed tries to add variations. Reading costs as much as a hundred tries, so most seeds try dozens.
 _TRIES = (4, 30, 30, 100)

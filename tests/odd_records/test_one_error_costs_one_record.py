@@ -21,16 +21,16 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.recall_notes import opening_note, recalling_note
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.validator.indexes import log_index
-from tests.api.conftest import bearer
-from tests.api.connect.routine.clerk_support import post_with_clerk
-from tests.contained_errors import PlantedError
-from tests.contracts.escort.v4.post_support import AGRO, CN_SYSTEM, FAR, GATE, KZ, SILK, STEPPE, WHY, grams
-from tests.figures.ledger_support import _key
-from tests.ledger.corridor import ORIGIN
-from tests.odd_records import histories as h
-from tests.odd_records.borders import ProvingBorder
 from tests.odd_records.planting import ErrorPlanter
 from tests.odd_records.routes import app_of, asked_routes
+from tests.support.connectors.clerk import post_with_clerk
+from tests.support.harnesses.indexed_post import _key
+from tests.support.harnesses.memory_post import AGRO, CN_SYSTEM, FAR, GATE, KZ, SILK, STEPPE, WHY, grams
+from tests.support.harnesses.served_gateway import bearer
+from tests.support.ledger.corridor import ORIGIN
+from tests.support.odd_records import histories as h
+from tests.support.odd_records.borders import ProvingBorder
+from tests.support.plugins.contained_errors import PlantedError
 
 CITATION = {"kind": "crossing certificate", "number": f"{h.MRN} EARLIER-1"}
 DAYS = "from=2026-12-01&to=2026-12-31"

@@ -5,14 +5,14 @@ import pytest
 from comity._api.documents.formats.epcis.crossing import MovementTracker
 from comity._api.tables import rows
 from comity._contracts.execute import BlockExecution
-from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.odd_records import histories as h
-from tests.odd_records.borders import ProvingBorder
-from tests.odd_records.histories import HISTORIES
 from tests.odd_records.routes import ask_everything, asked_routes
 from tests.odd_records.search import Case, accepted_steps, all_failures_of, draw_case, failures_of, shrink
-from tests.odd_records.values import SERIAL_NUMBER, UNSIGNED_ONLY
-from tests.odd_records.variations import Redate, SetField
+from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
+from tests.support.odd_records import histories as h
+from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.histories import HISTORIES
+from tests.support.odd_records.values import SERIAL_NUMBER, UNSIGNED_ONLY
+from tests.support.odd_records.variations import Redate, SetField
 
 AMOUNT = ("goods", 0, "quantities", 0, "amount")
 # Each history once, with another category of variation for each.

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from comity._ledger.statement import Statement, sign_statement
-from tests.large_declarations import large_lodging
 from tests.simulation.clients import Client, Errand
 from tests.simulation.corridor import COUNTRIES, START_MS, participant_key
 from tests.simulation.world import MS
+from tests.support.load.large_declarations import large_lodging
 
 LOOK_US = 100 * MS
 

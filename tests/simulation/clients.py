@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 
 from comity._api.proto import validator_pb2
 from comity._ledger.statement import Statement
-from tests.planted_errors import IN_CONTRACTS, PLACES
 from tests.simulation.corridor import Corridor
 from tests.simulation.node import Node
 from tests.simulation.odd_records import odd_statement
 from tests.simulation.oracle import Oracle
 from tests.simulation.world import MS, S, World
+from tests.support.contracts.planted_errors import IN_CONTRACTS, PLACES
 
 PATIENCE_US = 4 * S
 RETRY_US = (100 * MS, 800 * MS)

@@ -5,7 +5,7 @@ from tests.simulation.corridor import COUNTRIES, START_MS, participant_key
 
 
 def odd_statement(corridor, authority, number, place):
-    """Return an enrolment that meets the error in this place (`tests.planted_errors`)."""
+    """Return an enrolment that meets the error in this place (`tests.support.contracts.planted_errors`)."""
     subject = f"{COUNTRIES[authority].lower()}/truck/{place}-{number}"
     return sign_statement(
         corridor.registrars[authority],

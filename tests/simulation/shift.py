@@ -13,12 +13,12 @@ from typing import Any
 
 from comity._api.proto import validator_pb2
 from comity._ledger.statement import Statement, sign_statement
-from tests.contracts import corridor as c
 from tests.simulation.clients import Client, Errand
 from tests.simulation.corridor import START_MS, Corridor, participant_key
 from tests.simulation.node import Node
 from tests.simulation.oracle import Oracle
 from tests.simulation.world import MS, S, World
+from tests.support.contracts import corridor as c
 
 KZ, CN, SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system"
 GATE, FAR_GATE, DECLARANT = "kz/terminal/bakhty", "cn/terminal/baketu", "kz/declarant/agro"

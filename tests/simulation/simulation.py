@@ -28,7 +28,6 @@ from typing import Any
 
 import structlog
 
-from tests.planted_errors import planted_errors
 from tests.simulation.border_link import BorderLink, LinkSpeed
 from tests.simulation.bulk import BulkSender
 from tests.simulation.clients import Client, Errand
@@ -44,6 +43,7 @@ from tests.simulation.oracle import Oracle
 from tests.simulation.shift import Shift
 from tests.simulation.watching import watching
 from tests.simulation.world import MS, S, Violation, World
+from tests.support.contracts.planted_errors import planted_errors
 
 SHAPES = (
     "kz-kgd:2 cn-gacc:2",

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
-from tests.commands import run_command
 from tests.simulation.evidence import kept
 from tests.simulation.simulation import Simulation, simulate
+from tests.support.commands import run_command
 
 SHAPE = "kz-kgd:2 cn-gacc:2"
 

@@ -1,7 +1,7 @@
 """Errors that strike every validator alike, among crashes, snapshots and changes of leader."""
 
-from tests.planted_errors import PLACES
 from tests.simulation.simulation import simulate
+from tests.support.contracts.planted_errors import PLACES
 
 
 def test_planted_errors_stop_no_validator_and_cost_no_other_statement():

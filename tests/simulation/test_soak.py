@@ -14,11 +14,11 @@ from typing import Any
 import pytest
 from click.testing import Result as Outcome
 
-from tests.commands import run_command
 from tests.simulation import soak
 from tests.simulation.__main__ import SOAK_BEGIN, SOAK_END, main
 from tests.simulation.simulation import Result
 from tests.simulation.world import Violation
+from tests.support.commands import run_command
 
 
 def pretend(monkeypatch: pytest.MonkeyPatch, *failing: int, ends: int | None = None, wait_s: float = 0.0) -> None:

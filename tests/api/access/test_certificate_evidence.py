@@ -6,9 +6,9 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.proofs import certificates
 from comity._api.gateway.routes.related_records import fetch_related
 from comity._contracts.proofs.certificate import parse_certificate
-from tests.api.access.wheat_support import OTHER_CARRIER, RIVAL, WheatPost, reader_of
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, MILL, SILK, STEPPE, WHY, T
+from tests.support.access.wheat import OTHER_CARRIER, RIVAL, WheatPost, reader_of
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, MILL, SILK, STEPPE, WHY, T
 
 SCAN = {"method": "scan", "result": "conforms"}
 BUYER = c.content()["consignee"].encode()

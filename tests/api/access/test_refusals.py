@@ -13,11 +13,11 @@ from comity._api.protocol.problems import CONTENT_TYPE
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.statement import parse_statement, sign_statement
-from tests.api import tales
-from tests.api.access import story as s
-from tests.api.access.network import both_gateways, ledger_of
-from tests.contracts import corridor as c
-from tests.contracts.crossings import check_signature
+from tests.support.access import story as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.harnesses.both_gateways import both_gateways, ledger_of
+from tests.support.harnesses.signed_chain import check_signature
 
 STRANGER, OTHER_TRUCK = "cn/declarant/mill", "kz/truck/t-004"
 BECAUSE = {"reason": "because"}
@@ -46,7 +46,7 @@ async def test_hidden_and_missing_records_are_rejected_identically(
 
     ledger = ledger_of(told)
     ledger.decide = decide
-    monkeypatch.setattr("tests.api.access.network.ledger_of", lambda _: ledger)
+    monkeypatch.setattr("tests.support.harnesses.both_gateways.ledger_of", lambda _: ledger)
     position: dict[str | int, Any] = {"fix": {**c.FIX}}
     invalidation: dict[str | int, Any] = {**BECAUSE}
     async with both_gateways(told, tmp_path) as gateways:

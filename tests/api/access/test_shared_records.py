@@ -7,12 +7,12 @@ from types import SimpleNamespace
 from comity._api.proto import gateway_pb2 as wire
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
-from tests.api.access.network import both_gateways
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_REGISTRAR, KZ, KZ_REGISTRAR, WHY
-from tests.contracts.escort.v5.certificate_support import shared_truck
-from tests.contracts.official_documents.support import requirement
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.contracts.documents import requirement
+from tests.support.harnesses.both_gateways import both_gateways
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import AGRO, CN, CN_REGISTRAR, KZ, KZ_REGISTRAR, WHY
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.ruled_certificates import shared_truck
 
 CARRIER = "kz/carrier/steppe"
 OF_A_MOVEMENT = (

@@ -7,12 +7,12 @@ from pathlib import Path
 
 from comity._api.gateway.access.viewers import Principal, Viewers, former_devices
 from comity._contracts.escort.record import Movement
-from tests.api import tales
-from tests.api.access import story as s
-from tests.api.access.network import both_gateways
-from tests.api.access.questions import Question, calls, questions
-from tests.api.access.table import OWN_SIDE, found_in, leave
-from tests.contracts import corridor as c
+from tests.support.access import story as s
+from tests.support.access.questions import Question, calls, questions
+from tests.support.access.table import OWN_SIDE, found_in, leave
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.harnesses.both_gateways import both_gateways
 
 SOLD, NEVER_THERE = s.TRUCK_BEFORE, "kz/truck/t-004"
 OWN = f"/v1/participants/{SOLD}"

@@ -10,9 +10,9 @@ from starlette.routing import Route
 
 from comity._api.gateway.server.http import ALL_ROUTES
 from comity._nodes.docgen.tables import fill
-from tests.api.access import story
-from tests.api.access.questions import calls, questions, uncovered_handlers
-from tests.api.access.table import NAME, PAGE, make_table, rendered
+from tests.support.access import story
+from tests.support.access.questions import calls, questions, uncovered_handlers
+from tests.support.access.table import NAME, PAGE, make_table, rendered
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 _CUSTOMS = {"officer", "system"}
@@ -30,10 +30,10 @@ ENTITLED = {
 
 async def test_every_participant_gets_the_documented_access() -> None:
     table = await make_table()
-    assert table.missing == (), "write a question for each in tests/api/access/questions.py"
+    assert table.missing == (), "write a question for each in tests/support/access/questions.py"
     page = DOCUMENT.read_text(encoding="utf-8")
     written = fill(page, NAME, iter(rendered(table)))
-    assert page == written, "access has changed: python -m tests.generated --write, and read what it changes"
+    assert page == written, "access has changed: python -m tests.tools.generated --write, and read what it changes"
     readers = {marker: {name for found, name in table.marked if found == marker} for marker in story.MARKERS}
     assert readers == ENTITLED
 

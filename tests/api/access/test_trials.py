@@ -9,11 +9,11 @@ from comity._api.gateway.routes.records import predicted_verdicts
 from comity._api.gateway.routes.records.trials import MAX_TRIAL_BYTES, MAX_TRIAL_STATEMENTS, TrialResults
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.reference.json_schema import as_json
-from tests.api.access.network import both_gateways
-from tests.api.access.wheat_support import WheatPost, reader_of
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, KZ_REGISTRAR, WHY, bolt, grams
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.access.wheat import WheatPost, reader_of
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.both_gateways import both_gateways
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, KZ_REGISTRAR, WHY, bolt, grams
 
 CARRIER, RIVAL, AGENCY = "kz/carrier/steppe", "kz/declarant/rival", "kz/agency/plants"
 FREE_UCR = c.make_ucr(900)

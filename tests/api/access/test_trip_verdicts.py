@@ -6,9 +6,9 @@ from dataclasses import asdict
 import pytest
 
 from comity._api.gateway.routes.records.verdicts import MAX_VERDICTS
-from tests.api.access.wheat_support import OTHER_CARRIER, RIVAL, WheatPost, reader_of
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ, SILK, STEPPE
+from tests.support.access.wheat import OTHER_CARRIER, RIVAL, WheatPost, reader_of
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, SILK, STEPPE
 
 
 @pytest.fixture(scope="module")

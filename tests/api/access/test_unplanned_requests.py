@@ -5,9 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.api.access.network import both_gateways
-from tests.contracts.escort.v4.post_support import KZ
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.harnesses.both_gateways import both_gateways
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import KZ
 
 CARRIER = "kz/carrier/steppe"
 SYSTEM = "kz-kgd/connector"

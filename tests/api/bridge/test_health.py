@@ -11,8 +11,8 @@ from comity._api.bridge.fleet.watch import RECHECK_S, FleetWatch
 from comity._api.bridge.health import DEVICE_FAULT, RETRY_DELAY_S, SESSION_LOST, DeviceHealth
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.routes.records.gates import Need
-from tests.api.bridge.lane.lane_support import Gate, Link
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import Gate, Link
 
 
 class Queue:

@@ -9,7 +9,7 @@ from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.errors import Unreachable
 from comity._api.runtime.program_metrics import LANE_OFFLINE
-from tests.border_day.stopped_truck import Scene
+from tests.support.lanes.stopped_truck import Scene
 
 
 @pytest.mark.parametrize(("error", "expected"), [(Unreachable("no route"), 1), (OSError("the disk is full"), 0)])

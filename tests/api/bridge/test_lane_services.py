@@ -12,10 +12,10 @@ from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane_services import run_services, side_exit_of
 from comity._nodes.config import ConfigError
 from tests.api.bridge.equipment_support import devices
-from tests.api.bridge.fleet.fleets import mosquitto
-from tests.border_day.single_trucks import PLATE
-from tests.border_day.stopped_truck import MISREAD, Scene
-from tests.waiting import wait_until
+from tests.support.lanes.fleets import mosquitto
+from tests.support.lanes.single_trucks import PLATE
+from tests.support.lanes.stopped_truck import MISREAD, Scene
+from tests.support.waiting import wait_until
 
 MQTT = '[mqtt]\nbroker = "127.0.0.1:{}"\nclient_id = "lane"\n[barrier]\ntopic = "post/main"\n'
 

@@ -20,9 +20,9 @@ from tests.api.bridge.equipment_support import (
     reader,
     vzenith,
 )
-from tests.border_day.post import EXIT, Gate, Ledger
-from tests.border_day.single_trucks import trip
-from tests.commands import run_command
+from tests.support.commands import run_command
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.lanes.single_trucks import trip
 
 START_MS = 1_797_000_000_000
 CAMERAS = "".join(READER.replace('"r"', f'"{name}"') + 'preset = "vzenith"\n' for name in "ab")

@@ -26,8 +26,8 @@ from comity._api.bridge.fleet.truck import DATED_BY_ARRIVAL, PendingStatement
 from comity._contracts.escort.v3.payloads import _SCHEMAS
 from comity._nodes.config.bridge import load_fleet_config
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
-from tests.api.bridge.fleet.fleets import START_MS
-from tests.contracts.corridor import make_mrn
+from tests.support.contracts.corridor import make_mrn
+from tests.support.lanes.fleets import START_MS
 
 TRUCK, OLD, NEW = "cn/truck/t-001", make_mrn(1), make_mrn(2)
 STATE, CONNECTION = "vda5050/v3/ACME/T/state", "uagv/v2/ACME/T/connection"

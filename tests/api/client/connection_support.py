@@ -3,9 +3,9 @@
 import httpx
 
 from comity.client import connect
-from tests.api.connect.world_support import side_of
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.connector_network import side_of
+from tests.support.waiting import PATIENCE_S
 
 
 class Link(httpx.BaseTransport):

@@ -6,8 +6,8 @@ import time
 from collections.abc import Callable
 
 from comity._api.client.http import TokenSigner
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import Running
 
 
 def signer(running: Running, who: str, clock: Callable[[], float] | None = None) -> TokenSigner:

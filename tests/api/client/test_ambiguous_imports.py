@@ -12,13 +12,13 @@ import pytest
 from comity._api.client.sdk.records import Declaration
 from comity._api.client.sdk.results import Result
 from comity.client import connect
-from tests import installed_typescript
-from tests.api.tales import key_of
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN
-from tests.contracts.lots.lot_support import Lot, number
-from tests.ledger.periods import Periods
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.memory_post import CN
+from tests.support.ledger.periods import Periods
+from tests.support.lots.lot import Lot, number
+from tests.support.releases import installed_typescript
 
 # The arguments of a call, and whether it is warned of.
 CALLS = [

@@ -16,8 +16,8 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry
 from comity._ledger.tlog.tiles import encode_entry_bundle, parse_tile_path
-from tests.api.fakes import signed_statement
-from tests.contracts import large
+from tests.support.contracts import large
+from tests.support.harnesses.fake_validator import signed_statement
 
 BATCHES = [encode_telemetry([Fix(number, 0, 0, 0)]) for number in range(1, 5)]
 

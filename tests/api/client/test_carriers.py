@@ -25,13 +25,13 @@ from comity.client import (
     UntrueAnswer,
 )
 from comity.verify import verify
-from tests import installed_typescript
 from tests.api.client.connection_support import Link, command, connected
-from tests.api.conftest import settled
-from tests.api.connect.world_support import CN, KZ, TRADER, World
-from tests.api.tales import key_of
-from tests.contracts import corridor as c
-from tests.waiting import PATIENCE_S
+from tests.support.contracts import corridor as c
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.connector_network import CN, KZ, TRADER, World
+from tests.support.harnesses.served_gateway import settled
+from tests.support.releases import installed_typescript
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 OFFICER = "kz-kgd/officer"

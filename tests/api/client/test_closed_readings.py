@@ -12,12 +12,12 @@ from comity._api.client.sdk.records import Movement
 from comity._api.client.sdk.results import Result
 from comity._contracts.escort.closed_readings import CLOSED_READING
 from comity.client import connect
-from tests import installed_typescript
-from tests.api.tales import key_of
-from tests.commands import run_command
-from tests.contracts.corridor import MRN
-from tests.contracts.escort.v4.post_support import CN
-from tests.ledger.periods import Periods
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import MRN
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.memory_post import CN
+from tests.support.ledger.periods import Periods
+from tests.support.releases import installed_typescript
 
 # The movement's phase, the reading, and its warnings.
 CALLS = [

@@ -30,11 +30,11 @@ from comity.client import (
     intact,
 )
 from comity.verify import LedgerError
-from tests import installed_typescript
 from tests.api.client.connection_support import Link, connected, lose
-from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World
-from tests.browser.console_support import browsing
-from tests.contracts import corridor as c
+from tests.support.browser.console import browsing
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
+from tests.support.releases import installed_typescript
 
 pytestmark = pytest.mark.processes
 OFFICER, KZ_GATE, CN_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"

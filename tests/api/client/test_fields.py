@@ -7,7 +7,7 @@ import pytest
 
 from comity._api.client.sdk.signing import payload_of
 from comity.client import PayloadError
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 AT = datetime(2027, 1, 1, 5, 0, 0, 123_900, timezone(timedelta(hours=5)))
 READING = {"latitude": -16.000002, "longitude": Decimal("82.7350006"), "at": AT}

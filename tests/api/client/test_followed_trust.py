@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from comity._api.client.sender.trust import FILE_NAME, FollowedTrust
 from comity._ledger.tlog.trust import TrustFile
-from tests.ledger.periods import KZ, Periods
+from tests.support.ledger.periods import KZ, Periods
 
 
 def test_a_saved_file_of_another_ledger_does_not_replace_the_given_one(tmp_path):

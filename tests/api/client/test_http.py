@@ -48,15 +48,15 @@ from comity._api.protocol.problems import PROBLEMS, Problem
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.receipt import format_transparent
 from tests.api.client.http_support import signer
-from tests.api.conftest import Running
-from tests.api.fakes import pass_at, signed_statement
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.clock import Clock
-from tests.contracts.corridor import MRN
-from tests.contracts.crossings import crossed
-from tests.contracts.proving import started
-from tests.ledger import corridor
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.contracts.corridor import MRN
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import pass_at, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.signed_chain import crossed
+from tests.support.ledger import corridor
+from tests.support.proofs.proving import started
+from tests.support.waiting import PATIENCE_S, until
 
 PROBLEM_TYPE = {"content-type": "application/problem+json"}
 RECEIPT = {

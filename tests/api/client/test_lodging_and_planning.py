@@ -13,9 +13,9 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity.client import ClientError, Malformed, Misuse, PayloadError, Retry, UnsealedWarning, connect_async
 from comity.verify import verify
 from tests.api.client.connection_support import Link, command, connected, lose
-from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World
-from tests.commands import run_command
-from tests.contracts import corridor as c
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
 
 pytestmark = pytest.mark.processes
 OFFICER = "kz-kgd/officer"

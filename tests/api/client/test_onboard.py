@@ -40,7 +40,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.proof import Proof, format_proof
 from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
 from tests.api.client.outbox_support import full_disk
-from tests.ledger import corridor
+from tests.support.ledger import corridor
 
 COSIGNERS = ("kz-kgd-1", "cn-gacc-1")
 KEY = PrivateKey.generate()

@@ -24,10 +24,10 @@ from comity._api.protocol.problems import Problem
 from comity.client import OnboardDevice, OutboxDamaged, OutboxLocked, PrivateKey
 from tests.api.client.outbox_support import flip_bit, no_space
 from tests.api.client.sender_support import MRN, TRUCK, Ledger
-from tests.api.fakes import signed_statement
-from tests.nodes.network import sources_in
-from tests.nodes.releases_support import sources
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.releases.networks import sources
+from tests.support.waiting import PATIENCE_S
 
 PHOTO = random.Random(1).randbytes(9_000)
 REFUSAL = error_of(Problem("rejected", outcome_code=302, outcome="not_allowed").document())

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 # Each child ends as a program does. Forking saves the imports.
 BUSY_PROGRAMS = """

@@ -10,10 +10,10 @@ import pytest
 from comity._api.client.lodged import Network
 from comity._api.client.sdk import lodging, plans
 from comity.client import RejectedStatement, Retry, Unreachable, connect
-from tests.api.access.story import SEALED_TO
-from tests.api.tales import key_of
-from tests.contracts import corridor as c
-from tests.ledger.periods import Periods
+from tests.support.access.story import SEALED_TO
+from tests.support.contracts import corridor as c
+from tests.support.contracts.tales import key_of
+from tests.support.ledger.periods import Periods
 
 OFFICER = "kz-kgd/officer"
 READS = SimpleNamespace(

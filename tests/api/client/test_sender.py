@@ -51,10 +51,10 @@ from comity.client import (
     UntrueAnswer,
 )
 from tests.api.client.sender_support import MRN, TRUCK, Ledger
-from tests.api.fakes import signed_statement
-from tests.contracts.corridor import make_mrn
-from tests.ledger import corridor
-from tests.ledger.periods import three_periods
+from tests.support.contracts.corridor import make_mrn
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.ledger import corridor
+from tests.support.ledger.periods import three_periods
 
 VECTORS = json.loads(Path(__file__).with_name("failures.json").read_text())
 KEY = PrivateKey.generate()

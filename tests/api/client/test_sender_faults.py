@@ -44,14 +44,14 @@ from comity.client import (
     connect_async,
     private_key,
 )
-from tests import installed_typescript
-from tests.api.bridge.lane.lane_support import JPEG, PHOTO, PLATE, Barrier
 from tests.api.client.faults_support import FAULTS, Link, photo_of, proxy
 from tests.api.client.outbox_support import flip_bit, no_space
-from tests.api.connect.world_support import CN, KZ, World, side_of
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.waiting import PATIENCE_S, until, wait_until
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import CN, KZ, World, side_of
+from tests.support.harnesses.scripted_lane import JPEG, PHOTO, PLATE, Barrier
+from tests.support.releases import installed_typescript
+from tests.support.waiting import PATIENCE_S, until, wait_until
 
 pytestmark = pytest.mark.processes
 OFFICER, GATE, FAR_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"

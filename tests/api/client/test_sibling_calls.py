@@ -17,10 +17,10 @@ from comity._contracts.declaration.private_fields import every_private_field
 from comity._contracts.payloads import SCHEMAS
 from comity.client import Misuse, PayloadError, UnsealedWarning, connect_async
 from tests.api.client.connection_support import connected
-from tests.api.connect.world_support import CN, EXAMPLES, KZ, TRADER, World
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 OFFICER = "kz-kgd/officer"

@@ -19,9 +19,9 @@ from comity._api.client.typed_identifiers import (
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
-from tests import installed_typescript
-from tests.commands import run_command
-from tests.ledger.periods import Periods
+from tests.support.commands import run_command
+from tests.support.ledger.periods import Periods
+from tests.support.releases import installed_typescript
 
 # By the first words of a type's description: as it is written, and as it is signed.
 SPELLINGS = {

@@ -4,8 +4,8 @@ import pytest
 
 from comity._api.documents.certificates.builder import certificate_of_archive
 from comity.verify import Answer, Current, InOrder, Malformed, Misuse, audit, verify
-from tests.contracts.crossings import POLICY
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import POLICY
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_listening
-from tests.ports import free_port
 from tests.support.paths import ROOT
-from tests.waiting import wait_until
+from tests.support.ports import free_port
+from tests.support.waiting import wait_until
 
 # Where .ci/run puts conda-forge's build, and where Debian has its own.
 _PLACES = (ROOT / "build/rabbitmq/lib/rabbitmq/sbin", Path("/usr/lib/rabbitmq/bin"))

@@ -29,13 +29,13 @@ from comity._contracts.proofs.certificate_check import check_certificate
 from comity._nodes.demo.national_systems import ChineseSystem, KazakhSystem
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.forked_support import run_connector
-from tests.api.connect.receiver_support import SECRET, receiver
-from tests.api.connect.world_support import BASIS, CN, EXAMPLES, KZ, TRADER, World, responds
 from tests.api.tables.postgres_support import running_postgres
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.connectors.receiver import SECRET, receiver
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import BASIS, CN, EXAMPLES, KZ, TRADER, World, responds
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 

@@ -12,8 +12,8 @@ from comity._api.connect.followers.events import CERTIFICATE
 from comity._api.connect.followers.stream_follower import StreamFollower
 from comity._api.connect.store import Store
 from comity._ledger.state.status_proof import parse_status_proof
-from tests.api.access.network import both_gateways
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.harnesses.both_gateways import both_gateways
+from tests.support.harnesses.chained_post import ChainedPost
 
 CARRIER = "kz/carrier/steppe"
 
@@ -27,7 +27,9 @@ async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch, kno
     post.rule(own[0], "delivered", also=[{"mrn": each, "happened_ms": post.now_ms} for each in (foreign, own[1])])
     expected = [(each, post.last.id_hex) for each in sorted(own)]
     # The fake validators add a block's height to this, and must give the ruling its true time.
-    monkeypatch.setattr("tests.api.fakes.BLOCK_TIME_MS", post.book.time_ms - post.book.chain.height)
+    monkeypatch.setattr(
+        "tests.support.harnesses.fake_validator.BLOCK_TIME_MS", post.book.time_ms - post.book.chain.height
+    )
     loop = asyncio.get_running_loop()
     events = []
 

@@ -16,11 +16,11 @@ from comity._api.connect.store import Store
 from comity._api.connect.tables import TablesKeeper
 from comity._api.tables.set_aside import UnstorableValue
 from comity._contracts.queries.figures.shares import ShareOutOfRange
-from tests.api.connect.world_support import EXAMPLES
-from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import archive
-from tests.api.tables.set_aside_support import DECLARATION, with_huge_import
-from tests.contained_errors import expected
+from tests.support.harnesses.connector_network import EXAMPLES
+from tests.support.plugins.contained_errors import expected
+from tests.support.tables.gateway import StoreClient
+from tests.support.tables.log import archive
+from tests.support.tables.set_aside import DECLARATION, with_huge_import
 
 ALERTS = EXAMPLES / "connect-alerts.yaml"
 

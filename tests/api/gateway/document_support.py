@@ -22,11 +22,11 @@ from comity._contracts.declaration.private_fields import every_private_field
 from comity._contracts.declaration.record import content_of
 from comity._contracts.registry.envelope_keys import EnvelopeKeys, envelope_keys_key
 from comity._ledger.algorithms import EDDSA, PrivateKey
-from tests.api.conftest import bearer, settled
-from tests.api.fakes import ORIGIN, signed_statement
-from tests.api.people import UCR, declaration, enrol, enrol_people, participant, put_declaration
-from tests.contracts.declaration.v3.samples import wheat
-from tests.waiting import PATIENCE_S
+from tests.support.contracts.samples import wheat
+from tests.support.gateway.people import UCR, declaration, enrol, enrol_people, participant, put_declaration
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import bearer, settled
+from tests.support.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
 DECLARANT, OTHER_DECLARANT, CARRIER = "kz/declarant/astyk", "kz/declarant/other", "kz/carrier/sary"

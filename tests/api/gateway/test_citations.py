@@ -10,8 +10,8 @@ from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.kinds import DOCUMENT
 from comity._api.gateway.routes.records import citations
 from tests.api.gateway.document_support import DECLARANT, KZ, KZ_OFFICER, PUBLIC_KEYS, corridor, problem
-from tests.contracts.corridor import decision
-from tests.contracts.proofs.journey_support import APPLES, PASTE, CorridorLedger, T, citation, content
+from tests.support.contracts.corridor import decision
+from tests.support.proofs.journey import APPLES, PASTE, CorridorLedger, T, citation, content
 
 __all__ = ["corridor"]  # a fixture
 

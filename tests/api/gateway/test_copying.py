@@ -33,8 +33,8 @@ from tests.api.gateway.document_support import (
     problem,
     sha,
 )
-from tests.api.people import MRNS, OTHER_UCR, UCR
-from tests.ports import free_port
+from tests.support.gateway.people import MRNS, OTHER_UCR, UCR
+from tests.support.ports import free_port
 
 __all__ = ["corridor", "home"]  # fixtures
 COPIER, GATE = f"{CN}/gateway-1", "kz/terminal/gate-1"

@@ -4,13 +4,13 @@ import asyncio
 import base64
 
 from comity._api.gateway.models.records import ImporterProfile, NationalDraft
-from tests.api.documents.formats.profile_support import chinese_import
-from tests.api.documents.formats.support import content_of
-from tests.api.documents.formats.support import wheat as exported_wheat
 from tests.api.gateway.document_support import CARRIER, KZ, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
-from tests.api.people import UCR
-from tests.commands import run_command
-from tests.contracts.declaration.v3.samples import wheat
+from tests.support.commands import run_command
+from tests.support.contracts.samples import wheat
+from tests.support.formats.profiles import chinese_import
+from tests.support.formats.r055 import content_of
+from tests.support.formats.r055 import wheat as exported_wheat
+from tests.support.gateway.people import UCR
 
 __all__ = ["corridor", "home"]  # fixtures
 DRAFT = f"/v1/declarations/{UCR}/draft?format=eaeu-r055"

@@ -18,11 +18,11 @@ from comity._contracts.escort.telemetry import Fix, batch_payload, encode_teleme
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import sign_statement
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.gateway.attachments_http_support import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
-from tests.api.gateway.erasures_http_support import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.gateway.attachments_http import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
+from tests.support.gateway.erasures_http import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 __all__ = ["people"]  # a fixture
 MRN, OTHER_MRN = MRNS[0], MRNS[1]

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.api.gateway.local_post_support import local_post
-from tests.contracts.crossings import registrar_of
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.signed_chain import registrar_of
 
 
 @pytest.fixture(params=["kz-kgd", "cn-gacc"])

@@ -22,11 +22,11 @@ from comity._api.protocol.problems import (
     type_of,
 )
 from comity._contracts.kernel.outcome import Outcome
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.gateway.schema_support import closed, openapi
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.waiting import until
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.gateway.schema import closed, openapi
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 
 @pytest.fixture

@@ -23,7 +23,6 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.commitments import Opening
 from comity._contracts.declaration.record import content_of
 from comity._nodes.cli.files.envelope import json_view
-from tests.api.fakes import ORIGIN
 from tests.api.gateway.document_support import (
     CARRIER,
     CN,
@@ -39,8 +38,9 @@ from tests.api.gateway.document_support import (
     home,
     problem,
 )
-from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.contracts.declaration.v3.samples import import_figures, usd, wheat
+from tests.support.contracts.samples import import_figures, usd, wheat
+from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import ORIGIN
 
 __all__ = ["corridor", "home"]  # fixtures
 CONTENT, FILES = f"/v1/declarations/{UCR}/content", f"/v1/declarations/{UCR}/documents"

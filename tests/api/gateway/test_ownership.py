@@ -11,8 +11,8 @@ from comity._api.documents.attachments.recall_list import RecallList
 from comity._contracts.escort.telemetry import Fix, encode_telemetry
 from comity._contracts.kernel.recall_notes import opening_note
 from tests.api.gateway.document_support import CN, CN_OFFICER, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
-from tests.api.people import MRNS, OTHER_UCR, UCR
-from tests.contracts import large
+from tests.support.contracts import large
+from tests.support.gateway.people import MRNS, OTHER_UCR, UCR
 
 __all__ = ["corridor", "home"]  # fixtures
 GATE, TRUCK, OTHER_TRUCK = "kz/terminal/gate-1", "kz/truck/t-001", "kz/truck/t-002"

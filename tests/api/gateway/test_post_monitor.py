@@ -14,9 +14,9 @@ from comity._api.messages import LANGUAGES, catalogue
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._api.runtime.program_metrics import serving_metrics
 from comity._contracts.release_history import current_release
-from tests.ports import free_base_port
-from tests.reference_tables.alerts import CONDITION_OF_ALERT
 from tests.support.paths import ROOT
+from tests.support.ports import free_base_port
+from tests.tools.reference_tables.alerts import CONDITION_OF_ALERT
 
 ALERTS = "".join(
     (ROOT / each).read_text() for each in ("docker/watch/alerts.yaml", "docs/examples/connect-alerts.yaml")

@@ -23,8 +23,8 @@ from comity._api.gateway.reference_tables import (
 )
 from comity._api.gateway.upstream.submission import IncomingStatement
 from comity._api.protocol.problems import Problem
-from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
-from tests.policy import REFERENCE_DATA
+from tests.support.gateway.reference_tables import GOODS, LOCODES, lodged
+from tests.support.plugins.policy import REFERENCE_DATA
 
 
 @pytest.fixture

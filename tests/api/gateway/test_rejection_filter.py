@@ -11,8 +11,8 @@ from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.upstream.submit_results import Rejected, Unavailable
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts.crossings import RealLedger
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import RealLedger
 
 
 @pytest.mark.parametrize("outcome", [Outcome.SIDE_NOT_ALLOWED, Outcome.MOVEMENT_UNKNOWN])

@@ -21,8 +21,8 @@ from comity._api.gateway.files.transfer.source_folder import locked_folder
 from comity._api.gateway.files.transfer.tables import FIRST_BYTES
 from comity._contracts.declaration.commitments import Opening
 from comity._contracts.escort.telemetry import Fix, encode_telemetry
-from tests.nodes.network import sources_in
-from tests.nodes.releases_support import sources
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.releases.networks import sources
 
 NOW_S, SENDER, UCR = 1_790_000_000, "kz/truck/t-001", "KZ26/000412"
 # For each release: the commit, and its modules for kinds, limits and the store.

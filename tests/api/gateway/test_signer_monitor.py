@@ -5,7 +5,7 @@ from pathlib import Path
 from comity._api.gateway.config import AttachmentLimits
 from comity._api.gateway.files.storage.folder import FolderBlobStore
 from comity._api.gateway.signer_monitor import SignerMonitor
-from tests.api.gateway.attachments_http_support import put
+from tests.support.gateway.attachments_http import put
 
 LANE = "kz/terminal/gate-1"
 

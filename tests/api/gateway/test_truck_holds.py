@@ -16,10 +16,10 @@ from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem
-from tests.api.gateway.local_post_support import local_post
-from tests.api.lane_status_support import status_of
-from tests.api.people import MRNS
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, STEPPE
+from tests.support.gateway.people import MRNS
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, STEPPE
+from tests.support.lanes.lane_status import status_of
 
 HOLD = {"code": "customs_hold"}
 

@@ -6,8 +6,8 @@ import threading
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.routes.records import formats
 from comity._api.gateway.work_queues import WorkQueue
-from tests.api.documents.formats.support import wheat
-from tests.waiting import PATIENCE_S
+from tests.support.formats.r055 import wheat
+from tests.support.waiting import PATIENCE_S
 
 
 def principal(name, role="declarant"):

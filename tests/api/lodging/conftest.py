@@ -1,7 +1,7 @@
 import pytest
 
-from tests.api.connect.world_support import World
-from tests.ports import free_port
+from tests.support.harnesses.connector_network import World
+from tests.support.ports import free_port
 
 
 @pytest.fixture(scope="module")

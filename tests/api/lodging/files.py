@@ -4,7 +4,7 @@ import json
 from dataclasses import dataclass, replace
 from decimal import Decimal
 
-from tests.contracts.proofs.journey_support import CorridorLedger
+from tests.support.proofs.journey import CorridorLedger
 
 JSON = "dictionary"
 _EAEU = (

@@ -10,7 +10,6 @@ import httpx
 import pytest
 
 from tests.api.client.connection_support import command
-from tests.api.connect.world_support import CN, EXAMPLES, KZ
 from tests.api.lodging.checks import CHECKS
 from tests.api.lodging.files import JSON, Goods
 from tests.api.lodging.ways import (
@@ -25,8 +24,9 @@ from tests.api.lodging.ways import (
     run_connector,
     send,
 )
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 # The word in every sealed text, the price as people write it, and the price in CBOR.

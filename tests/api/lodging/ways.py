@@ -15,10 +15,10 @@ from comity._ledger import cbor
 from comity._nodes.demo.processes import comity_command
 from comity.client import Malformed, PayloadError
 from tests.api.client.connection_support import command, connected
-from tests.api.connect.world_support import CN, KZ, TRADER
 from tests.api.lodging.files import FORMATS, JSON, SHEET_FIELDS, content, write
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.connector_network import CN, KZ, TRADER
+from tests.support.waiting import PATIENCE_S
 
 OFFICER = "kz-kgd/officer"
 

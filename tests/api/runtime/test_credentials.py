@@ -18,9 +18,9 @@ from comity._api.runtime.redaction import redact
 from comity._nodes.config import ConfigError, load_validator_config
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.transport.certificates import certificate_der, create_authority, issue
-from tests.commands import run_command
-from tests.nodes.network import make_network
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.waiting import PATIENCE_S
 
 NOW = datetime.datetime.now(datetime.UTC)
 CA = create_authority("kz-kgd", "KZ", NOW)

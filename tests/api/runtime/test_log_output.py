@@ -21,7 +21,7 @@ import structlog
 from comity._api.runtime import logs
 from comity._api.runtime.log_output import LogOutput
 from comity._api.runtime.logs import capture_python_logs, configure_logs
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 
 @pytest.fixture

@@ -24,9 +24,9 @@ from comity._api.proto import validator_pb2_grpc as service
 from comity._api.runtime.proxies import is_loopback, open_url
 from comity._nodes.setup.doctor.gateway import _check_source
 from comity._nodes.validator.transport.grpc_calls import _CHANNEL_OPTIONS
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import PATIENCE_S, until
 
 FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 

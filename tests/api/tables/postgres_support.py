@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.demo.processes import Port, is_listening
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 
 class Postgres:

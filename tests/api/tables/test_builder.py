@@ -18,7 +18,12 @@ from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import parse_entry
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
-from tests.api.tables.log_support import (
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.chained_post import ChainedPost, eventful_day
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY
+from tests.support.ledger.archives import edit, flip
+from tests.support.nodes.everything import Playing
+from tests.support.tables.log import (
     QUERIES,
     archive,
     as_of_release_0_4_0,
@@ -28,11 +33,6 @@ from tests.api.tables.log_support import (
     lodged,
     played,
 )
-from tests.api.tales import key_of
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY
-from tests.contracts.timelines_support import ChainedPost, eventful_day
-from tests.ledger.archives import edit, flip
-from tests.nodes.everything_support import Playing
 
 
 @pytest.fixture(scope="module")

@@ -7,8 +7,8 @@ import pytest
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.tables.contents import GatewayFiles, GivenFiles, complete_contents
 from comity._api.tables.schema import PREVIOUS_LAYOUTS
-from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import KEYS, SECRET_NAME, built, everything, lodged, rows
+from tests.support.tables.gateway import StoreClient
+from tests.support.tables.log import KEYS, SECRET_NAME, built, everything, lodged, rows
 
 KEY = [KEYS["cn-gacc"]]
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests.api.tables.log_support import built
-from tests.contracts.corridor import make_cn_number
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts.corridor import make_cn_number
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
 from tests.support.paths import ROOT
+from tests.support.tables.log import built
 
 CENTS_PER_TONNE = 1000
 

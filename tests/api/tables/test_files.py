@@ -16,7 +16,7 @@ from comity._api.tables import files
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.files import write_files
 from comity._api.tables.schema import TABLES
-from tests.api.tables.formula_cases import INERT_CELLS
+from tests.support.tables.formula_cases import INERT_CELLS
 
 TEXTS = ["=1+1", "+7 701", "-", "@SUM(A1)", " =1", "#REF!", 'a,"b"\nc', "Пшеница 小麦", "1e5"]
 TIMES = ["2027-01-31 23:59:59.999", "2027-02-01 00:00:00.000"]

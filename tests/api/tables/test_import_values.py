@@ -7,9 +7,9 @@ import pytest
 from comity._api.tables.comparison import compare_files
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import PREVIOUS_LAYOUTS
-from tests.api.tables.values_support import ValuedTrade, item
-from tests.commands import run_command
-from tests.contracts.corridor import make_cn_number, make_ucr
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import make_cn_number, make_ucr
+from tests.support.tables.values import ValuedTrade, item
 
 AMOUNT = 0x123456789ABC  # SQLite stores it as these six bytes
 UCR = make_ucr(1)

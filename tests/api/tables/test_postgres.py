@@ -21,8 +21,11 @@ from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._ledger.errors import Misuse
 from comity._nodes.setup.doctor.shared_storage import _check_database
 from tests.api.gateway.storage.administration_support import cluster
-from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.log_support import (
+from tests.api.tables.postgres_support import running_pgbouncer, running_postgres
+from tests.support.harnesses.chained_post import eventful_day
+from tests.support.plugins.contained_errors import expected
+from tests.support.tables.gateway import StoreClient
+from tests.support.tables.log import (
     KEYS,
     QUERIES,
     SECRET_NAME,
@@ -34,11 +37,8 @@ from tests.api.tables.log_support import (
     played,
     rows,
 )
-from tests.api.tables.postgres_support import running_pgbouncer, running_postgres
-from tests.api.tables.set_aside_support import DECLARATION, with_huge_import
-from tests.contained_errors import expected
-from tests.contracts.timelines_support import eventful_day
-from tests.waiting import wait_until
+from tests.support.tables.set_aside import DECLARATION, with_huge_import
+from tests.support.waiting import wait_until
 
 __all__ = ["cluster"]  # a fixture
 pytestmark = pytest.mark.processes

@@ -10,14 +10,14 @@ from comity._api.tables.builder import update_tables
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import ADDED_TABLES, LAYOUT
 from comity._contracts.queries.figures.shares import ShareOutOfRange
-from tests.api.tables.log_support import archive, built, everything
-from tests.contained_errors import expected
-from tests.contracts.corridor import make_cn_number
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
-from tests.contracts.timelines_support import eventful_day, use_released_contracts
-from tests.figures.ledger_support import ChainedBorder
-from tests.nodes.network import sources_in
-from tests.nodes.releases_support import sources
+from tests.support.contracts.corridor import make_cn_number
+from tests.support.harnesses.chained_post import eventful_day, use_released_contracts
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.plugins.contained_errors import expected
+from tests.support.releases.networks import sources
+from tests.support.tables.log import archive, built, everything
 
 WRITE = """
 import pathlib, sys

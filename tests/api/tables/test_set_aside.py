@@ -22,14 +22,14 @@ from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.figures.shares import ShareOutOfRange
 from comity._contracts.registry.record import Participant
-from tests.api.people import UCR as SEALED_UCR
-from tests.api.tables.log_support import KEYS, SECRET_NAME, archive, built, everything, lodged, rows
-from tests.api.tables.set_aside_support import DECLARATION, MOVEMENT, UCR, two_trips, with_huge_import
-from tests.commands import run_command
-from tests.contained_errors import PlantedError, expected
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.odd_records import histories as h
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.gateway.people import UCR as SEALED_UCR
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.odd_records import histories as h
+from tests.support.plugins.contained_errors import PlantedError, expected
+from tests.support.tables.log import KEYS, SECRET_NAME, archive, built, everything, lodged, rows
+from tests.support.tables.set_aside import DECLARATION, MOVEMENT, UCR, two_trips, with_huge_import
 
 TOO_LARGE = "expected a signed integer of 64 bits"
 BEYOND_SHARE = "expected amounts from 0 to 10,000,000,000,000 in a total: look for a mistyped number"

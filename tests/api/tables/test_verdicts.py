@@ -7,12 +7,12 @@ import pytest
 from comity._api.tables.builder import update_tables
 from comity._api.tables.database import TablesDatabase
 from comity._api.tables.schema import TABLES
-from tests.api.tables.log_support import archive, built, everything, rows
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ
-from tests.contracts.escort.v8.customs_support import dismissed_shortage, second_answers
-from tests.contracts.official_documents.support import PLANTS
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import dismissed_shortage, second_answers
+from tests.support.contracts.documents import PLANTS
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import CN, KZ
+from tests.support.tables.log import archive, built, everything, rows
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from collections import Counter
 from tests.border_day.cheats.judge import cheats, outline, shrink, verdict
 from tests.border_day.cheats.story import draw
 from tests.border_day.cheats.trip import Trip
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.today import NEWEST_ESCORT
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--seeds", type=int, default=2000)

@@ -6,8 +6,8 @@ from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.lane_steps import LANE_STEPS
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import bolt
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import bolt
 
 # These can change what a later reading is compared with, so they are drawn more often.
 _FAVOURITES = {"escort.read": 12, "escort.amend": 12, "escort.load": 6, "escort.undo": 3, "escort.resume": 3}

@@ -2,8 +2,8 @@
 
 from typing import NamedTuple
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, MILL, SILK, STEPPE
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, MILL, SILK, STEPPE
 
 
 class Side(NamedTuple):

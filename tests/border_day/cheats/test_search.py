@@ -13,10 +13,10 @@ from tests.border_day.cheats.gaps import table
 from tests.border_day.cheats.judge import cheats, shrink, verdict
 from tests.border_day.cheats.story import Story, draw
 from tests.border_day.cheats.trip import Trip
-from tests.contracts.escort.v4.post_support import FAR, GATE, KZ_SYSTEM
-from tests.contracts.escort.v5.border_support import EMPTY, Border
-from tests.contracts.escort.v8.customs_support import in_order
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.customs import in_order
+from tests.support.contracts.freight import EMPTY, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import FAR, GATE, KZ_SYSTEM
 
 
 @pytest.mark.parametrize(

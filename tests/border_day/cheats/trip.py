@@ -14,16 +14,16 @@ from comity._contracts.equipment.subjects import escape_plate
 from tests.border_day.cheats.forgery import forge
 from tests.border_day.cheats.sides import FLEET, SIDES
 from tests.border_day.cheats.story import GOODS, STAGES
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import colleague, declare_weather, lane
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import versions_with
+from tests.support.harnesses.memory_post import (
     WHY,
     bolt,
     box,
     intact,
 )
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import colleague, declare_weather, lane
-from tests.contracts.today import versions_with
 
 TRACTOR_KG, TRAILER_KG, CONTAINER_KG = 8_000, 7_000, 2_200
 HEAVY_TRAILER_KG = 13_000

@@ -14,8 +14,8 @@ from unittest import mock
 from tests.border_day.faults.hold_answers import check_cards, check_hold_answers
 from tests.border_day.faults.simulation import Violation
 from tests.border_day.gateway_site import GATEWAY, gateway_site
-from tests.border_day.single_trucks import trip
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, box
+from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, box
+from tests.support.lanes.single_trucks import trip
 
 TRACTOR, TRAILER, SPARE_TRACTOR = "KZ/778ABC18", "KZ/41KLM16", "KZ/905TRK16"
 SISTER, BYSTANDER, GARBLED = "KZ/123XYZ02", "KZ/456DEF02", "KZ/060WWW02"

@@ -10,8 +10,8 @@ from comity._api.bridge.lane.devices.outputs import SupervisedBarrier
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS, is_for_figures
-from tests.border_day.faults.opcua_controller import open_barrier
 from tests.border_day.road import SCALE_ERROR_KG, STOP_M, Road
+from tests.support.lanes.opcua_controller import open_barrier
 
 OFFSETS_KG = (400, 600)
 DIVISION_KG = 20

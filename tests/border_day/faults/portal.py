@@ -4,7 +4,7 @@ import random
 
 from tests.border_day.faults.story import REPEATING, UP_THE_QUEUE
 from tests.border_day.road import STOP_M
-from tests.border_day.world import misread
+from tests.support.lanes.trucks import misread
 
 REPEAT_S = 10
 

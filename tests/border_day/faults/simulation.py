@@ -15,13 +15,13 @@ from tests.border_day.faults.broken_road import BrokenRoad, Killed
 from tests.border_day.faults.portal import Portal
 from tests.border_day.faults.story import KILLS, REPEATING, Arrival
 from tests.border_day.outage import PassGate
-from tests.border_day.post import ENTRY, EXIT, Gate, Ledger, PassLedger
 from tests.border_day.road import Drive
 from tests.border_day.round_trips import OFFICERS, skip_proofs_and_uploads
-from tests.border_day.single_trucks import trip
-from tests.border_day.world import misread, plates_of
-from tests.contracts.escort.v4.post_support import CN, KZ, KZ_SYSTEM, WHY, grams
-from tests.contracts.escort.v5.border_support import EMPTY
+from tests.support.contracts.freight import EMPTY
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
+from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, WHY, grams
+from tests.support.lanes.single_trucks import trip
+from tests.support.lanes.trucks import misread, plates_of
 
 PATIENCE_S = 30
 REPORT_S = 3

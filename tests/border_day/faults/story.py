@@ -3,7 +3,7 @@
 import random
 from dataclasses import dataclass, fields, replace
 
-from tests.border_day.world import CAMERAS, COUNTRIES
+from tests.support.lanes.trucks import CAMERAS, COUNTRIES
 
 # The faults that each kind of lane can tell from an honest truck. The threat model has the rest.
 DEVICE_FAULTS = {

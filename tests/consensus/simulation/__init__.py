@@ -5,7 +5,7 @@ off; nodes crash between any two steps of the `Ready` contract, losing some or a
 last applied entries; and meanwhile the membership changes, singly and jointly, as nodes join, vote, are demoted and
 leave. Reads are requested on all nodes. After every step the invariants of the thesis (figure 3.2 and chapter 4) are
 checked, and the commit rule is recomputed from the disks independently of the code under test
-(`tests.consensus.oracle`). At the end the network heals, and all nodes must agree within a time limit.
+(`tests.support.nodes.membership_oracle`). At the end the network heals, and all nodes must agree within a time limit.
 
     python -m tests.consensus.simulation --seed 7 --steps 4000      one run
     python -m tests.consensus.simulation --seeds 1000               a soak test, from a random seed that is printed

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from comity._consensus import ChangeAction, ChangeStep, ConfigurationChange, Membership
 from comity._consensus.storage import MemoryStorage
-from tests.consensus import oracle
 from tests.consensus.simulation.run import Simulation
 from tests.consensus.simulation.world import Node
+from tests.support.nodes import membership_oracle
 
 # The part of the steps at which somebody is given the recovery.
 GIVING = 0.02
@@ -76,7 +76,7 @@ class RecoverySimulation(Simulation):
             return node.storage.term(last), last
 
         voted = self.world.memberships[-1]
-        electors = {member for roles in voted if roles is not None for member in oracle.electors(roles)}
+        electors = {member for roles in voted if roles is not None for member in membership_oracle.electors(roles)}
         return max((node for node in self._left() if node.id in electors), key=end)
 
     def _is_in_a_log(self) -> bool:

@@ -23,10 +23,10 @@ from comity._consensus import (
     SnapshotUnavailable,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus import oracle
-from tests.consensus.group import allow
 from tests.consensus.simulation.weather import FAIR, FAULTS, SPARES, TOPOLOGIES, Weather
 from tests.consensus.simulation.world import Node, Violation, World
+from tests.support.harnesses.raft_group import allow
+from tests.support.nodes import membership_oracle
 
 DEFAULT_STEPS = 1500
 # Election time-outs within which a healed network has a leader, has committed something new, and has told everybody.
@@ -303,7 +303,7 @@ class Simulation:
         if node.raw is None:
             return
         rng = self.rng
-        roles = oracle.roles_of(node.raw.status().membership.incoming)
+        roles = membership_oracle.roles_of(node.raw.status().membership.incoming)
         count = rng.choice((1, 1, 1, 2, 3))
         candidates = self.candidates()
         members = rng.sample(candidates, min(count, len(candidates)))

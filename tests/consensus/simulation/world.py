@@ -25,7 +25,7 @@ from comity._consensus import (
     decode_change,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.consensus import oracle
+from tests.support.nodes import membership_oracle
 
 
 class Violation(AssertionError):
@@ -67,14 +67,14 @@ class Node:
 class World:
     def __init__(self, genesis: Membership, nodes: dict[str, Node]) -> None:
         self.nodes = nodes
-        self.genesis = oracle.halves_of(genesis)
+        self.genesis = membership_oracle.halves_of(genesis)
         self.leaders: dict[int, str] = {}
         self.votes: dict[tuple[str, int], str] = {}
         # By index and term: the entry, and the term of the one before it.
         self.entries: dict[tuple[int, int], tuple[Entry, int]] = {}
         # By index: what is committed, and the membership as of it.
         self.committed: list[Entry] = [Entry(0, 0)]
-        self.memberships: list[oracle.Halves] = [self.genesis]
+        self.memberships: list[membership_oracle.Halves] = [self.genesis]
         self.digests: dict[int, int] = {0: 0}
         self.acknowledged: dict[int, bytes] = {}
         # Reads that wait for an answer: who asked, the context, and what was committed by then.
@@ -129,7 +129,7 @@ class World:
             f"{node.id} loads a snapshot of {metadata.index}",
         )
         self.check(
-            oracle.halves_of(metadata.membership) == self.memberships[metadata.index],
+            membership_oracle.halves_of(metadata.membership) == self.memberships[metadata.index],
             "membership of a snapshot",
             f"{node.id} loads {metadata}",
         )
@@ -223,7 +223,7 @@ class World:
         # The membership in force at whoever commits, from its own log.
         having = {member for member in self.nodes if self.on_disk(member, index, term)}
         self.check(
-            oracle.commits(self.membership_of(node), having),
+            membership_oracle.commits(self.membership_of(node), having),
             "commit rule",
             f"{node.id} reports {index} of term {term}, which only {sorted(having)} have",
         )
@@ -244,15 +244,15 @@ class World:
 
     # Chapter 4.
 
-    def after(self, halves: oracle.Halves, entry: Entry) -> oracle.Halves:
+    def after(self, halves: membership_oracle.Halves, entry: Entry) -> membership_oracle.Halves:
         if entry.type is EntryType.NORMAL:
             return halves
-        changed = oracle.changed(halves, decode_change(entry.data))
+        changed = membership_oracle.changed(halves, decode_change(entry.data))
         if changed is None:
             raise Violation(f"changes that may be: {entry} after {halves}")
         return changed
 
-    def membership_of(self, node: Node) -> oracle.Halves:
+    def membership_of(self, node: Node) -> membership_oracle.Halves:
         """What its log says, from what was committed before it begins."""
         if node.raw is None:
             return self.genesis
@@ -276,7 +276,7 @@ class World:
             before, halves = halves, self.after(halves, entry)
             pending += entry.index >= len(self.committed)
             self.inspect_step(before, halves)
-        said = oracle.halves_of(raft.membership)
+        said = membership_oracle.halves_of(raft.membership)
         self.check(said == halves, "a change is in force once it is appended", f"{node.id} has {said}, not {halves}")
         # A recovery need not wait for what the lost have left unfinished.
         self.check(
@@ -285,19 +285,19 @@ class World:
             f"{node.id} has {pending} that are not committed",
         )
 
-    def inspect_step(self, before: oracle.Halves, after: oracle.Halves) -> None:
+    def inspect_step(self, before: membership_oracle.Halves, after: membership_oracle.Halves) -> None:
         known = f"{before} {after}"
         if known in self._met:
             return
         self._met.add(known)
-        if isinstance(after[1], oracle.Unanimous):
+        if isinstance(after[1], membership_oracle.Unanimous):
             # The old voters elect by a majority that may be lost: it is for those who are left not to hear them.
             after = (after[0], None)
         else:
-            self.check(oracle.all_meet(before, after), "quorums meet", f"not those of {before} and {after}")
-        sides = oracle.authorities(self.genesis[0])
+            self.check(membership_oracle.all_meet(before, after), "quorums meet", f"not those of {before} and {after}")
+        sides = membership_oracle.authorities(self.genesis[0])
         for roles in after:
-            kept = roles is None or oracle.authorities(roles) == sides
+            kept = roles is None or membership_oracle.authorities(roles) == sides
             self.check(kept, "every authority has a voter", f"not in {roles}")
 
     def inspect_electable(self) -> None:
@@ -310,12 +310,12 @@ class World:
         for member, node in self.nodes.items():
             if self.on_disk(member, last.index, last.term) or member in self.lost:
                 continue
-            halves = oracle.halves_of(node.storage.membership(node.storage.last_index()))
-            if self.lost and not any(member in oracle.electors(roles) for roles in halves if roles):
+            halves = membership_oracle.halves_of(node.storage.membership(node.storage.last_index()))
+            if self.lost and not any(member in membership_oracle.electors(roles) for roles in halves if roles):
                 continue  # the votes of the lost do not help who cannot stand
             willing = {voter for voter, log in logs.items() if log <= logs[member]}
             self.check(
-                not oracle.elects(halves, willing),
+                not membership_oracle.elects(halves, willing),
                 "who could be elected has what is committed",
                 f"{member} lacks {last.index} of term {last.term}, and {sorted(willing)} would vote for it",
             )

@@ -13,8 +13,8 @@ from comity._contracts.declaration.record import Recognition, decode_declaration
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.kernel.parameters import read_parameters
 from comity._ledger import cbor
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 TOLERANCE = read_parameters(s.declaration_at(d.RELEASED).state.get)
 T = 1_000_000

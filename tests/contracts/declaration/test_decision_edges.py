@@ -12,13 +12,13 @@ from comity._contracts.declaration.v3.contract import MAX_RECORD_ATTACHMENTS
 from comity._contracts.declaration.v3.crossings import MAX_UNRECOGNISED_PERIODS
 from comity._contracts.declaration.v3.representation import declarant_signs_or_is_represented
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
 from tests.contracts.escort.summary.records_support import UCR
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, T
-from tests.contracts.escort.v5.border_support import CITES, Border
-from tests.contracts.lots.lot_support import Lot, number
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import CITES, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, T
+from tests.support.lots.lot import Lot, number
 
 
 @pytest.fixture

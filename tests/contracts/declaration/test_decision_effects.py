@@ -4,11 +4,11 @@ from functools import cache
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ, T
-from tests.contracts.escort.v5.border_support import CITES, WHEAT, Border
-from tests.contracts.official_documents.support import DocumentLedger
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts import corridor as c
+from tests.support.contracts.documents import DocumentLedger
+from tests.support.contracts.freight import CITES, WHEAT, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, KZ, T
 
 UCR = c.make_ucr(1)
 

@@ -12,8 +12,8 @@ from hashlib import sha256
 from pathlib import Path
 
 from comity._contracts.declaration.record import declaration_key
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 GOLDEN = Path(__file__).parent.with_name("declaration_version_1.golden")
 STATEMENT_ID = re.compile(rb"\x58\x20.{32}", re.DOTALL)

@@ -21,9 +21,9 @@ from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.statement import sign_statement
-from tests.contracts import corridor as c
-from tests.contracts import large, today
-from tests.contracts.today import DECLARANT, OFFICER, PARTNER, SYSTEM
+from tests.support.contracts import corridor as c
+from tests.support.contracts import large, today
+from tests.support.contracts.today import DECLARANT, OFFICER, PARTNER, SYSTEM
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 PUBLIC = {name: key.public for name, key in KEYS.items()}

@@ -4,8 +4,8 @@ import pytest
 
 from comity._contracts.declaration.mistyped_masses import mistyped_mass
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
 
 T = 1_000_000
 

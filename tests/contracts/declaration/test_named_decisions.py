@@ -2,15 +2,15 @@
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
+    BEEF,
+    Border,
+)
+from tests.support.harnesses.memory_post import (
     AGRO,
     KZ,
     WHY,
-)
-from tests.contracts.escort.v5.border_support import (
-    BEEF,
-    Border,
 )
 
 

@@ -28,7 +28,7 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_signable
 from comity._contracts.views import declaration_view
 from comity._ledger.errors import Misuse, Untrue
-from tests.contracts.corridor import UCR, Ledger, content
+from tests.support.contracts.corridor import UCR, Ledger, content
 
 DECLARANT = "kz/declarant/agro"
 INVOICE = {"kind": "invoice", "number": "INV-7", "sha256": bytes(32)}

@@ -5,9 +5,9 @@ import pytest
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.newest import SEALED_GROUPS
 from tests.contracts.declaration.sealing_support import PARTIES, PRICE, content_with, sealed_export
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ_SYSTEM, MACHINES
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import number
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import AGRO, CN, KZ_SYSTEM, MACHINES
+from tests.support.lots.lot import number
 
 OPENED = "sealed_field_opened"
 

@@ -4,11 +4,11 @@ import pytest
 
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.chinese_lot_support import ChineseLot
-from tests.contracts.lots.lot_support import Lot, number
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, KZ
+from tests.support.lots.chinese_lot import ChineseLot
+from tests.support.lots.lot import Lot, number
 
 TAKEN = "declaration_number_taken"
 

@@ -4,9 +4,9 @@ import pytest
 
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
 from comity._contracts.proofs.assessment.import_status import import_status
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, MACHINES, grams
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
+from tests.support.lots.lot import Lot
 
 
 def lot_of(trucks=1, tonnes=None):

@@ -19,8 +19,8 @@ import pytest
 from comity._contracts.escort import record as m
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import border as b
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 TIME, PASSES = "time", "passes"
 WAITS_S = (2 * 3600, 8 * b.DAY_S, 15 * b.DAY_S)

@@ -15,8 +15,8 @@ from pathlib import Path
 import pytest
 
 from comity._contracts.escort.record import movement_key
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 STATEMENT_ID = re.compile(rb"\x58\x20.{32}", re.DOTALL)
 OTHER_VEHICLE = {"code": "vehicle_changed", "vehicle": "fleet/BKT-0002"}

@@ -11,8 +11,8 @@ from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import movement_view
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 HOME, PARTNER = "kz-kgd/officer", "cn-gacc/officer"
 TRUCK, GATE, FAR_GATE, ESEAL = "kz/truck/t-001", "kz/terminal/bakhty", "cn/terminal/baketu", "kz/eseal/e-1"

@@ -11,8 +11,8 @@ from comity._contracts.escort.v3.contract import ESCORT_3
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import border as b
-from tests.contracts import corridor as c
 from tests.contracts.border import BECAUSE, CN, FAR_GATE, GATE, KZ, PLAIN, TRUCK
+from tests.support.contracts import corridor as c
 
 SECOND, FAR_SECOND = "kz/terminal/second", "cn/terminal/second"
 

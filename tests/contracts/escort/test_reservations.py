@@ -22,7 +22,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
-from tests.contracts.escort.v4.post_support import MACHINES, T
+from tests.support.harnesses.memory_post import MACHINES, T
 
 BOTH = ((UCR, 1), (SECOND_UCR, 1))
 SHARES = ((UCR, 20 * T), (SECOND_UCR, 10 * T))

@@ -23,7 +23,7 @@ from tests.contracts.escort.summary.records_support import (
     ruling,
     step,
 )
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
 
 MISREAD = finding("mass", "misread", answer_statement=OTHER_STATEMENT)
 MISSING_SEAL = finding("seal_missing", "misread", subject=SEAL)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.today import NEWEST_ESCORT
 
 # Marks a test of a rule that version 5 replaces.
 only_version_4 = pytest.mark.parametrize("escort", [4])

@@ -13,8 +13,8 @@ from comity._contracts.governance.authority_keys import INVALIDATION_KEY, Pendin
 from comity._contracts.governance.record import last_change_key, proposal_key
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._ledger.tlog.key_periods import KeyPeriod, valid_periods
-from tests.contracts import corridor as c
-from tests.contracts.governing import Governed
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import Governed
 
 KZ, CN = "kz-kgd", "cn-gacc"
 BOTH = (KZ, CN)

@@ -12,8 +12,8 @@ from comity._contracts.kernel.parameters import encode_parameter, parameter_key
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._ledger.binding import bound_cti
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
-from tests.contracts.governing import KZ, Governed, genesis
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import KZ, Governed, genesis
 
 OURS = sha256(genesis().encode()).digest()
 THEIRS = bytes(32)

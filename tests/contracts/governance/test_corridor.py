@@ -12,8 +12,8 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import genesis_parameters
 from comity._contracts.queries.governed_settings import parameters_view
 from comity._ledger.errors import Misuse
-from tests.contracts.corridors_support import AMUR_FILE, PILOT, pilot_with
-from tests.contracts.governing import Governed, parameter
+from tests.support.contracts.corridor_files import AMUR_FILE, PILOT, pilot_with
+from tests.support.contracts.governing import Governed, parameter
 
 TWO_CROSSINGS = pilot_with(old="+05:00", new="+06:00")
 

@@ -5,8 +5,8 @@ import pytest
 from comity._contracts.governance.requirement_history import requirements_at
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents import kinds
-from tests.contracts.governing import parameter
-from tests.contracts.official_documents.support import CN, KZ, border, new_kind, requirement
+from tests.support.contracts.documents import CN, KZ, border, new_kind, requirement
+from tests.support.contracts.governing import parameter
 
 P = "kz-kgd/next"
 REVISED = {"from": 1, "title": "Halal slaughter"}

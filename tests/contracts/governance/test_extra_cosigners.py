@@ -7,9 +7,9 @@ import pytest
 from comity._contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.tlog.agreed_cosigners import AgreedCosigners
-from tests.contracts.governance.extra_cosigners_support import further, in_force
-from tests.contracts.governing import Governed, contract
-from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519
+from tests.support.contracts.extra_cosigners import further, in_force
+from tests.support.contracts.governing import Governed, contract
+from tests.support.ledger.agreed_cosigners import DEMANDED, LINES, ed25519
 
 ONE = LINES.splitlines()[0] + "\nquorum kz-kgd-1-gost\n"
 

@@ -17,7 +17,7 @@ from comity._contracts.kernel.deadlines import next_deadline_ms
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts.governing import CN, CN_DEPUTY, KZ, KZ_DEPUTY, LEAD, Governed, parameter
+from tests.support.contracts.governing import CN, CN_DEPUTY, KZ, KZ_DEPUTY, LEAD, Governed, parameter
 
 LAPSE_S = 3_600
 NAMES = ("offer_lapse_s", "corridor_m")

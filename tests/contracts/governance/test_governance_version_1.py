@@ -21,7 +21,7 @@ from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, fi
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.membership import MAX_CHANGE_BYTES, MAX_STEPS, parse_change
-from tests.contracts.governing import Governed, contract, parameter
+from tests.support.contracts.governing import Governed, contract, parameter
 
 GOLDEN = Path(__file__).parent.with_name("governance_version_1.golden")
 

@@ -15,8 +15,8 @@ from comity._contracts.registry.record import REVOKED, participant_key
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
-from tests.contracts.governing import KZ, Governed, parameter
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import KZ, Governed, parameter
 
 P, Q = "kz-kgd/1", "kz-kgd/2"
 AUTHORITIES = ("kz-kgd", "cn-gacc")

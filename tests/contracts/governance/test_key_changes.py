@@ -11,8 +11,8 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_authority
 from comity._ledger.algorithms import EDDSA, PublicKey
-from tests.contracts import corridor as c
-from tests.contracts.governing import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import (
     CN,
     DEPUTY_KEYS,
     KZ,
@@ -20,7 +20,7 @@ from tests.contracts.governing import (
     Governed,
     parameter,
 )
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.ledger.loose_keys import spelled_loosely
 
 P = "kz-kgd/1"
 Q = "cn-gacc/1"

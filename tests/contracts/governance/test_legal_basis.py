@@ -20,8 +20,8 @@ from comity._contracts.kernel.parameters import check_parameter
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.governed_settings import legal_basis_view
 from comity._ledger.errors import Misuse
-from tests.contracts import corridor as c
-from tests.contracts.governing import CN, KZ, Governed
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import CN, KZ, Governed
 
 AGREEMENT, ARTICLE, EFFECTIVE = c.BASIS["agreement"], c.BASIS["article"], c.BASIS["effective"]
 

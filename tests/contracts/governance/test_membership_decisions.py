@@ -16,7 +16,7 @@ from comity._ledger.audit.run import AuditReport, audit_archive
 from comity._ledger.tlog.membership import MembershipChange, MembershipRegister, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.signed_changes import sign_change
-from tests.contracts.rotated import CN, KZ, RotatedWorld
+from tests.support.contracts.rotated import CN, KZ, RotatedWorld
 
 
 def change_of(register: MembershipRegister, name: str) -> MembershipChange:

@@ -17,8 +17,8 @@ from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from comity._ledger.cbor import encode
 from comity._ledger.tlog.membership import MembershipRegister, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
-from tests.contracts import corridor as c
-from tests.contracts.governing import CN, KZ, Governed, contract, genesis, parameter
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import CN, KZ, Governed, contract, genesis, parameter
 
 P, Q = "kz-kgd/1", "kz-kgd/2"
 OTHER_CHANGE = parameter("offer_lapse_s", 3_600)

@@ -17,9 +17,9 @@ from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_authority
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
-from tests.contracts import corridor as c
-from tests.contracts.corridors_support import PILOT
-from tests.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, parameter
+from tests.support.contracts import corridor as c
+from tests.support.contracts.corridor_files import PILOT
+from tests.support.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, parameter
 
 AUTHORITIES = ("kz-kgd", "cn-gacc")
 AGREEMENT, ARTICLES = "Smart Customs", ("4", "5")

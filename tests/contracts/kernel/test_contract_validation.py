@@ -21,8 +21,8 @@ from comity._contracts.kernel.machine import (
 )
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import Schema
-from tests.contracts import stages as s
-from tests.contracts.governing import Governed, parameter
+from tests.support.contracts import stages as s
+from tests.support.contracts.governing import Governed, parameter
 
 ESCORT = CONTRACTS[("escort", 1)]
 DECLARATION = CONTRACTS[("declaration", 1)]

@@ -9,7 +9,7 @@ from comity._contracts.kernel import deadlines
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.cbor import encode
 from comity._ledger.state.statemap import check_sizes
-from tests.contracts.corridor import DictState
+from tests.support.contracts.corridor import DictState
 
 TIMES = st.integers(0, 12_000)
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from comity._contracts.kernel.fast_replace import amended, make_replacer
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 _LEDGER = c.to_declaration(c.Ledger.of_corridor(), "recognise")
 DECLARATION = _LEDGER.declaration(c.UCR)

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.kernel import identifiers as i
-from tests.policy import REFERENCE_DATA
+from tests.support.plugins.policy import REFERENCE_DATA
 
 VALID: list[tuple[Callable[[str], object], str]] = [
     (i.parse_ucr, "KZ26/AGRO-000001"),

@@ -6,7 +6,7 @@ import pytest
 
 from comity._contracts.kernel import parameters as p
 from comity._ledger.errors import Misuse
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 
 def test_only_the_first_parameters_have_a_record_at_genesis_unless_it_names_others() -> None:

@@ -12,7 +12,7 @@ from comity._contracts.kernel.contract_validation import InvalidContract
 from comity._contracts.kernel.machine import ABSENT, Context, Contract, Subject, Transition
 from comity._contracts.kernel.plain_record import PlainRecord, create_record, customs_of, end, plain_contract, step
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 FORGED: dict[str, Any] = {
     "subject": "another",

@@ -6,7 +6,7 @@ import pytest
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.typed_plates import plate_doubt, typed_equipment
 from comity._nodes.cli.bridges.outage import _identifier
-from tests.contracts.kernel.plates_support import DOUBTS, SPELLINGS
+from tests.support.contracts.plates import DOUBTS, SPELLINGS
 
 
 def test_a_plate_is_read_in_any_spelling_and_an_impossible_one_is_queried():

@@ -13,9 +13,9 @@ from comity._contracts.escort.record import Movement, decode_movement
 from comity._contracts.kernel.working_set import Record, RecordCache, UnreadableRecord, WorkingSet
 from comity._contracts.registry.record import AuthorityRecord, decode_authority, decode_participant, load_participant
 from comity._ledger import cbor
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts.corridor import DictState
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts.corridor import DictState
 
 
 def test_every_record_of_every_stage_is_canonical_and_decodes_to_itself() -> None:

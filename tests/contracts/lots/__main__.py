@@ -4,7 +4,7 @@ import argparse
 import json
 from pathlib import Path
 
-from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed, play_without_activation
+from tests.support.lots.checks import play_careless_buyers, play_one_export, play_seed, play_without_activation
 
 
 def play_foreign_programs(seed):

@@ -5,12 +5,12 @@ import random
 from dataclasses import dataclass, field
 
 from comity._contracts.queries.figures.trade import trade_share
-from tests.contracts import corridor as c
 from tests.contracts.declaration.sealing_support import SECRETS, content_with, sealed_export
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ_SYSTEM, MACHINES, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.checks import EVENTS, verdict
 from tests.contracts.lots.foreign_program import ForeignProgram
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ_SYSTEM, MACHINES, T
+from tests.support.lots.checks import EVENTS, verdict
 
 LOAD_G = 30 * T
 # By where the goods are: what their importer may ask for, and where they are once customs approve it.

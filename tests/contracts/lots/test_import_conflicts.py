@@ -7,9 +7,9 @@ import pytest
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotDueError
 from comity._api.connect.routine.decision import RoutineJudge
-from tests.contracts.escort.v4.post_support import CN, KZ, MACHINES, grams
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot, number
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, KZ, MACHINES, grams
+from tests.support.lots.lot import Lot, number
 
 TASK = "amend_import or note"
 

@@ -3,11 +3,11 @@
 import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS
-from tests.contracts.escort.v4.post_support import DAY
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.checks import routine_obstacle, verdict
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.stories import FEW_LOADS_KEPT, STORIES
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import DAY
+from tests.support.lots.checks import routine_obstacle, verdict
+from tests.support.lots.lot import Lot
+from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
 
 
 @pytest.mark.parametrize("story", STORIES)

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.contracts.lots.checks import play_careless_buyers, play_one_export, play_seed
 from tests.contracts.lots.foreign_year import play_foreign_programs
-from tests.releases import RELEASES, Checkout
+from tests.support.lots.checks import play_careless_buyers, play_one_export, play_seed
+from tests.support.releases.history import RELEASES, Checkout
 
 
 def assert_true(seeds, play=play_seed):

@@ -12,14 +12,14 @@ from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import ROW, StateLists
-from tests.contracts.crossings import POLICY
-from tests.releases import Checkout
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.releases.history import Checkout
 
 WRITE = """
 import pathlib, pickle
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.readers_support import readers_of
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.lots.lot import Lot
+from tests.support.lots.readers import readers_of
+from tests.support.harnesses.indexed_post import ChainedBorder
 lot = Lot(post=ChainedBorder(9))
 lot.declare(1, "cancel")
 lot.declare(2, "release", tonnes=60)

@@ -8,10 +8,10 @@ import pytest
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents import allocation
 from comity._contracts.official_documents.coverage import DeclaredGoods, Direction, GoodsLine
-from tests.contracts.escort.v4.post_support import AGRO, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
-from tests.releases import RELEASES, git_output
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import AGRO, T
+from tests.support.releases.history import RELEASES, git_output
 
 MRN = "26KZ000000000001J9"
 LINES = ("10", "1001", "100199", "1002", "1205", "12")

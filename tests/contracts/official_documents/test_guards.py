@@ -9,8 +9,8 @@ from comity._contracts.document.v1 import guards
 from comity._contracts.kernel.outcome import Outcome as O
 from comity._contracts.official_documents.indexes import held
 from comity._contracts.official_documents.record import MAX_REPLACEMENTS
-from tests.contracts import corridor as c
-from tests.contracts.official_documents import support as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as s
 
 UCR, MRN = c.make_ucr(1), c.make_mrn(1)
 NAME = "phytosanitary/KZ/1"

@@ -9,9 +9,9 @@ from comity._contracts.official_documents.record import OfficialDocument, docume
 from comity._contracts.official_documents.requirements import requirements
 from comity._contracts.official_documents.trusted import trusted_status
 from comity._contracts.registry.record import decode_participant
-from tests.contracts import corridor as c
-from tests.contracts import governing
-from tests.contracts.official_documents import support as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as s
+from tests.support.contracts import governing
 
 DAY_S = 86_400
 CERTIFICATE = {"holders": [s.DECLARANT], "mass_g": s.T}

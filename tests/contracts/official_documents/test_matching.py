@@ -28,10 +28,10 @@ from comity._contracts.official_documents.write_offs import (
     set_uses,
 )
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
 from tests.contracts.escort.summary.records_support import amendment
-from tests.contracts.official_documents import support as s
-from tests.contracts.official_documents.support import BEEF, WHEAT, T
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as s
+from tests.support.contracts.documents import BEEF, WHEAT, T
 
 UCR, MRN = c.make_ucr(1), c.make_mrn(1)
 BARLEY = "100390"

@@ -4,8 +4,8 @@ import pytest
 
 from comity._contracts.declaration.goods_list import fold
 from comity._contracts.kernel.outcome import Outcome as O
-from tests.contracts import corridor as c
-from tests.contracts.official_documents import support as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as s
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import pytest
 
 from comity._contracts.kernel.outcome import Outcome as O
 from comity._contracts.official_documents.write_offs import movement_documents, totals
-from tests.contracts import corridor as c
-from tests.contracts.official_documents import support as s
-from tests.contracts.official_documents.support import T
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as s
+from tests.support.contracts.documents import T
 
 
 @pytest.fixture

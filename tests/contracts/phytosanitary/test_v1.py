@@ -21,10 +21,10 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.payloads import validate_subject
 from comity._contracts.phytosanitary import v1 as p
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts.governing import Governed, contract
 from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts.governing import Governed, contract
 
 
 def _with_contract(ledger: c.Ledger) -> c.Ledger:

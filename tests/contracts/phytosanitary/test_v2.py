@@ -10,10 +10,10 @@ from comity._contracts.kernel.machine import DEADLINE
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.phytosanitary import v2 as p
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
 from tests.contracts.border_corrections_support import UCRS, groupage
 from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 T = 1_000_000
 SECOND, THIRD = c.make_mrn(2), c.make_mrn(3)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 NUMBER, OTHER = "KZ/2026-004711", "KZ/2026-004712"
 KZ, CN = "kz-kgd/system", "cn-gacc/officer"

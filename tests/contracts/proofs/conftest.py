@@ -1,6 +1,6 @@
 import pytest
 
-from tests.contracts.proofs.forgery_support import genuine_certificates
+from tests.support.proofs.forgery import genuine_certificates
 
 
 @pytest.fixture(scope="session")

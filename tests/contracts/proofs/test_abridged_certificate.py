@@ -19,9 +19,9 @@ from comity._ledger.errors import Malformed
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import parse_entry
 from comity._ledger.tlog.proof_check import Verdict
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY, crossed
-from tests.contracts.floods import FLOODS, certificate, flooded, with_ever_new_vehicles
+from tests.support.contracts import corridor as c
+from tests.support.contracts.floods import FLOODS, certificate, flooded, with_ever_new_vehicles
+from tests.support.harnesses.signed_chain import POLICY, crossed
 
 
 def paper(raw, *languages):

@@ -8,11 +8,11 @@ import pytest
 from comity._api.documents.assessment_text import answers, assessment_json, lead
 from comity._contracts.proofs.certificate import parse_certificate
 from comity.verify import Context, verify_file
-from tests.contracts import floods
-from tests.contracts.crossings import POLICY, crossed
-from tests.contracts.escort.v4.post_support import T
-from tests.contracts.escort.v5.certificate_support import certificates
-from tests.contracts.proofs.assessment_support import SEED, crossings, cut, cuts, played
+from tests.support.contracts import floods
+from tests.support.harnesses.memory_post import T
+from tests.support.harnesses.signed_chain import POLICY, crossed
+from tests.support.proofs.assessment import SEED, crossings, cut, cuts, played
+from tests.support.proofs.ruled_certificates import certificates
 
 
 def verified(raw):

@@ -23,9 +23,9 @@ from comity._ledger.state.stateproof import parse_state_proof
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import BlockRecord
 from comity._ledger.tlog.proof_check import Verdict
-from tests.api.tales import golden
-from tests.contracts import corridor as c
-from tests.contracts.crossings import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.tales import golden
+from tests.support.harnesses.signed_chain import (
     BLOCK_MS,
     COSIGNERS,
     CROSSED,
@@ -39,7 +39,7 @@ from tests.contracts.crossings import (
     with_new_log_key,
     with_two_declarations,
 )
-from tests.ledger import corridor
+from tests.support.ledger import corridor
 
 GOLDEN = Path(__file__).parents[1] / "crossing.golden"
 

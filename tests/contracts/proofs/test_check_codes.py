@@ -10,9 +10,9 @@ from comity._ledger.cbor import encode
 from comity._ledger.tlog.note import format_vkey
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.cli.offline import stale_policy_hint
-from tests.browser.cases import Case, good
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
+from tests.support.browser.cases import Case, good
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import POLICY
 
 HINT = stale_policy_hint("the policy file")
 

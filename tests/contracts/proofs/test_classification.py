@@ -14,7 +14,7 @@ from comity._contracts.escort.rules import amendments
 from comity._contracts.escort.summary.table import DECISIONS, FLAGS, TOPICS, classified
 from comity._contracts.official_documents import record as documents
 from comity._contracts.proofs.assessment.result import Assessment
-from tests.contracts.escort.v4.post_support import KZ, WHY, Post
+from tests.support.harnesses.memory_post import KZ, WHY, Post
 
 # What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where
 # `end`, `note` and `read` are looked up as their special cases.

@@ -16,9 +16,9 @@ from comity._contracts.proofs.certificate_check import differences
 from comity._contracts.proofs.crossing_history import CrossingHistory, is_certificate_kind, replay_history
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
-from tests.api.documents.formats.epcis.document_support import TALES, TALES_3
-from tests.contracts import corridor as c
-from tests.contracts import stages
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages
+from tests.support.formats.epcis import TALES, TALES_3
 
 Accepted = tuple[int, Statement]
 OTHER = c.make_ucr(2)

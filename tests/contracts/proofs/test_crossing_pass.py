@@ -36,11 +36,11 @@ from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.tlog.attestation import kid_of
 from comity._ledger.tlog.note import NoteSigner
 from comity._ledger.tlog.policy import parse_policy
-from tests.contracts import corridor as c
-from tests.contracts import stages, today
-from tests.contracts.proving import AT_S, PARSED, SIGNERS, Proven, forged, signed, started
-from tests.ledger import corridor
-from tests.ledger.mutations import mutations, survivors
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages, today
+from tests.support.ledger import corridor
+from tests.support.ledger.mutations import mutations, survivors
+from tests.support.proofs.proving import AT_S, PARSED, SIGNERS, Proven, forged, signed, started
 
 FACTS = started().facts()
 GOOD = signed(FACTS)

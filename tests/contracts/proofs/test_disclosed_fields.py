@@ -17,11 +17,11 @@ from comity._contracts.proofs.pdf_attachments import read_attachments, with_atta
 from comity._ledger import cbor
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity.verify import Context, verify_file
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO
-from tests.contracts.proofs.replay_support import AMENDMENT, CLEAR, certificate_of, decide, statements_of, until
-from tests.contracts.proving import MOVEMENT, started
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.proving import MOVEMENT, started
+from tests.support.proofs.replay import AMENDMENT, CLEAR, certificate_of, decide, statements_of, until
 
 ITEM = "goods/0/description"
 NAMES = ["consignee", ITEM, "value"]

@@ -23,9 +23,9 @@ from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity._ledger.statement import Statement, parse_statement, sign_statement
 from comity.verify import Context, verify_file
-from tests.commands import run_command
-from tests.contracts.corridor import content
-from tests.ledger.tlog.proof_check_support import POLICY, proof_of
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import content
+from tests.support.ledger.proof_check import POLICY, proof_of
 
 KEY = PrivateKey.generate(EDDSA)
 BOTH = ("kz-kgd-1", "cn-gacc-1")

@@ -25,8 +25,8 @@ from comity._ledger import cbor
 from comity._ledger.state import status_proof
 from comity._ledger.tlog import proof, receipt
 from comity._ledger.tlog.proof_check import Verdict
-from tests.contracts.proving import started
-from tests.ledger import corridor
+from tests.support.ledger import corridor
+from tests.support.proofs.proving import started
 
 
 def zipped(data: bytes) -> bytes:

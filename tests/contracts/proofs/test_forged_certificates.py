@@ -10,8 +10,8 @@ from comity._contracts.proofs.certificate_facts import certificate_facts
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.proof_check import Verdict
 from comity._ledger.tlog.trust import TrustFile
-from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.forgery_support import BOTH, FORGERIES
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.forgery import BOTH, FORGERIES
 
 
 def failures(report):

@@ -12,16 +12,16 @@ from comity._ledger.tlog.checkpoint import checkpoint_body, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, format_note
 from comity.verify import Context, SourceUnavailable, verify_file
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN_REGISTRAR, KZ_REGISTRAR, MACHINES
-from tests.contracts.official_documents.support import requirement
-from tests.contracts.proofs.certificate_support import parts_of
-from tests.contracts.proofs.freshness_support import Showing, false_answers, fork, later_day
-from tests.contracts.timelines_support import ChainedPost
-from tests.contracts.today import NEWEST_ESCORT
-from tests.ledger.evidence.bundles import BUNDLES, WORLD
-from tests.ledger.periods import Periods, three_periods
+from tests.support.contracts import corridor as c
+from tests.support.contracts.documents import requirement
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ_REGISTRAR, MACHINES
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.bundles import BUNDLES, WORLD
+from tests.support.ledger.periods import Periods, three_periods
+from tests.support.proofs.certificate import parts_of
+from tests.support.proofs.freshness import Showing, false_answers, fork, later_day
 
 
 def compared(file, *sources):

@@ -9,7 +9,7 @@ from comity._contracts.proofs.journey.file import MAX_JOURNEY_BYTES, MAX_LEGS, T
 from comity._contracts.proofs.journey.legs import by_ledger, check_leg
 from comity._contracts.proofs.journey.links import in_order_of_travel
 from comity._ledger.cbor import encode
-from tests.contracts.proofs.journey_support import CorridorLedger, T, chain_of, content, journeys
+from tests.support.proofs.journey import CorridorLedger, T, chain_of, content, journeys
 
 # The result, the gaps and the differences.
 EXPECTED = {

@@ -7,7 +7,7 @@ from comity._contracts.proofs.file_verifier import kind_of
 from comity._contracts.proofs.later_formats import known_part
 from comity._contracts.proofs.record_shapes import DECLARATION_FIELDS, has_unknown_field
 from comity._ledger.cbor import decode, encode
-from tests.ledger.evidence.bundles import BUNDLES, WORLD
+from tests.support.ledger.bundles import BUNDLES, WORLD
 
 STATEMENT = b"\xd2\x84" + bytes(30)
 PROOF = b"c2sp.org/tlog-proof@v1\n"

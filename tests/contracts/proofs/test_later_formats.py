@@ -12,14 +12,14 @@ from comity._ledger.errors import Malformed
 from comity._ledger.time_format import time_text
 from comity._ledger.tlog.attestation import kid_of
 from comity._ledger.tlog.note import NoteSigner
-from tests.browser.cases import Case, flipped, good
-from tests.browser.modules_support import assert_same_answers, run
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
-from tests.contracts.proving import SIGNERS
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger import corridor
-from tests.ledger.evidence.bundles import BUNDLES, WORLD
+from tests.support.browser.cases import Case, flipped, good
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.commands import run_command
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger import corridor
+from tests.support.ledger.bundles import BUNDLES, WORLD
+from tests.support.proofs.proving import SIGNERS
 
 
 def test_only_a_file_without_a_failure_is_too_new(tmp_path, node):

@@ -16,10 +16,10 @@ from comity._contracts.proofs.journey.legs import (
     transport_of,
 )
 from comity._ledger import cbor
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, WHY, Post, T, bolt
-from tests.contracts.escort.v6.yard_support import confirm_weighing, entry, gone, remove
+from tests.support.contracts import corridor as c
+from tests.support.contracts.yard import confirm_weighing, entry, gone, remove
+from tests.support.harnesses.memory_post import CN, FAR, KZ, WHY, Post, T, bolt
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def trip(until, escort=6, **more):

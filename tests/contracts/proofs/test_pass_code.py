@@ -18,8 +18,8 @@ from comity._contracts.proofs.pass_code import (
 )
 from comity._ledger.errors import Malformed
 from comity._ledger.parsing.codes import RUSSIAN_KEYS
-from tests.contracts import corridor as c
-from tests.contracts.proving import AT_S, POLICY, signed, started
+from tests.support.contracts import corridor as c
+from tests.support.proofs.proving import AT_S, POLICY, signed, started
 
 FACTS = started().facts()
 PASS = signed(FACTS).encode()

@@ -13,9 +13,9 @@ from comity._contracts.proofs.verifier_types import Context
 from comity._ledger import cbor
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.proof_check import Verdict
-from tests.contracts import corridor as c
-from tests.contracts.proving import AT_S, POLICY, SIGNERS, forged, signed, started
-from tests.ledger.corridor import COSIGNERS
+from tests.support.contracts import corridor as c
+from tests.support.ledger.corridor import COSIGNERS
+from tests.support.proofs.proving import AT_S, POLICY, SIGNERS, forged, signed, started
 
 BASELINE = Baseline("cn-gacc", 1, b"", "", 30_000_000, None, 0, 0, (5,) * 8, (1,), (), (), (), ())
 DECLARED = [c.UCR, 1, 1, "released", "recognised", 1]

@@ -10,8 +10,9 @@ from comity._contracts.proofs.expected_trucks import expected_view, expects, is_
 from comity._contracts.proofs.pass_facts import pass_facts
 from comity._contracts.proofs.pass_record import LaneReading, findings_on_pass, record_of
 from comity._contracts.registry.record import decode_participant
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     FAR,
@@ -25,7 +26,6 @@ from tests.contracts.escort.v4.post_support import (
     box,
     intact,
 )
-from tests.contracts.today import NEWEST_ESCORT
 
 PLATES = {"vehicle": "KZ/778ABC18", "trailer": "KZ/41KLM16"}
 MISREAD = "KZ/778A8C18"

@@ -16,10 +16,21 @@ from comity._ledger.merkle import leaf_hash
 from comity._ledger.state.status_proof import verify_status_proof
 from comity._ledger.tlog.proof_check import Verdict
 from comity._ledger.tlog.receipt import format_transparent, verify_receipt
-from tests.contracts import corridor as c
-from tests.contracts.proving import AT_S, MOVEMENT, PARSED, POLICY, SIGNERS, Proven, beside, forged, signed, started
-from tests.ledger import corridor
-from tests.ledger.mutations import mutations
+from tests.support.contracts import corridor as c
+from tests.support.ledger import corridor
+from tests.support.ledger.mutations import mutations
+from tests.support.proofs.proving import (
+    AT_S,
+    MOVEMENT,
+    PARSED,
+    POLICY,
+    SIGNERS,
+    Proven,
+    beside,
+    forged,
+    signed,
+    started,
+)
 
 TRANSPARENT = format_transparent(corridor.STATEMENT.raw, [started().receipt(name) for name in SIGNERS])
 STATUS = started().status(MOVEMENT).encode()

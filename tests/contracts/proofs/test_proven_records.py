@@ -16,15 +16,15 @@ from comity._contracts.registry.record import decode_participant
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.receipt import format_transparent
 from comity.verify import Context, verify_file
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, GATE
-from tests.contracts.proofs.certificate_support import parts_of
-from tests.contracts.proofs.forgery_support import ending_earlier
-from tests.contracts.proofs.freshness_support import Showing
-from tests.contracts.proofs.replay_support import INVALIDATE, statements_of
-from tests.contracts.proving import AT_S, MOVEMENT, POLICY, SIGNERS, Proven, started
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger import corridor
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import CN, GATE
+from tests.support.ledger import corridor
+from tests.support.proofs.certificate import parts_of
+from tests.support.proofs.forgery import ending_earlier
+from tests.support.proofs.freshness import Showing
+from tests.support.proofs.proving import AT_S, MOVEMENT, POLICY, SIGNERS, Proven, started
+from tests.support.proofs.replay import INVALIDATE, statements_of
 
 CONTEXT = Context(POLICY, AT_S)
 TERMINAL = f"registry/{GATE}"

@@ -11,12 +11,12 @@ from comity._contracts.proofs.certificate_facts import certificate_facts
 from comity._contracts.proofs.certificate_selection import TimelineSelector
 from comity._ledger.tlog.entry import parse_entry
 from comity.verify import Context, verify_file
-from tests.api import tales
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_REGISTRAR, FAR, GATE, KZ, WHY, T, bolt, intact
-from tests.contracts.proofs.certificate_support import ABRIDGED, parts_of
-from tests.contracts.timelines_support import HOUR_MS, ChainedPost
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.harnesses.chained_post import HOUR_MS, ChainedPost
+from tests.support.harnesses.memory_post import AGRO, CN, CN_REGISTRAR, FAR, GATE, KZ, WHY, T, bolt, intact
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.certificate import ABRIDGED, parts_of
 
 
 def _unloaded_in_two_places(post):

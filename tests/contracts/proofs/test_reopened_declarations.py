@@ -4,12 +4,12 @@ import pytest
 
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import KZ, MACHINES, WHY
-from tests.contracts.escort.v5.border_support import WHEAT
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.readers_support import readers_of
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts.freight import WHEAT
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import KZ, MACHINES, WHY
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lots.lot import Lot
+from tests.support.lots.readers import readers_of
 
 
 @pytest.fixture

@@ -4,10 +4,10 @@ import pytest
 
 from comity._contracts.proofs.crossing_history import CrossingHistory
 from comity._ledger.errors import Untrue
-from tests.contracts import corridor as c
-from tests.contracts.crossings import DECLARED, OTHER
-from tests.contracts.escort.v4.post_support import CN, bolt
-from tests.contracts.proofs.replay_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import CN, bolt
+from tests.support.harnesses.signed_chain import DECLARED, OTHER
+from tests.support.proofs.replay import (
     AMENDMENT,
     CLEAR,
     CONTROL,

@@ -9,10 +9,10 @@ from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate import Abridgement
 from comity._contracts.proofs.certificate_check import time_text_ms
 from comity._ledger.tlog.entry import parse_entry
-from tests.contracts import corridor as c
-from tests.contracts.crossings import RealLedger
-from tests.contracts.proofs.certificate_support import parts_of
-from tests.contracts.proofs.replay_support import REACHED, move, until
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.proofs.certificate import parts_of
+from tests.support.proofs.replay import REACHED, move, until
 
 
 @pytest.mark.parametrize(("has_record", "custodian"), [(True, "cn-gacc"), (False, "kz-kgd")])

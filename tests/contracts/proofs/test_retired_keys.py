@@ -8,8 +8,8 @@ from comity._contracts.proofs import retired_keys
 from comity._contracts.proofs.assessment.result import Current
 from comity._contracts.proofs.verifier_types import SourceUnavailable
 from comity.verify import Context, verify_file
-from tests.contracts.proofs.freshness_support import Showing
-from tests.ledger.periods import DAY_MS, Periods
+from tests.support.ledger.periods import DAY_MS, Periods
+from tests.support.proofs.freshness import Showing
 
 KINDS = ("a.tlog-proof", "a.cose", "a.status-proof", "a.pass", "a.crossing")
 

@@ -8,10 +8,10 @@ from comity._contracts.escort.record import movement_key
 from comity._contracts.proofs.crossing_history import HistoryEvent
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger import cbor
-from tests.contracts import corridor as c
-from tests.contracts.crossings import RealLedger
-from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, WHY, Post, T, bolt, intact
-from tests.contracts.proofs.certificate_support import Parts
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, WHY, Post, T, bolt, intact
+from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.proofs.certificate import Parts
 
 
 class RecordingPost(Post):

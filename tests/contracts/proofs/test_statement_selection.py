@@ -11,10 +11,10 @@ from comity._contracts.proofs import certificate_selection
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_BYTES, parse_certificate
 from comity._contracts.proofs.certificate_selection import StatementSelector, TimelineSelector
 from comity._contracts.proofs.crossing_history import replay_history
-from tests.contracts import corridor as c
-from tests.contracts.crossings import DECLARED, OTHER
-from tests.contracts.escort.v4.post_support import CN, GATE, T1
-from tests.contracts.proofs.replay_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import CN, GATE, T1
+from tests.support.harnesses.signed_chain import DECLARED, OTHER
+from tests.support.proofs.replay import (
     AMENDMENT,
     HOLD,
     REOPEN,

@@ -29,13 +29,13 @@ from comity._ledger.tlog.proof_check import Verdict
 from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authoring.script import write_script
-from tests.api.access.network import both_gateways
-from tests.api.documents.formats.epcis.document_support import OUR_SCHEMA
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ
-from tests.contracts.proofs.forgery_support import forged_certificates
-from tests.contracts.timelines_support import HOUR_MS, ChainedPost, eventful_day
-from tests.nodes.everything_support import Playing
+from tests.support.formats.epcis import OUR_SCHEMA
+from tests.support.harnesses.both_gateways import both_gateways
+from tests.support.harnesses.chained_post import HOUR_MS, ChainedPost, eventful_day
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.nodes.everything import Playing
+from tests.support.proofs.forgery import forged_certificates
 
 
 @pytest.fixture(scope="module")

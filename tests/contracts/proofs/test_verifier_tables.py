@@ -6,8 +6,8 @@ import pytest
 
 from comity._contracts.proofs.record_shapes import SHAPES
 from comity._ledger.errors import Untrue
-from tests.contracts.proofs.replay_support import STARTED, replayed, until
 from tests.support.paths import ROOT
+from tests.support.proofs.replay import STARTED, replayed, until
 
 
 def test_the_command_and_the_page_know_the_same_fields():

@@ -8,8 +8,8 @@ from comity._contracts.catalogue import contract_of, read_record
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions
 from comity._contracts.reference.json_schema import payload_schemas
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED, RealLedger, crossed
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, RealLedger, crossed
 
 BROKEN = ("escort.incident", "kz/eseal/e-1", c.MRN, {"code": "01", "seal": c.ESEAL_ID})
 

@@ -14,7 +14,7 @@ from comity._contracts.queries.audit_figures import OTHERS, AuditStatistics, Dur
 from comity._contracts.queries.dwell import DAY_MS, nearest_rank
 from comity._ledger.audit.chunks import SIGNATURE_VALID, CheckedBundle, ParsedEntry
 from comity._ledger.tlog.entry import BlockRecord
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
 
 WORLD = World()
 START_DAY = 20_000

@@ -10,9 +10,9 @@ from comity._contracts.queries.timeline_dwell import read_executing
 from comity._ledger.audit.run import audit_archive
 from comity._nodes.cli.archives.report.collector import ReportCollector
 from comity._nodes.validator.indexes.log_index import AT, PREFIX, LogIndex
-from tests.contracts.crossings import BLOCK_MS, POLICY, RealLedger
-from tests.contracts.escort.v4.post_support import CN, FAR, T1
-from tests.contracts.timelines_support import ChainedPost, eventful_day
+from tests.support.harnesses.chained_post import ChainedPost, eventful_day
+from tests.support.harnesses.memory_post import CN, FAR, T1
+from tests.support.harnesses.signed_chain import BLOCK_MS, POLICY, RealLedger
 
 
 def measured(post, size=0):

@@ -13,7 +13,7 @@ from comity._contracts.registry.envelope_keys import (
     envelope_keys_view,
     load_envelope_keys,
 )
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 REGISTRAR = "kz-kgd/registrar"
 KIND = "registry.publish_envelope_key"

@@ -11,8 +11,8 @@ from comity._contracts.registry.terminal_steps import Standing, standing_of
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
-from tests.contracts.governing import CN, DEPUTY_KEYS, KZ, KZ_DEPUTY, Governed
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import CN, DEPUTY_KEYS, KZ, KZ_DEPUTY, Governed
 
 TRUCK = "kz/truck/t-001"
 HOUR_MS = 3_600_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 REGISTRAR, OTHER_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
 TRUCK = "kz/truck/t-001"

@@ -9,7 +9,7 @@ import pytest
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import decode_participant
 from comity._contracts.registry.views import participant_view
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 REGISTRAR, GATE = "kz-kgd/registrar", "kz/terminal/second"
 POST = "KZ/BAKHTY@46660000,82750000"

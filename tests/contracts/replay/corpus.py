@@ -22,7 +22,6 @@ import cbor2
 
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.release_history import release_number
-from tests import contained_errors
 from tests.contracts.replay.in_release.block_runner import (
     Input,
     Result,
@@ -31,6 +30,7 @@ from tests.contracts.replay.in_release.block_runner import (
     run_block,
     run_genesis,
 )
+from tests.support.plugins import contained_errors
 
 FOLDER = Path(__file__).parents[1] / "released"
 RELEASES = sorted(

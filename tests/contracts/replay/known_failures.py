@@ -9,9 +9,6 @@ import lzma
 import cbor2
 
 from comity._ledger import cbor
-from tests.contained_errors import expected
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
 from tests.contracts.replay import corpus
 from tests.contracts.replay.in_release.block_runner import (
     Input,
@@ -21,6 +18,9 @@ from tests.contracts.replay.in_release.block_runner import (
     run_block,
     run_genesis,
 )
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.plugins.contained_errors import expected
 
 NAME = "0.11.0-failures"
 DAYS = {

@@ -9,13 +9,13 @@ import pytest
 from comity._contracts import execute
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger import cbor
-from tests import contained_errors
-from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.corridor import KEYS
 from tests.contracts.replay import corpus
 from tests.contracts.replay.record import SCRIPTS
-from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.contracts.corridor import KEYS
+from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.plugins import contained_errors
 
 DAY_MS = 86_400_000
 # In the corpus of 0.3.0, this step follows direct writes to the index of deadlines.

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from comity._ledger.archive.entries import read_entries
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.ledger.archives import naive_root, write_tiles
+from tests.support.ledger.archives import naive_root, write_tiles
 
 
 def test_an_archive_that_grows_is_read_as_it_was_when_the_reading_began(tmp_path: Path) -> None:

@@ -11,9 +11,9 @@ from comity._ledger.archive.export import archive_paths, export_archive
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.tiles import entries_path, tile_path
-from tests.ledger.archive.export_support import files
-from tests.ledger.archives import entries_of, flip, write_archive
-from tests.ledger.toy import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.ledger.archives import entries_of, flip, write_archive
+from tests.support.ledger.export import files
 
 
 class Directory:

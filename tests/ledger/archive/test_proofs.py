@@ -14,8 +14,8 @@ from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import format_proof, parse_proof, verify_proof
-from tests.ledger.archives import edit, flip
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")

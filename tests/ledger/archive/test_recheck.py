@@ -8,10 +8,10 @@ from comity._ledger.archive import export
 from comity._ledger.archive.export import export_archive
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.recheck import next_slice
-from tests.ledger.archive.export_support import files
-from tests.ledger.archives import edit, flip, write_archive
-from tests.ledger.reading_support import counted_reads
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, flip, write_archive
+from tests.support.ledger.export import files
+from tests.support.ledger.reading import counted_reads
 
 WORLD = World()
 

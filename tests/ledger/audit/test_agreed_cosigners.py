@@ -14,7 +14,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.cosignature import MlDsaCosigner
 from comity._ledger.tlog.note import Note, NoteSignature, format_note, format_vkey, parse_note
 from comity._ledger.tlog.policy import format_policy, parse_policy
-from tests.ledger.toy import ORIGIN, Replay, World
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
 
 COSIGNER = MlDsaCosigner(bytes(range(32)))
 AGREED = AgreedCosigners(f"witness pq {format_vkey(COSIGNER.verifier('cn-gacc-1'))}\nquorum pq\n", 2, 5, "kz-kgd/1")

@@ -17,7 +17,7 @@ from comity._ledger.tlog.membership import MembershipRegister, Step, StepAction,
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity._ledger.tlog.policy import Group, Witness, format_policy, parse_policy
 from comity._ledger.tlog.signed_changes import sign_change
-from tests.ledger.toy import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, World
 
 JOINED = "kz-kgd-3"
 LEFT = "kz-kgd-2"

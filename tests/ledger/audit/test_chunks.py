@@ -20,8 +20,8 @@ from comity._ledger.audit.chunks import (
 from comity._ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.tiles import ENTRIES, tile_path, tile_width
-from tests.ledger.archives import edit, flip
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")

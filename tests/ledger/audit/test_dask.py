@@ -29,8 +29,8 @@ from comity._ledger.audit.dask import (
 from comity._ledger.audit.run import AuditReport, audit_archive
 from comity._ledger.audit.saved_states import SavedStates
 from comity._ledger.audit.segments import Segment
-from tests.ledger.archives import edit, flip
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")

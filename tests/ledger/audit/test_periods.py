@@ -20,9 +20,9 @@ from comity._ledger.audit.run import AuditCheck, SaveTarget, audit_archive
 from comity._ledger.errors import Misuse, Untrue
 from comity._ledger.statement import parse_statement, sign_statement
 from comity._ledger.tlog.policy import parse_policy
-from tests.ledger.archives import edit, entries_of, flip, write_archive
-from tests.ledger.reading_support import counted_reads
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, entries_of, flip, write_archive
+from tests.support.ledger.reading import counted_reads
 
 TRUCK = "kz/truck/0"
 

@@ -10,8 +10,8 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB, _in_pool
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.merkle import TILE_WIDTH
-from tests.ledger.toy import World
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.toy_chain import World
+from tests.support.waiting import PATIENCE_S
 
 
 def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:

@@ -36,9 +36,9 @@ from comity._ledger.tlog.note import (
 )
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.execution import executor as execution
-from tests.ledger.archives import edit, entries_of, entry_at, flip, naive_root, write_archive
 from tests.ledger.cached_signatures import remembered
-from tests.ledger.toy import ORIGIN, Replay, ToyBlock, World
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyBlock, World
+from tests.support.ledger.archives import edit, entries_of, entry_at, flip, naive_root, write_archive
 
 BLOCKS = 90
 

@@ -17,8 +17,8 @@ from comity._ledger.audit.saved_audit import MAGIC, NUMBER_BYTES, NUMBERS, Saved
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import parse_statement
 from comity._ledger.store.interface import StoreUnavailable
-from tests.ledger.archives import edit, entries_of, flip, write_archive
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 PROGRAM = "comity 0 test"
 

@@ -33,9 +33,9 @@ from comity._ledger.audit.tree import TreeCheck
 from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.store.interface import MemoryStore
-from tests.ledger.archives import edit, entries_of, flip, write_archive
 from tests.ledger.cached_signatures import remembered
-from tests.ledger.toy import START_MS, World
+from tests.support.harnesses.toy_chain import START_MS, World
+from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 ENTRIES = 100
 

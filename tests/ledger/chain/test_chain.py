@@ -21,7 +21,7 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
 from comity._ledger.tlog.tiles import decode_entry_bundle, entries_path, tile_path
-from tests.ledger.toy import ORIGIN, START_MS, World
+from tests.support.harnesses.toy_chain import ORIGIN, START_MS, World
 
 
 def naive_root(leaves: list[bytes]) -> bytes:

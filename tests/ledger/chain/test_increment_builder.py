@@ -20,8 +20,8 @@ from comity._ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity._ledger.store.interface import Batch, MemoryStore
 from comity._ledger.store.overlay import OverlayStore
 from comity._ledger.tlog.policy import parse_policy
-from tests.ledger.snapshots import Piece, genesis_state_root, pieces_of, take
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.snapshots import Piece, genesis_state_root, pieces_of, take
 
 BLOCKS_BEFORE = 40
 

@@ -18,8 +18,8 @@ from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord
 from comity._ledger.tlog.tiles import decode_entry_bundle, encode_entry_bundle
-from tests.ledger.snapshots import Piece, make_builder, pieces_of, receive, take
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.snapshots import Piece, make_builder, pieces_of, receive, take
 
 
 @pytest.fixture(scope="module")

@@ -15,9 +15,9 @@ from comity._ledger.evidence.builder import MAX_BUNDLES, conflicting_heads, evid
 from comity._ledger.evidence.bundle import Claim, SignedHead
 from comity._ledger.evidence.check import check_evidence
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.ledger.archives import edit, flip, write_archive
-from tests.ledger.evidence.bundles import ENTRIES, LAST, WORLD, forged_statement, with_record
-from tests.ledger.toy import ORIGIN
+from tests.support.harnesses.toy_chain import ORIGIN
+from tests.support.ledger.archives import edit, flip, write_archive
+from tests.support.ledger.bundles import ENTRIES, LAST, WORLD, forged_statement, with_record
 
 
 def found(directory: Path) -> dict[Claim, int]:

@@ -23,8 +23,8 @@ from comity._ledger.evidence.bundle import (
 from comity._ledger.merkle import EMPTY_ROOT
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.note import MAX_NOTE_BYTES
-from tests.ledger.evidence.bundles import BUNDLES, WORLD, grown
-from tests.ledger.toy import ORIGIN
+from tests.support.harnesses.toy_chain import ORIGIN
+from tests.support.ledger.bundles import BUNDLES, WORLD, grown
 
 
 @pytest.mark.parametrize("claim", list(Claim), ids=lambda claim: claim.value)

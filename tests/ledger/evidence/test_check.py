@@ -16,8 +16,9 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_sign
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, format_note, parse_note
 from comity._ledger.tlog.proof_check import Verdict
-from tests.ledger.archives import entries_of
-from tests.ledger.evidence.bundles import (
+from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.ledger.archives import entries_of
+from tests.support.ledger.bundles import (
     BEFORE,
     BUNDLES,
     ENTRIES,
@@ -31,7 +32,6 @@ from tests.ledger.evidence.bundles import (
     two_roots,
     with_record,
 )
-from tests.ledger.toy import ORIGIN, World
 
 KZ, CN = WORLD.policy("kz-kgd"), WORLD.policy("cn-gacc")
 

@@ -13,7 +13,7 @@ from comity._ledger.keys import token
 from comity._ledger.keys.loader import private_key
 from comity._ledger.keys.token import KeyUnavailable, PinRefused, describe_token, make_token_key
 from comity._ledger.keys.token_uri import parse_token_uri
-from tests.tokens import MODULE, PIN, SoftToken, forget_tokens, soft_token
+from tests.support.tokens import MODULE, PIN, SoftToken, forget_tokens, soft_token
 
 __all__ = ["soft_token"]
 

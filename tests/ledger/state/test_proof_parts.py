@@ -8,8 +8,8 @@ from comity._ledger import cbor
 from comity._ledger.state.freshness_proof import changed_keys, make_freshness_proof, parse_freshness_proof
 from comity._ledger.state.stateproof import parse_state_proof, state_path, verify_state_proof
 from comity._ledger.state.status_proof import MAX_STATUS_VALUE_BYTES, parse_status_proof
-from tests.contracts.crossings import RealLedger
 from tests.ledger.tlog.membership_support import refused
+from tests.support.harnesses.signed_chain import RealLedger
 
 HELD = {"same": b"1", "changed": b"1", "absent": None}
 

@@ -16,10 +16,10 @@ from comity._ledger.state.status_proof import (
     verify_status_proof,
 )
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.contracts import corridor as c
-from tests.contracts.proving import BEFORE, MOVEMENT, PARSED, Proven, started
-from tests.ledger import corridor
-from tests.ledger.mutations import mutations, survivors
+from tests.support.contracts import corridor as c
+from tests.support.ledger import corridor
+from tests.support.ledger.mutations import mutations, survivors
+from tests.support.proofs.proving import BEFORE, MOVEMENT, PARSED, Proven, started
 
 PRESENT = started().status(MOVEMENT)
 ABSENT = started().status("escort/26KZCKKCQSXV2FGVA0")

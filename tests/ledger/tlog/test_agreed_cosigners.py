@@ -16,8 +16,8 @@ from comity._ledger.tlog.agreed_cosigners import (
 )
 from comity._ledger.tlog.note import ED25519, NoteSigner, format_vkey
 from comity._ledger.tlog.policy import Policy, format_policy, parse_policy
-from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519, gost, sm2
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.agreed_cosigners import DEMANDED, LINES, ed25519, gost, sm2
 
 
 def log_key(name: str) -> str:

@@ -34,8 +34,8 @@ from comity._ledger.tlog.note import (
     parse_vkey,
 )
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from tests.ledger import corridor
-from tests.ledger.tlog.cosignature_mldsa_support import PQ_KEYS, QUANTUM_SAFE, note_with
+from tests.support.ledger import corridor
+from tests.support.ledger.cosignature_mldsa import PQ_KEYS, QUANTUM_SAFE, note_with
 
 BODY = "example.com/behind-the-sofa\n20852163\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n"
 CHECKPOINT = parse_checkpoint(BODY)

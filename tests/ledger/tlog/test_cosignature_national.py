@@ -28,8 +28,8 @@ from comity._ledger.tlog.note import (
     parse_vkey,
 )
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
-from tests.ledger import corridor
-from tests.ledger.tlog.cosignature_national_support import GOST_KEY, NATIONAL, SM2_KEY
+from tests.support.ledger import corridor
+from tests.support.ledger.cosignature_national import GOST_KEY, NATIONAL, SM2_KEY
 
 CASES = pytest.mark.parametrize(
     ("key", "identifier", "name"),

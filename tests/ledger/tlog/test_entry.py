@@ -28,8 +28,8 @@ from comity._ledger.tlog.entry import (
 )
 from comity._ledger.tlog.membership import MembershipRegister
 from comity._ledger.tlog.tiles import MAX_ENTRY_BYTES
-from tests.ledger.corridor import AUTHORITIES, COSIGNERS, LOG_KEYS, ORIGIN, STATEMENT, seed
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.ledger.corridor import AUTHORITIES, COSIGNERS, LOG_KEYS, ORIGIN, STATEMENT, seed
+from tests.support.ledger.loose_keys import spelled_loosely
 
 BLOCK = BlockRecord(
     height=1,

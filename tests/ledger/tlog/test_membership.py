@@ -36,8 +36,8 @@ from comity._ledger.tlog.signed_changes import (
     verify_chain,
     verify_change,
 )
-from tests.ledger.loose_keys import spelled_loosely
 from tests.ledger.tlog.membership_support import Two, refused, remove, vkey
+from tests.support.ledger.loose_keys import spelled_loosely
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import MAX_TREE_SIZE, TILE_WIDTH, inclusion_proof, leaf_hash, node_hash, verify_inclusion
 from comity._ledger.tlog.multiproof import MAX_PROVEN_LEAVES, multiproof, multiproof_tiles, verify_multiproof
-from tests.ledger.archives import naive_root
+from tests.support.ledger.archives import naive_root
 
 Leaves = list[bytes]
 

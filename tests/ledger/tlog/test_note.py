@@ -27,7 +27,7 @@ from comity._ledger.tlog.note import (
 )
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import format_proof, parse_proof
-from tests.ledger import corridor
+from tests.support.ledger import corridor
 
 # The example in the documentation of the Go package that signed-note specifies.
 EXAMPLE_VKEY = "PeterNeumann+c74f20a3+ARpc2QcUPDhMQegwxbzhKqiBfsVkmqq/LDE4izWy10TW"

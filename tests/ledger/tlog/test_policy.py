@@ -15,8 +15,17 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_sign
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note, format_vkey, parse_note
 from comity._ledger.tlog.policy import Group, Policy, format_policy, parse_policy, verify_checkpoint
-from tests.ledger import corridor
-from tests.ledger.corridor import CHECKPOINT, COSIGNERS, LOG_KEYS, ORIGIN, TIME_S, VALIDATORS, cosigned, policy_text
+from tests.support.ledger import corridor
+from tests.support.ledger.corridor import (
+    CHECKPOINT,
+    COSIGNERS,
+    LOG_KEYS,
+    ORIGIN,
+    TIME_S,
+    VALIDATORS,
+    cosigned,
+    policy_text,
+)
 
 KZ = parse_policy(policy_text("kz"))
 

@@ -14,7 +14,7 @@ from comity._ledger.tlog.policy import Group, Witness, format_policy, parse_poli
 from comity._ledger.tlog.policy_succession import policy_for_checkpoint, succeeding_policies
 from comity._ledger.tlog.signed_changes import sign_change, split_change
 from comity._nodes.validator.membership.member_policy import policy_of_members
-from tests.ledger.exchanged import NEW, OLD, Exchanged
+from tests.support.ledger.exchanged import NEW, OLD, Exchanged
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from comity._ledger.tlog import proof as proofs
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import Proof, format_proof, parse_proof, verify_proof
-from tests.ledger.corridor import CHECKPOINT, LEAVES, ORIGIN, PROOF, STATEMENT, cosigned, policy_text
+from tests.support.ledger.corridor import CHECKPOINT, LEAVES, ORIGIN, PROOF, STATEMENT, cosigned, policy_text
 
 KZ = parse_policy(policy_text("kz"))
 GOOD = format_proof(PROOF)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity._ledger.tlog.proof_check import ProofReport, Verdict, check_proof
-from tests.ledger.tlog.proof_check_support import OTHER_LOG, POLICY, STATEMENT, proof_of
+from tests.support.ledger.proof_check import OTHER_LOG, POLICY, STATEMENT, proof_of
 
 
 def verdicts(report: ProofReport) -> list[str]:

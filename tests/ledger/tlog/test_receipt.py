@@ -31,10 +31,10 @@ from comity._ledger.tlog.receipt import (
     verify_transparent,
     without_unprotected_header,
 )
-from tests.contracts.proving import PARSED, SIGNERS, started
-from tests.ledger import corridor
-from tests.ledger.mutations import mutations, survivors
 from tests.ledger.tlog.membership_support import refused
+from tests.support.ledger import corridor
+from tests.support.ledger.mutations import mutations, survivors
+from tests.support.proofs.proving import PARSED, SIGNERS, started
 
 STATEMENT = corridor.STATEMENT.raw
 RECEIPTS = tuple(started().receipt(name) for name in SIGNERS)

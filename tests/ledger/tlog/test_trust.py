@@ -22,9 +22,9 @@ from comity._ledger.tlog.proof_check import Verdict
 from comity._ledger.tlog.signed_changes import signer_key
 from comity._ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file
 from comity._nodes.validator.membership.member_policy import policy_of_members
-from tests.ledger import corridor
-from tests.ledger.periods import CN, DAY_MS, KZ, Document, Keys, Periods, invented, invented_pass, three_periods
-from tests.ledger.trust_updates import updates
+from tests.support.ledger import corridor
+from tests.support.ledger.periods import CN, DAY_MS, KZ, Document, Keys, Periods, invented, invented_pass, three_periods
+from tests.support.ledger.trust_updates import updates
 
 
 def verified(document: Document, trust: TrustFile, **more) -> Verification:

@@ -22,10 +22,10 @@ from comity._ledger.tlog.trust.further import further_fingerprint
 from comity._ledger.tlog.trust.history import FURTHER_COSIGNERS, HEADER, KeyHistory, parse_history
 from comity._ledger.tlog.trust.periods import UPDATE_ADVICE
 from comity._ledger.tlog.trust.signers import may_take_over
-from tests.contracts.crossings import RealLedger
-from tests.ledger.periods import CN, KZ, Keys, Periods
-from tests.ledger.tlog.agreed_cosigners_support import ed25519
 from tests.ledger.tlog.membership_support import refused, remove
+from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.ledger.agreed_cosigners import ed25519
+from tests.support.ledger.periods import CN, KZ, Keys, Periods
 
 PIN = Pin("voters/1", 3, bytes(32), 1000)
 

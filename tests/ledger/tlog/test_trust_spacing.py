@@ -4,7 +4,7 @@ import pytest
 
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.policy import parse_policy
-from tests.ledger.periods import SPACING_EDITS, three_periods
+from tests.support.ledger.periods import SPACING_EDITS, three_periods
 
 
 @pytest.fixture(scope="module")

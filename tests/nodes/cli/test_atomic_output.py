@@ -12,10 +12,10 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._ledger import cbor
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.api.documents.formats.wco.documents import lodged
-from tests.commands import run_command
-from tests.contracts import large
-from tests.ledger import corridor
+from tests.support.commands import run_command
+from tests.support.contracts import large
+from tests.support.formats.wco import lodged
+from tests.support.ledger import corridor
 
 SIGN = ("--key", "key", "--as", "kz/declarant/astyk")
 

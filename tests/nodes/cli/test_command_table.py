@@ -8,7 +8,7 @@ import click
 
 from comity._nodes import cli
 from comity._nodes.docgen.commands import render
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 ROLES = ["Participant", "Auditor", "Operator", "Registrar", "Demo"]
 

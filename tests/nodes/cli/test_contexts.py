@@ -16,9 +16,9 @@ from comity._nodes.cli.contexts.defaults import _MODES, first_ready
 from comity._nodes.cli.declarations import import_settings
 from comity._nodes.cli.ledger import held_ledger
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.commands import run_command
 from tests.nodes.cli.archives.mirror_support import serve
-from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
 
 KZ = {"--gateway": "http://kz-kgd", "--as": "kz-kgd/officer", "--key": "officer.key"}
 TRUST = {"--policy": "kz-kgd.trust"}

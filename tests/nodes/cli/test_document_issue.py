@@ -8,9 +8,9 @@ import pytest
 from comity._api.client.http import RejectedStatement
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.statement import parse_statement
-from tests.commands import run_command
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM, WHY, bolt
-from tests.contracts.escort.v5.border_support import Border
+from tests.support.commands import run_command
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, bolt
 
 
 class BorderClient:

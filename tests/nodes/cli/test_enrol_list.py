@@ -8,7 +8,7 @@ import pytest
 
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli import enrol_list as _enrol_list
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ import pytest
 from comity._ledger import cbor
 from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 UCR = "KZ-AGRO-2026/77"
 CONTENT: dict[str, Any] = {

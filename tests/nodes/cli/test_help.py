@@ -17,7 +17,7 @@ from comity._nodes.cli.contexts.names import VARIABLES
 from comity._nodes.cli.help.suggestions import _TASKS
 from comity._nodes.cli.next_commands import verbs
 from comity._nodes.cli.text import local_time
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 
 def commands(group=comity, prefix=""):

@@ -16,9 +16,9 @@ from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.cli.keys import read_public_key
 from comity._nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.ledger.loose_keys import spelled_loosely
-from tests.tokens import SoftToken, forget_tokens, soft_token
+from tests.support.commands import run_command
+from tests.support.ledger.loose_keys import spelled_loosely
+from tests.support.tokens import SoftToken, forget_tokens, soft_token
 
 __all__ = ["soft_token"]
 

@@ -8,10 +8,10 @@ from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.registrar.require_binding import extended_roles
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
-from tests.commands import run_command
-from tests.contracts.governing import parameter
-from tests.nodes.two_ledgers import signed
-from tests.nodes.world import World
+from tests.support.commands import run_command
+from tests.support.contracts.governing import parameter
+from tests.support.harnesses.memory_validators import World
+from tests.support.nodes.two_ledgers import signed
 
 GENESIS = World().genesis
 LEDGER = genesis_sha256_of(GENESIS.encode())

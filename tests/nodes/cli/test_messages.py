@@ -19,8 +19,8 @@ from comity._api.gateway.models.examples import EXAMPLE_STATUS
 from comity._contracts.kernel.outcome import Outcome
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.validator.transport.certificates import create_authority, issue
-from tests.commands import run_command
-from tests.ledger import corridor
+from tests.support.commands import run_command
+from tests.support.ledger import corridor
 
 
 def test_suggested_commands_are_quoted_for_any_folder_name(tmp_path: Path) -> None:

@@ -15,8 +15,8 @@ from comity._nodes.cli import participant as participant_commands
 from comity._nodes.cli.registrar import governance as governance_commands
 from comity._nodes.config import Address, load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.api.documents.formats.wco.documents import lodged
-from tests.commands import run_command
+from tests.support.commands import run_command
+from tests.support.formats.wco import lodged
 
 GATEWAY = "http://127.0.0.1:1"
 

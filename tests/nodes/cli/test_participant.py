@@ -13,7 +13,7 @@ from comity._contracts.payloads import validate_payload
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli import connection, participant
 from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 POST = "KZ/BAKHTY@46660000,82750000"
 

@@ -12,10 +12,10 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._ledger.tlog.policy_succession import succeeding_policies
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.commands import run_command
-from tests.ledger.exchanged import Exchanged
-from tests.ledger.toy import ORIGIN, Replay
 from tests.nodes.cli.archives.mirror_support import Gateway, answering
+from tests.support.commands import run_command
+from tests.support.harnesses.toy_chain import ORIGIN, Replay
+from tests.support.ledger.exchanged import Exchanged
 
 
 class Replacement:

@@ -12,7 +12,7 @@ import pytest
 
 from comity._nodes.cli.command_table import COMMANDS
 from tests.nodes.cli.leak_probe import NOT_RUN
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
 

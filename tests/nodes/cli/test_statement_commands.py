@@ -10,11 +10,11 @@ from comity._contracts.catalogue import CONTRACTS, default_versions
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.enrol_request import key_digits
 from comity._nodes.cli.statements.groups import declaration, movement
-from tests.contracts import corridor as c
-from tests.contracts.corridors_support import pilot_with
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, SILK, STEPPE
-from tests.contracts.escort.v5.border_support import Border
-from tests.nodes.cli.memory_gateway_support import gateway as gateway
+from tests.support.contracts import corridor as c
+from tests.support.contracts.corridor_files import pilot_with
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_commands import gateway as gateway
+from tests.support.harnesses.memory_post import CN, GATE, KZ, SILK, STEPPE
 
 PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
 BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"

@@ -17,8 +17,8 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.runtime.store_record import StoreRecord
 from comity._nodes.cli.stores import claim_store
 from comity._nodes.config import load_gateway_config
-from tests.commands import run_command
-from tests.nodes.network import make_network
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import make_network
 
 
 @pytest.fixture

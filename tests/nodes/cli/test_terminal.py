@@ -17,11 +17,11 @@ from comity._ledger.tlog.proof import format_proof
 from comity._nodes.cli import main
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 from comity._nodes.terminal import EscapingStream, escaping_streams, unfiltered
-from tests.browser.cases import POLICY, spoilt
-from tests.commands import run_command
-from tests.contracts.crossings import crossed
-from tests.ledger import corridor
-from tests.nodes.cli_support import run_light
+from tests.support.browser.cases import POLICY, spoilt
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import crossed
+from tests.support.ledger import corridor
+from tests.support.nodes.light_install import run_light
 
 RAW = ("\x1b", "\u202e", "\r", "\x9b")
 

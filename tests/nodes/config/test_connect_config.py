@@ -7,7 +7,7 @@ import pytest
 
 from comity._nodes.config import ConfigError
 from comity._nodes.config.connect import load_connector_config
-from tests.api.connect.receiver_support import SECRET
+from tests.support.connectors.receiver import SECRET
 
 HEAD = 'gateway = "http://127.0.0.1:1"\npolicy = "t"\nparticipant = "kz-kgd/system"\nkey = "k"\ndata = "data"\n'
 OUT, IN = '[out.a]\nfolder = "out"\n', '[in.b]\nfolder = "in"\n'

@@ -6,7 +6,7 @@ import pytest
 
 from comity._contracts.catalogue import default_versions
 from comity._nodes.config.founding_parameters import with_recommended_values
-from tests.contracts.escort.v4.post_support import DAY, FAR, Post
+from tests.support.harnesses.memory_post import DAY, FAR, Post
 from tests.support.paths import ROOT
 
 NEW = with_recommended_values({}, default_versions())

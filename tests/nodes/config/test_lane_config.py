@@ -9,7 +9,7 @@ import pytest
 from comity._api.bridge.drivers.weighbridge import TcpLineSource
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
-from tests.nodes.config.lane_config_support import written
+from tests.support.nodes.lane_config import written
 
 
 def test_a_vehicle_stands_on_the_weighbridge_until_the_barrier_opens_unless_the_file_says_otherwise(

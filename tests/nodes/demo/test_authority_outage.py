@@ -12,7 +12,7 @@ from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.authority_outage import OutageObservations, _can_be_told, _unheard
 from comity._nodes.demo.delivery import TemporaryFailure
-from tests.nodes.memory_ledger import make_stage
+from tests.support.nodes.memory_ledger import make_stage
 
 AWAY = OutageObservations("cn-gacc")
 

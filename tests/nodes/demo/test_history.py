@@ -29,7 +29,7 @@ from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
 from comity._nodes.demo.up import demonstration
-from tests.waiting import PATIENCE_S, until
+from tests.support.waiting import PATIENCE_S, until
 
 pytestmark = [pytest.mark.processes, pytest.mark.asyncio(loop_scope="module")]
 KZ, DAY_MS = "kz-kgd", 86_400_000

@@ -33,9 +33,9 @@ from comity._nodes.demo.delivery import Receipt, TemporaryFailure
 from comity._nodes.demo.position_reporters import ReportingTruck
 from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import CheckFailed
-from tests.api.bridge.fleet.fleets import MAPS
 from tests.nodes.demo.stage_support import AT_ONCE
-from tests.nodes.memory_ledger import MemoryLedger, make_stage
+from tests.support.lanes.fleets import MAPS
+from tests.support.nodes.memory_ledger import MemoryLedger, make_stage
 
 
 class Bridge:

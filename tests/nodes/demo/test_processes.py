@@ -14,7 +14,7 @@ import pytest
 from comity._nodes.demo import processes as processes_module
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, Port, is_alive, is_listening
 from comity._nodes.demo.steps import CheckFailed
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, wait_until
 
 WAITS = "import time; print('started', flush=True); time.sleep(60)"
 DEAF = (

@@ -16,7 +16,7 @@ from comity._nodes.demo import run as run_module
 from comity._nodes.demo.display import LiveDisplay, PlainDisplay, SilentDisplay, choose_display
 from comity._nodes.demo.processes import comity_command, is_alive
 from comity._nodes.demo.steps import CheckFailed, Step, StepFailed, StepRecorder, require
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, wait_until
 
 
 def test_a_directory_that_is_not_empty_is_never_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

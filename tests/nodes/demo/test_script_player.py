@@ -24,8 +24,8 @@ from comity._nodes.demo.authoring.script import Script, write_script
 from comity._nodes.demo.authoring.tares import with_second_officers
 from comity._nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
-from tests.nodes.memory_ledger import MemoryLedger, make_stage
-from tests.waiting import until
+from tests.support.nodes.memory_ledger import MemoryLedger, make_stage
+from tests.support.waiting import until
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,7 @@ from comity._nodes.demo.authoring.script import write_script
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep
 from comity._nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery
 from comity._nodes.demo.shift_log import shift_log
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 MIDNIGHT_MS = 1_798_675_200_000
 

@@ -15,8 +15,8 @@ from comity._nodes.demo.authoring.scenario import shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
 from comity._nodes.demo.traffic import TrafficGenerator
 from comity._nodes.demo.up import _enrol_visitors
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.waiting import PATIENCE_S
 
 NOBODY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}"
 

@@ -12,7 +12,7 @@ import psutil
 import pytest
 
 from comity._nodes.demo.processes import NodeProcess, NodeProcesses, comity_command, is_alive
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 

@@ -7,12 +7,12 @@ from types import SimpleNamespace
 
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.compat.released_reader_support import READER, released_reader
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, Post, bolt, present
-from tests.contracts.notes_support import FINDINGS, MISTAKE
 from tests.nodes.processes.half_shipped_lot_support import PostOnNetwork
 from tests.nodes.processes.open_alarm_support import lanes_of
-from tests.waiting import PATIENCE_S
+from tests.support.contracts.notes import FINDINGS, MISTAKE
+from tests.support.harnesses.memory_post import CN, FAR, KZ, Post, bolt, present
+from tests.support.releases.readers import READER, released_reader
+from tests.support.waiting import PATIENCE_S
 
 PLATE = "KZ/811OLD02"
 SEAL = "HS8110001"

@@ -5,10 +5,10 @@ import itertools
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity.client import connect
 from comity.verify import verify
-from tests.contracts import corridor as c
-from tests.contracts.crossings import registrar_of
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, Post, grams, present
-from tests.contracts.lots.lot_support import Lot
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, Post, grams, present
+from tests.support.harnesses.signed_chain import registrar_of
+from tests.support.lots.lot import Lot
 
 AGENCY = "kz/agency/plants"
 CERTIFICATE = "phytosanitary/KZ/1"

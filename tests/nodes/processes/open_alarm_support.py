@@ -8,7 +8,7 @@ from unittest import mock
 from comity._nodes.demo.lanes import devices
 from comity._nodes.demo.lanes.trucks import EXIT, SIGNS
 from comity._nodes.demo.participants import Participants, eventually
-from tests.contracts.escort.v4.post_support import GATE, KZ
+from tests.support.harnesses.memory_post import GATE, KZ
 
 MISREAD_PLATE = "KZ/060WWW02"
 

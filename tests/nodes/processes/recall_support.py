@@ -6,10 +6,10 @@ from contextlib import ExitStack, asynccontextmanager
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements
 from comity.client import connect
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import Post, present
 from tests.nodes.cast_support import Cast
-from tests.nodes.network import gateway_of, running
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import Post, present
+from tests.support.harnesses.validator_processes import gateway_of, running
 
 
 class LiveBorder(Post):

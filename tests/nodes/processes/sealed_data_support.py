@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 CONTENT: dict[str, Any] = {
     "consignor": "Agro Export LLP",

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.docgen.tables import fill
-from tests.api.access.running import SOON_MS, RunningBook, end_the_story, prepare, running_gateways
-from tests.api.access.story import Story
-from tests.api.access.table import NAME, PAGE, leave, rendered, table_of
-from tests.nodes.network import Client, make_network, wait_ready
+from tests.support.access.running import SOON_MS, RunningBook, end_the_story, prepare, running_gateways
+from tests.support.access.story import Story
+from tests.support.access.table import NAME, PAGE, leave, rendered, table_of
+from tests.support.harnesses.validator_processes import Client, make_network, wait_ready
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 

@@ -13,10 +13,10 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.trust import TrustFile
-from tests.commands import run_command
-from tests.nodes.network import ORIGIN, gateway_of, running
-from tests.nodes.two_ledgers import KINDS, REGISTRAR, signed
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
+from tests.support.nodes.two_ledgers import KINDS, REGISTRAR, signed
+from tests.support.waiting import PATIENCE_S
 
 
 def run(*words, exits=0):

@@ -17,10 +17,10 @@ from comity._ledger.tlog.entry import Genesis
 from comity._nodes.cli.connection import rejection_advice
 from comity._nodes.config import ConfigError
 from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, newest_contracts
-from tests.commands import run_command
-from tests.docs.documented_commands_support import documented_commands
-from tests.nodes.network import gateway_of, running
 from tests.nodes.people_support import DECLARANT, People
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.manual.documented_commands import documented_commands
 from tests.support.paths import ROOT
 
 NUMBER, UCR = "KZ/2026-004711", "26KZBKT/000123"

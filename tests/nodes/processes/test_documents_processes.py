@@ -12,10 +12,10 @@ import pytest
 from comity._api.client.http import Client, TokenSigner
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.files.envelope import json_view
-from tests.commands import run_command
-from tests.contracts.declaration.v3.samples import wheat
-from tests.nodes.network import gateway_of, running
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.contracts.samples import wheat
+from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.waiting import PATIENCE_S, wait_until
 
 UCR = "KZ26/000412"
 PDF = b"%PDF-1.7\n" + random.Random(1).randbytes(700_000) + b"\n%%EOF\n"

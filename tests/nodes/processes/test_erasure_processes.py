@@ -22,10 +22,10 @@ import pytest
 
 from comity._ledger.store.leveldb import plyvel
 from comity._ledger.store.leveldb_log import BLOCK_BYTES, HEADER_BYTES
-from tests.commands import run_command
-from tests.contracts import large
-from tests.nodes.network import gateway_of, running
 from tests.nodes.processes.sealed_data_support import CONTENT, enrol, must
+from tests.support.commands import run_command
+from tests.support.contracts import large
+from tests.support.harnesses.validator_processes import gateway_of, running
 
 PERSON = "Айгүл Серікбаева"
 # Named in a reason: never to be erased, so it shows that the search finds what is there.

@@ -13,9 +13,9 @@ from comity._ledger.keys.loader import private_key
 from comity._nodes.cli import comity, connection
 from comity._nodes.cli.questions import lists
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.api.connect.world_support import World, side_of
-from tests.commands import run_command
-from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.support.commands import run_command
+from tests.support.harnesses.connector_network import World, side_of
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
 
 pytestmark = pytest.mark.processes
 PEOPLE = {

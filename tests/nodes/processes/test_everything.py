@@ -29,8 +29,8 @@ from comity._nodes.demo.network import READY_TIMEOUT_S
 from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.script_player import STATE_TIMEOUT_S
 from comity._nodes.demo.transition_coverage import COUNTED, TransitionCoverage, reachable_transitions
-from tests.nodes.everything_support import STEP_MS, Playing
-from tests.waiting import scaled
+from tests.support.nodes.everything import STEP_MS, Playing
+from tests.support.waiting import scaled
 
 
 @pytest.fixture(scope="module")

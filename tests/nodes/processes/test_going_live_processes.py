@@ -13,12 +13,12 @@ import pytest
 
 from comity._nodes.cli.connection import connect
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.commands import run_command
-from tests.docs.documented_commands_support import processes, start_node, start_nodes, wait_until_ready
-from tests.nodes.slow_link_support import SlowLink
-from tests.ports import free_base_port
+from tests.support.commands import run_command
+from tests.support.manual.documented_commands import processes, start_node, start_nodes, wait_until_ready
+from tests.support.nodes.slow_link import SlowLink
 from tests.support.paths import ROOT
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.ports import free_base_port
+from tests.support.waiting import PATIENCE_S, scaled
 
 __all__ = ["processes"]  # a fixture
 pytestmark = pytest.mark.processes

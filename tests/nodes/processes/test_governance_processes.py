@@ -14,9 +14,9 @@ import pytest
 from click.testing import Result
 
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
-from tests.commands import run_command
-from tests.docs.documented_commands_support import processes, start_nodes
-from tests.docs.operator_guides_support import Operator
+from tests.support.commands import run_command
+from tests.support.manual.documented_commands import processes, start_nodes
+from tests.support.manual.operator_guides import Operator
 
 __all__ = ["processes"]
 

@@ -17,12 +17,21 @@ from comity._ledger.keys.token_uri import MODULE_VARIABLE
 from comity._ledger.tlog.note import NoteSigner
 from comity._nodes.config import ConfigError, load_validator_config
 from comity._nodes.validator.membership.identity import load_identity
-from tests.commands import run_command
-from tests.contracts.corridor import MRN
 from tests.nodes.attesters import Network as Attesters
-from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
-from tests.tokens import PIN, SoftToken, forget_tokens, soft_token
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import MRN
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    accepted,
+    all_final,
+    make_network,
+    until,
+    wait_ready,
+)
+from tests.support.tokens import PIN, SoftToken, forget_tokens, soft_token
+from tests.support.waiting import PATIENCE_S
 
 __all__ = ["soft_token"]
 

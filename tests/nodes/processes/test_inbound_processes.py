@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.api.documents.formats.decmessage.support import EXAMPLES, NUMBER
-from tests.commands import run_command
-from tests.nodes.network import gateway_of, running
+from tests.support.commands import run_command
+from tests.support.formats.decmessage import EXAMPLES, NUMBER
+from tests.support.harnesses.validator_processes import gateway_of, running
 
 COMMANDS = """
 export --format cn-decmessage --declaration KZ-WHEAT-412 --out draft.xml --envelope-key cn-envelope.key --gateway \

@@ -30,9 +30,17 @@ from comity._ledger.tlog.proof_check import check_proof
 from comity._nodes.validator.membership.member_policy import policy_of_members
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.transport import certificates
-from tests.nodes.network import Border, Client, accepted, all_final, make_network, until, wait_ready
 from tests.nodes.validator.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import (
+    Border,
+    Client,
+    accepted,
+    all_final,
+    make_network,
+    until,
+    wait_ready,
+)
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

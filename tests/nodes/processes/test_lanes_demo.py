@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from tests.docs import documented_commands_support as manual
-from tests.waiting import scaled
+from tests.support.manual import documented_commands as manual
+from tests.support.waiting import scaled
 
 pytestmark = pytest.mark.processes
 

@@ -13,12 +13,12 @@ import pytest
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.transport import certificates
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
-from tests.commands import run_command
-from tests.docs.documented_commands_support import processes as processes
-from tests.nodes.network import AUTHORITIES, ORIGIN
-from tests.ports import free_base_port
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import STEPS_PER_PASS, Workload
+from tests.support.manual.documented_commands import processes as processes
+from tests.support.ports import free_base_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 # A validator's clock is 30 days ahead while the file `leap` exists.

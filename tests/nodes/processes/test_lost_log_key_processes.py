@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
-from tests.commands import run_command
-from tests.docs.documented_commands_support import processes, start_node
-from tests.docs.operator_guides_support import border, section
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.manual.documented_commands import processes, start_node
+from tests.support.manual.operator_guides import border, section
+from tests.support.waiting import PATIENCE_S, wait_until
 
 __all__ = ["processes"]
 

@@ -8,7 +8,7 @@ import pytest
 
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.membership.member_policy import requires_several_cosigners
-from tests.nodes.network import Client, Signer, accepted, all_final, running, until, wait_ready
+from tests.support.harnesses.validator_processes import Client, Signer, accepted, all_final, running, until, wait_ready
 
 pytestmark = pytest.mark.processes
 

@@ -9,9 +9,9 @@ import pytest
 
 from comity._ledger.keys.loader import parse_key_location
 from comity._nodes.cli.connection import connect
-from tests.api.documents.formats.support import GOODS_CSV, NUMBER, many_items, wheat
-from tests.commands import run_command
-from tests.nodes.network import gateway_of, running
+from tests.support.commands import run_command
+from tests.support.formats.r055 import GOODS_CSV, NUMBER, many_items, wheat
+from tests.support.harnesses.validator_processes import gateway_of, running
 from tests.support.paths import ROOT
 
 EXAMPLES = ROOT / "docs" / "examples"

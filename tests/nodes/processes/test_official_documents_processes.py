@@ -11,10 +11,10 @@ from comity._api.client.http import Client, TokenSigner
 from comity._api.documents.formats.sps.reader import read_certificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.setup.provisioning.rehearsal_network import contracts_of, document_statements
-from tests.commands import run_command
-from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.people_support import People
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 

@@ -19,9 +19,18 @@ from comity._ledger.statement import Statement
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import parse_proof, verify_proof
 from comity._nodes.validator.indexes.state_lists import SLICE_RECORDS
-from tests.nodes.network import Client, Processes, Signer, all_final, make_network, running, until, wait_ready
 from tests.nodes.processes_support import submit_until_accepted
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    all_final,
+    make_network,
+    running,
+    until,
+    wait_ready,
+)
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

@@ -12,10 +12,10 @@ from click.testing import Result
 
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.commands import run_command
-from tests.docs.documented_commands_support import processes, start_node
-from tests.docs.operator_guides_support import border, section
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.manual.documented_commands import processes, start_node
+from tests.support.manual.operator_guides import border, section
+from tests.support.waiting import PATIENCE_S
 
 __all__ = ["processes"]
 

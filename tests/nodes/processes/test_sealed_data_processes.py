@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.exit_status import EXIT_FAILED
-from tests.commands import run_command
-from tests.contracts import large
-from tests.nodes.network import gateway_of, running
 from tests.nodes.processes.sealed_data_support import CONTENT, enrol, must
+from tests.support.commands import run_command
+from tests.support.contracts import large
+from tests.support.harnesses.validator_processes import gateway_of, running
 
 COMMANDS = """
 envelope new-key kz-envelope.key

@@ -27,11 +27,21 @@ from comity._ledger.statement import sign_statement
 from comity._nodes.config import load_gateway_config, load_validator_config
 from comity._nodes.setup.provisioning.document_exchange import enable_copying
 from comity.client import TokenSigner
-from tests.contracts import large
-from tests.nodes.network import ORIGIN, Client, Processes, Signer, accepted, all_final, gateway_of, make_network, until
-from tests.nodes.slow_link_support import SlowLink
+from tests.support.contracts import large
+from tests.support.harnesses.validator_processes import (
+    ORIGIN,
+    Client,
+    Processes,
+    Signer,
+    accepted,
+    all_final,
+    gateway_of,
+    make_network,
+    until,
+)
 from tests.support.load.linked_network import Ledger
-from tests.waiting import PATIENCE_S
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
 

@@ -13,13 +13,12 @@ from comity._api.client.http import AsyncClient, TokenSigner
 from comity._ledger.errors import UsageWarning
 from comity._ledger.statement import sign_statement
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE
-from tests import contained_errors
-from tests.api import tales
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.crossings import registrar_of
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM
-from tests.nodes.network import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.contracts import tales
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM
+from tests.support.harnesses.signed_chain import registrar_of
+from tests.support.harnesses.validator_processes import (
     ORIGIN,
     Client,
     Processes,
@@ -31,8 +30,9 @@ from tests.nodes.network import (
     until,
     wait_ready,
 )
-from tests.nodes.releases_support import network_made_by, recent_program
-from tests.waiting import PATIENCE_S
+from tests.support.plugins import contained_errors
+from tests.support.releases.networks import network_made_by, recent_program
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

@@ -21,12 +21,12 @@ from comity._ledger.statement import sign_statement
 from comity._ledger.tlog.membership import parse_step
 from comity._ledger.tlog.note import format_vkey
 from comity._ledger.tlog.signed_changes import signer_key
-from tests.api import tales
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.nodes.network import make_network, start_gateway, wait_ready
 from tests.nodes.validator.membership.operators import Operators, promote, remove
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.harnesses.validator_processes import make_network, start_gateway, wait_ready
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
 

@@ -14,11 +14,11 @@ import pytest
 
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._ledger.algorithms import PrivateKey
-from tests.commands import run_command
-from tests.nodes.network import Border, Processes, gateway_of, sources_in, until, wait_ready
-from tests.nodes.releases_support import network_made_by, sources
 from tests.nodes.validator.membership.operators import Operators, demote, promote
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import Border, Processes, gateway_of, sources_in, until, wait_ready
+from tests.support.releases.networks import network_made_by, sources
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

@@ -27,11 +27,20 @@ from comity._nodes.setup.provisioning.rehearsal_network import Network, init_net
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
-from tests.nodes.network import AUTHORITIES, ORIGIN, Client, Processes, Signer, sources_in, until, wait_ready
-from tests.nodes.releases_support import install_old_names, network_made_by, recent_program, sources
-from tests.nodes.slow_link_support import SlowLink
-from tests.releases import RELEASES
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.harnesses.validator_processes import (
+    AUTHORITIES,
+    ORIGIN,
+    Client,
+    Processes,
+    Signer,
+    sources_in,
+    until,
+    wait_ready,
+)
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.releases.history import RELEASES
+from tests.support.releases.networks import install_old_names, network_made_by, recent_program, sources
+from tests.support.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
 # So many statements a device sends in one go.

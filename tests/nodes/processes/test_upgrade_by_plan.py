@@ -15,15 +15,15 @@ import pytest
 
 from comity._contracts.catalogue import default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, has_version, release_number
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
-from tests.commands import run_command
-from tests.nodes.network import sources_in
 from tests.nodes.processes.earlier_clients_support import earlier_clients
 from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
 from tests.nodes.processes.open_alarm_support import AlarmLane
-from tests.nodes.releases_support import network_made_by, sources
-from tests.releases import RELEASES
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.load.workload import STEPS_PER_PASS, Workload
+from tests.support.releases.history import RELEASES
+from tests.support.releases.networks import network_made_by, sources
+from tests.support.waiting import PATIENCE_S, wait_until
 
 KZ, CN = "kz-kgd", "cn-gacc"
 PREVIOUS = max(PAST_RELEASES.keys() - {current_release()}, key=release_number)

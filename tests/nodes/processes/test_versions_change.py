@@ -24,14 +24,14 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.statement import sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network, policy_text
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts import large
-from tests.contracts.crossings import registrar_of
 from tests.nodes import under_way
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
-from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.under_way import AFTER, BEFORE, Line, Story
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import large
+from tests.support.harnesses.signed_chain import registrar_of
+from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
 
 
 class LedgerOfOldVersions(GovernedCorridor):

@@ -14,8 +14,8 @@ from comity._nodes.setup.doctor import link, machine
 from comity._nodes.setup.doctor.support_bundle import filtered_log
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.transport.certificates import NODE_LIFETIME, issue, load_authority
-from tests.commands import run_command
-from tests.ports import free_base_port
+from tests.support.commands import run_command
+from tests.support.ports import free_base_port
 
 
 @pytest.fixture

@@ -9,8 +9,8 @@ from comity._contracts.catalogue import CONTRACTS, default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, first_release, release_number
 from comity._nodes.setup.upgrade_plan import LISTS_VERSION, UpgradePlan
 from comity._nodes.validator.indexes import state_lists
-from tests.releases import CONTRACTS as RECORDED
-from tests.releases import RELEASES
+from tests.support.releases.history import CONTRACTS as RECORDED
+from tests.support.releases.history import RELEASES
 
 NEW, OLD = current_release(), max(PAST_RELEASES, key=release_number)
 UPGRADE = {"contract": {"name": "trip", "from": 1, "to": default_versions()["trip"]}}

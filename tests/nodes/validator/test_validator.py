@@ -22,10 +22,10 @@ from comity._nodes.validator.finality.evidence_store import SELF_CONTRADICTION, 
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE, Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.storage.repair import repair
-from tests.ledger.evidence.bundles import BUNDLES
-from tests.nodes.network import AUTHORITIES, ORIGIN, make_network, until
 from tests.nodes.validator_support import made
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, make_network, until
+from tests.support.ledger.bundles import BUNDLES
+from tests.support.waiting import PATIENCE_S
 
 
 async def test_nothing_is_executed_while_something_is_being_signed(tmp_path: Path) -> None:

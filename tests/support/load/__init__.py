@@ -1,0 +1,1 @@
+"""Generated traffic and long ledgers, which tests share with the benchmarks."""

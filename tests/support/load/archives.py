@@ -11,10 +11,10 @@ from comity._ledger.archive.export import archive_policy, export_archive
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
-from tests.benchmarks.long_ledger import make_final
-from tests.benchmarks.micro import BLOCK_STATEMENTS, InProcessLedger
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.workload import STEPS_PER_PASS, Workload
+from tests.support.load.long_ledger import make_final
+from tests.support.load.micro import BLOCK_STATEMENTS, InProcessLedger
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import STEPS_PER_PASS, Workload
 
 LANES = 1000
 

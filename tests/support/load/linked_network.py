@@ -17,12 +17,20 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
 from comity._nodes.config import Address
 from comity._nodes.setup.provisioning.rehearsal_network import Network
-from tests.benchmarks.paced import Latencies, Request, run_paced
-from tests.benchmarks.raw_http import Answer
-from tests.benchmarks.shape import REHEARSAL, Shape
-from tests.large_declarations import large_lodging
-from tests.nodes.network import Client, Processes, Signer, accepted, sources_in, until, wait_ready
-from tests.nodes.releases_support import network_made_by
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    accepted,
+    sources_in,
+    until,
+    wait_ready,
+)
+from tests.support.load.large_declarations import large_lodging
+from tests.support.load.paced import Latencies, Request, run_paced
+from tests.support.load.raw_http import Answer
+from tests.support.load.shape import REHEARSAL, Shape
+from tests.support.releases.networks import network_made_by
 
 READY_S = 60.0
 FINAL = "final"

@@ -10,9 +10,9 @@ from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.execution.executor import Accepted
 from comity._nodes.validator.indexes import log_index
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.nodes.network import Signer
+from tests.support.harnesses.validator_processes import Signer
 from tests.support.load.block_executor import BlockExecutor
+from tests.support.load.processes import AUTHORITIES, ORIGIN
 
 DECLARANT = "kz/exporter"
 AGENCY = "kz/inspectorate"

@@ -15,10 +15,10 @@ from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.core.instruction import Instruction
 from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign
 from tests.api.bridge.equipment_support import devices
-from tests.border_day.post import EXIT, Gate, Ledger
-from tests.border_day.single_trucks import drives_in, trip
-from tests.commands import run_command
-from tests.waiting import wait_until
+from tests.support.commands import run_command
+from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.lanes.single_trucks import drives_in, trip
+from tests.support.waiting import wait_until
 
 ANSWERS = {
     "PUT /ISAPI/Parking/channels/2/barrierGate": "<ResponseStatus><statusCode>1</statusCode></ResponseStatus>",

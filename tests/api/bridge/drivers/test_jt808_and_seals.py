@@ -22,7 +22,7 @@ from comity._api.client.onboard import OnboardDevice
 from comity._nodes.config import ConfigError
 from comity._nodes.config.bridge import load_fleet_config
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
-from tests.api.bridge.fleet.fleets import KEY, MRN, Gateway
+from tests.support.lanes.fleets import KEY, MRN, Gateway
 
 TOPIC = "jt808/c1/013900000001/up"
 AT_MS = 1_797_714_900_000  # 2026-12-19 21:15 UTC

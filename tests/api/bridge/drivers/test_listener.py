@@ -7,8 +7,8 @@ from pathlib import Path
 
 from comity._api.bridge.drivers.mqtt import Message, MqttListener
 from tests.api.bridge.fleet.fleet_runner_support import publish
-from tests.api.bridge.fleet.fleets import Mosquitto, mosquitto
-from tests.waiting import PATIENCE_S
+from tests.support.lanes.fleets import Mosquitto, mosquitto
+from tests.support.waiting import PATIENCE_S
 
 
 class Bridge:

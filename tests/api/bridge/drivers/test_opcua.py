@@ -24,10 +24,10 @@ from comity._api.bridge.drivers.barrier import BarrierFailed
 from comity._api.bridge.drivers.command_errors import AnswerLost
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
-from tests.api.bridge.lane.lane_support import LANE_FILE
-from tests.border_day.faults.opcua_controller import open_barrier
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.scripted_lane import LANE_FILE
+from tests.support.lanes.opcua_controller import open_barrier
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S
 
 NAMESPACE, PASSWORD = "urn:gate:plc", "hunter2"
 SECURE = """security = "Basic256Sha256"

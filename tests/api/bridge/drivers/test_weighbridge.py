@@ -19,9 +19,9 @@ from comity._api.bridge.drivers.indicators.driver import Weighing
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource, Weighbridge, try_weighbridge
 from comity._api.bridge.health import DeviceHealth
 from comity.compat._removed import mass_in
-from tests.api.bridge.fleet.fleets import held_port
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, until
+from tests.support.lanes.fleets import held_port
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, until
 
 KILOGRAM = int.from_bytes(b"KGM", "big")
 

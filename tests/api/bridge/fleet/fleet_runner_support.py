@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from tests.api.bridge.fleet.fleets import Mosquitto
-from tests.waiting import PATIENCE_S
+from tests.support.lanes.fleets import Mosquitto
+from tests.support.waiting import PATIENCE_S
 
 
 def publish(broker: Mosquitto, messages: Iterable[tuple[str, bytes]]) -> None:

@@ -23,9 +23,9 @@ from comity._api.bridge.health import DeviceHealth
 from comity._nodes.validator.transport.certificates import certificate_der, create_authority, issue
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.api.bridge.fleet.fleet_runner_support import publish
-from tests.api.bridge.fleet.fleets import mosquitto
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.lanes.fleets import mosquitto
+from tests.support.waiting import PATIENCE_S
 
 NOW = datetime.datetime.now(datetime.UTC)
 

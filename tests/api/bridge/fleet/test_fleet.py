@@ -24,10 +24,10 @@ from comity._api.bridge.report import Report
 from comity._api.client.exchange import RejectedStatement
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import parse_statement
-from tests.api.bridge.fleet.fleets import MRN, RULES, SOURCE, START_MS, Answer, Gateway, Parts, vehicle
 from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
-from tests.contracts.corridor import make_mrn
-from tests.waiting import until
+from tests.support.contracts.corridor import make_mrn
+from tests.support.lanes.fleets import MRN, RULES, SOURCE, START_MS, Answer, Gateway, Parts, vehicle
+from tests.support.waiting import until
 
 TRUCK = "kz/truck/t-000"
 

@@ -22,11 +22,11 @@ from comity._contracts.escort.telemetry import check_batch, parse_telemetry
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.bridges.bridge import INBOX, _BridgeOutput, reserve_low_descriptors
 from tests.api.bridge.fleet.fleet_runner_support import publish
-from tests.api.bridge.fleet.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S, until
+from tests.support.commands import run_command
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import Running
+from tests.support.lanes.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
+from tests.support.waiting import PATIENCE_S, until
 
 TRUCKS = (1, 2)
 STATEMENT_BEGINS = b"\xd2"  # the tag of a COSE_Sign1

@@ -22,8 +22,8 @@ from comity._api.bridge.fleet.runner import Bridge, OutboxSender
 from comity._api.bridge.fleet.truck import FleetRules, Journey
 from comity._api.bridge.report import Incident, Place, Report
 from comity._api.client.exchange import Unreachable
-from tests.api.bridge.fleet.fleets import SOURCE, vehicle
-from tests.contracts.corridor import make_mrn
+from tests.support.contracts.corridor import make_mrn
+from tests.support.lanes.fleets import SOURCE, vehicle
 
 TRUCK = "kz/truck/t-001"
 A, B = make_mrn(1), make_mrn(2)

@@ -16,9 +16,9 @@ from comity._api.bridge.fleet.recording import InvalidRecording, RecordedMessage
 from comity._api.bridge.fleet.synthetic import SyntheticVehicle
 from comity._api.bridge.report import parse_time_ms
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
-from tests.api.bridge.fleet.fleets import MRN, mosquitto
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.lanes.fleets import MRN, mosquitto
+from tests.support.waiting import PATIENCE_S
 
 
 def an_hour(every_s: float = 60) -> list[RecordedMessage]:

@@ -20,7 +20,7 @@ from comity._contracts.payloads import validate_payload
 from comity._nodes.config.bridge import load_fleet_config
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.api.bridge.equipment_support import encoded
-from tests.api.bridge.fleet.fleets import MRN, START_MS
+from tests.support.lanes.fleets import MRN, START_MS
 
 TRUCK, TIME = "cn/truck/t-001", "2026-12-11T14:40:00.000+00:00"
 MORE = """device = "tracker-7"

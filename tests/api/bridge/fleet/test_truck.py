@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from comity._api.bridge.fleet.truck import FleetRules, PendingStatement, TruckState, movement_in, process_report
 from comity._api.bridge.report import Incident, Place, Report
-from tests.contracts.corridor import make_mrn
+from tests.support.contracts.corridor import make_mrn
 
 MRN, OTHER = make_mrn(1), make_mrn(2)
 START_MS = 1_797_000_000_000

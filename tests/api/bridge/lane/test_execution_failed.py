@@ -2,10 +2,10 @@
 
 from comity._api.bridge.lane.core.online import REFUSAL_RETRY_S
 from comity._ledger.errors import Misuse
-from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
-from tests.contained_errors import expected
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.support.plugins.contained_errors import expected
 
 
 async def test_the_truck_of_a_mistyped_lot_gets_an_officer_and_then_crosses(tmp_path):

@@ -18,7 +18,8 @@ from comity._api.bridge.report import Unreadable
 from comity._api.client.exchange import ClientError, Unreachable, error_of
 from comity._api.messages import catalogue
 from comity._ledger.keys.token import KeyUnavailable
-from tests.api.bridge.lane.lane_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import (
     FAR_GATE,
     JPEG,
     PHOTO,
@@ -29,9 +30,8 @@ from tests.api.bridge.lane.lane_support import (
     Gate,
     Link,
 )
-from tests.contracts import corridor as c
-from tests.contracts.proving import Proven, signed
-from tests.waiting import PATIENCE_S, until
+from tests.support.proofs.proving import Proven, signed
+from tests.support.waiting import PATIENCE_S, until
 
 
 async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_path: Path) -> None:

@@ -5,7 +5,8 @@ import pytest
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
-from tests.api.bridge.lane.lane_support import (
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import (
     FAR_GATE,
     GATE,
     LANE_FILE,
@@ -15,8 +16,7 @@ from tests.api.bridge.lane.lane_support import (
     Gate,
     Link,
 )
-from tests.contracts import corridor as c
-from tests.contracts.proving import POLICY, Proven, signed
+from tests.support.proofs.proving import POLICY, Proven, signed
 
 LIGHT_G = c.MASS - 5_000_000
 LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
-from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, Gate, Link
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY
-from tests.contracts.proving import Proven, signed
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import CN, KZ, WHY
+from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, Gate, Link
+from tests.support.proofs.proving import Proven, signed
 
 REAR = ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True)
 LIGHT_G = c.MASS - 5_000_000

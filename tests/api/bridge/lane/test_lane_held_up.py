@@ -13,9 +13,9 @@ import pytest
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._api.bridge.lane.shell.pictures import PICTURES_MAX
 from comity._api.client.exchange import Unreachable, error_of
-from tests.api.bridge.lane.lane_support import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
-from tests.contracts import corridor as c
-from tests.contracts.proving import Proven, signed
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
+from tests.support.proofs.proving import Proven, signed
 
 PASS = ReaderConfig("qr", "pass")
 

@@ -8,8 +8,8 @@ import pytest
 
 from comity._api.bridge.lane.core.decisions import SEALS_SETTLE_S
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
-from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 
 INLAND_GATE = "cn/terminal/tacheng"
 BOXES = ReaderConfig("containers", "containers", "numbers")

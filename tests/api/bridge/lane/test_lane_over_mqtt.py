@@ -24,12 +24,12 @@ from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
 from comity.compat._vehicle_tracker import Passage
-from tests.api.bridge.fleet.fleets import Mosquitto, held_port, mosquitto
-from tests.api.bridge.lane.lane_support import GATE, JPEG, VEHICLE, Link
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.proving import POLICY
-from tests.waiting import PATIENCE_S, until, wait_until
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, Link
+from tests.support.lanes.fleets import Mosquitto, held_port, mosquitto
+from tests.support.proofs.proving import POLICY
+from tests.support.waiting import PATIENCE_S, until, wait_until
 
 BARRIER = "gate/2/barrier"
 PLATE = ("gate/2/plate", json.dumps({"plate": VEHICLE}).encode())

@@ -9,7 +9,7 @@ import pytest
 from comity._api.bridge.lane.devices import listeners
 from comity._api.bridge.lane.devices.intake import ReadingServer
 from comity._api.bridge.lane.shell.offers import offer_app
-from tests.waiting import PATIENCE_S, until
+from tests.support.waiting import PATIENCE_S, until
 
 HALF_SENT = b"POST / HTTP/1.1\r\nHost: lane\r\nContent-Length: 900\r\n\r\n" + bytes(600)
 

@@ -7,7 +7,7 @@ import pytest
 from comity._api.bridge.lane.devices.parsing import read_all
 from comity._nodes.config.table import ConfigError
 from tests.api.bridge.equipment_support import HEARTBEAT, READER, SCALE, devices, encoded, gate_message, reader, vzenith
-from tests.api.bridge.lane.lane_support import JPEG
+from tests.support.harnesses.scripted_lane import JPEG
 
 VZENITH, GATE, IMPINJ = (f'preset = "{each}"\n' for each in ("vzenith", "gather-info", "impinj"))
 LOCKS = 'map.seals = { path = "locks", id = "no", state = "st", values = { 0 = "intact", cut = "broken" } }'

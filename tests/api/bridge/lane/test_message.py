@@ -16,8 +16,8 @@ from comity._api.bridge.lane.devices.parsing import PartlyUnreadable, ReaderConf
 from comity._api.bridge.report import Unreadable
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
-from tests.api.bridge.lane.lane_support import JPEG, LANE_FILE, SEALS
-from tests.contracts.proving import POLICY
+from tests.support.harnesses.scripted_lane import JPEG, LANE_FILE, SEALS
+from tests.support.proofs.proving import POLICY
 
 GANTRY = ReaderConfig("gantry", "message", reads=tuple(message.READING_FIELDS.keys() - {"answer"}))
 WHOLE = json.loads(message.__doc__.split("```")[1].removeprefix("json")) | {

@@ -7,8 +7,8 @@ import pytest
 import tomlkit
 
 from comity._api.bridge.lane.devices.needs import Need
-from tests.commands import run_command
-from tests.docs.tutorial_support import DOCS
+from tests.support.commands import run_command
+from tests.support.manual.tutorial import DOCS
 
 UNATTENDED = """
 lane = "1"

@@ -7,7 +7,7 @@ import httpx
 from comity._api.bridge.lane.devices.intake import ReadingServer
 from comity._api.bridge.lane.shell import offers
 from comity._api.bridge.report import Unreadable
-from tests.waiting import until
+from tests.support.waiting import until
 
 
 async def test_offers_outlast_a_restart_a_full_disk_and_one_that_is_refused(tmp_path, monkeypatch):

@@ -10,8 +10,8 @@ import pytest
 from comity._api.bridge.lane.core.plates import plates_are_similar
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
 from comity.compat._vehicle_tracker import VehicleTracker
-from tests.api.bridge.lane.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 
 READ = ((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
 MINUTE_MS = 60_000

@@ -19,9 +19,9 @@ from comity._contracts.payloads import SCHEMAS
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import parse_entry
-from tests.api.tables.log_support import archive, entries_of, played
-from tests.contracts.timelines_support import eventful_day
-from tests.docs.tutorial_support import DOCS
+from tests.support.harnesses.chained_post import eventful_day
+from tests.support.manual.tutorial import DOCS
+from tests.support.tables.log import archive, entries_of, played
 
 
 def eventful_entries():

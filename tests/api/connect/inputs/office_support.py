@@ -34,14 +34,14 @@ from comity._contracts.payloads import SCHEMAS
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.cbor import encode
 from comity._ledger.statement import parse_statement
-from tests.api.connect.receiver_support import SECRET
-from tests.api.connect.world_support import EXAMPLES
-from tests.api.tables.log_support import KEYS
-from tests.api.tales import key_of
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S
+from tests.support.connectors.receiver import SECRET
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.connector_network import EXAMPLES
+from tests.support.ports import free_port
+from tests.support.tables.log import KEYS
+from tests.support.waiting import PATIENCE_S
 
 TRANSPORTS = ("folder", "webhook", "amqp")
 CONTROL = CodeStep("declaration.control", {"control": "physical"})

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.api.connect.inputs.office_support import export_file, open_office, reference
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 WARNING = "under a new id it may be lodged as a second declaration"
 

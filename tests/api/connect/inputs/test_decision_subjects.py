@@ -25,8 +25,8 @@ from comity._api.documents.inbound.versions import named_versions, version_refer
 from comity._api.protocol.early import is_early
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import SCHEMAS
-from tests.contracts import corridor as c
-from tests.contracts import today
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
 
 CODES = {"AMENDED_AND_RELEASED": (CodeStep("declaration.accept_amendment"), CodeStep("declaration.release"))}
 SOURCE = Input("in", Folder(Path()), frozenset(SCHEMAS), codes=CODES, amends=True)

@@ -3,9 +3,9 @@
 import pytest
 
 from tests.api.connect.inputs.office_support import open_office
-from tests.api.documents.formats.decmessage.support import NUMBER, example, receipt
-from tests.contracts.escort.v4.post_support import CN_SYSTEM
-from tests.contracts.lots.lot_support import Lot
+from tests.support.formats.decmessage import NUMBER, example, receipt
+from tests.support.harnesses.memory_post import CN_SYSTEM
+from tests.support.lots.lot import Lot
 
 
 @pytest.mark.parametrize(("header_kg", "warnings"), [(33000, 0), (23000, 1)])

@@ -4,8 +4,8 @@ import pytest
 
 from comity._api.documents.inbound.versions import version_reference
 from tests.api.connect.inputs.office_support import export_file, open_office, reference
-from tests.contracts import corridor as c
-from tests.contracts import today
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
 
 
 @pytest.fixture(params=[3, 4])

@@ -3,11 +3,11 @@
 import pytest
 
 from tests.api.connect.inputs.office_support import open_office
-from tests.api.documents.formats.decmessage.support import NUMBER, example, receipt
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot
-from tests.contracts.lots.returns_support import return_file
+from tests.support.contracts.freight import Border
+from tests.support.formats.decmessage import NUMBER, example, receipt
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM
+from tests.support.lots.lot import Lot
+from tests.support.lots.returns import return_file
 
 
 def decision(event, **fields):

@@ -6,10 +6,10 @@ from comity._api.protocol.early import is_early
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.ids import document_id
 from tests.api.connect.inputs.office_support import open_office
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.contracts.escort.v4.post_support import AGRO, KZ_SYSTEM
-from tests.contracts.escort.v5.border_support import PLANTS, WHEAT, Border
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.contracts.freight import PLANTS, WHEAT, Border
+from tests.support.harnesses.memory_post import AGRO, KZ_SYSTEM
 
 STEPS = {event: (who, payload) for event, who, payload in c.DECLARATION_STEPS}
 ORDER = list(STEPS)

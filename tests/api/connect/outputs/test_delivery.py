@@ -23,9 +23,9 @@ from comity._api.connect.transports.folders import FolderWriter
 from comity._api.connect.transports.webhook_listener import WebhookListener
 from comity._api.connect.transports.webhooks import WebhookSender
 from comity._api.connect.workers import Worker
-from tests.api.connect.receiver_support import SECRET, receiver
-from tests.ports import free_port
-from tests.waiting import wait_until
+from tests.support.connectors.receiver import SECRET, receiver
+from tests.support.ports import free_port
+from tests.support.waiting import wait_until
 
 DAY_S = 86_400
 

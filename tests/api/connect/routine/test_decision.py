@@ -8,9 +8,10 @@ from comity._api.connect.routine.decision import RoutineJudge
 from comity._api.connect.routine.sampling import is_kept_back, is_selected, is_selected_and_unstarted
 from comity._contracts.catalogue import read_record
 from comity._contracts.corridors.in_force import pilot_corridor
-from tests.border_day.post import Ledger
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import attest, second_answers
+from tests.support.harnesses.lane_on_contracts import Ledger
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_SYSTEM,
@@ -22,7 +23,6 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     grams,
 )
-from tests.contracts.escort.v8.customs_support import attest, second_answers
 
 
 @pytest.fixture

@@ -11,8 +11,8 @@ from comity._api.connect.followers.agenda import Agenda
 from comity._api.connect.followers.events import RecordEvent
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
-from tests.border_day.post import Ledger
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM
+from tests.support.harnesses.lane_on_contracts import Ledger
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
 
 
 @pytest.mark.parametrize(("first_ran_s", "count"), [(-60, 1), (60, 0)])

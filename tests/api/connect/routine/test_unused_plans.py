@@ -6,10 +6,10 @@ import pytest
 
 from comity._api.connect.routine import sampling, unused_plans
 from comity._contracts.corridors.in_force import pilot_corridor
-from tests.api.connect.routine.clerk_support import PLATE, SEEDS, WHEAT, post_with_clerk
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, KZ, STEPPE, grams
-from tests.contracts.escort.v8.customs_support import attest
+from tests.support.connectors.clerk import PLATE, SEEDS, WHEAT, post_with_clerk
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import attest
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, KZ, STEPPE, grams
 
 
 @pytest.fixture(params=["running", "restarted"])

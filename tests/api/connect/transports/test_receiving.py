@@ -18,7 +18,7 @@ from comity._api.connect.transports.amqp_reader import AmqpReader
 from tests.api.connect import rabbitmq_support
 from tests.api.connect.inputs.office_support import Killed, open_office
 from tests.api.connect.inputs.story_support import play
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 # RabbitMQ's default is 20.
 DELIVERY_LIMIT = 3

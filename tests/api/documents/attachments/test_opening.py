@@ -17,8 +17,8 @@ from comity._ledger.statement import sign_statement
 from comity._nodes.cli.declarations.export_draft import content_from_gateway
 from comity._nodes.cli.declarations.inbound_comparison import _LocalComparison
 from comity._nodes.cli.files.envelope import _open_locally, envelope_open
-from tests.api.tables.log_support import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for
-from tests.commands import run_command
+from tests.support.commands import run_command
+from tests.support.tables.log import KEYS, SECRET_NAME, UCR, built, lodged, rows, sealed_for
 
 KEY = [KEYS["cn-gacc"]]
 OTHER_UCR = "6KZ010140000127-OTHER-01"

@@ -18,8 +18,8 @@ from comity._contracts.declaration.private_fields import ENVELOPE, private_field
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Misuse, Untrue
 from comity._ledger.statement import Statement, sign_statement
-from tests.contracts.corridor import UCR, content
-from tests.ledger.tlog.proof_check_support import POLICY, proof_of
+from tests.support.contracts.corridor import UCR, content
+from tests.support.ledger.proof_check import POLICY, proof_of
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("cn-gacc", "kz-kgd")}
 BOTH = ("kz-kgd-1", "cn-gacc-1")

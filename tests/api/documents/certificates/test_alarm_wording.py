@@ -5,8 +5,8 @@ from io import BytesIO
 from pypdf import PdfReader
 
 from comity._api.documents.certificates.pdf import certificate_pdf
-from tests.api.documents.certificates.alarm_support import certificate_with_alarms
-from tests.contracts.crossings import POLICY
+from tests.support.certificates.alarm import certificate_with_alarms
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def test_an_alarm_is_dismissed_or_confirmed_and_its_lifting_is_named():

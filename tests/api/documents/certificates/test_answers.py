@@ -8,8 +8,8 @@ import pytest
 from comity._api.documents.certificates.answers import printed_answers
 from comity._api.documents.certificates.pdf import certificate_pdf
 from comity.verify import Context, verify_file
-from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.assessment_support import SEED, crossings, cuts, played
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.assessment import SEED, crossings, cuts, played
 
 BEGINS = {"yes": "In order Yes.", "no": "In order NO.", "not_yet": "In order NOT YET."}
 

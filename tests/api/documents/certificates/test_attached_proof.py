@@ -12,7 +12,7 @@ from comity._api.messages.formatting import mass, translate
 from comity._contracts.proofs.file_verifier import kind_of
 from comity._contracts.proofs.pdf_attachments import MAX_PDF_BYTES
 from comity.verify import Context, proven_boxes, verify_file
-from tests.api.documents.certificates.pdf_support import (
+from tests.support.certificates.pdf import (
     BUYER,
     FORMER_BUYER,
     REFUSED,
@@ -24,9 +24,9 @@ from tests.api.documents.certificates.pdf_support import (
     sale,
     true_pdf,
 )
-from tests.api.documents.certificates.witness_support import WitnessedPost
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
+from tests.support.certificates.witness import WitnessedPost
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def verified(data):

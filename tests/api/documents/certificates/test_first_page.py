@@ -13,11 +13,11 @@ from comity._contracts.escort.summary.table import TOPICS, classified
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.registry.record import decode_participant
 from comity._ledger.errors import Untrue
-from tests.api.documents.certificates.form_support import NamedPost, named_crossing
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE
-from tests.contracts.notes_support import NotedTruck
+from tests.support.certificates.form import NamedPost, named_crossing
+from tests.support.commands import run_command
+from tests.support.contracts.notes import NotedTruck
+from tests.support.harnesses.memory_post import CN, FAR, GATE
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def bare(text):

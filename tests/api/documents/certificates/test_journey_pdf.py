@@ -12,8 +12,8 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.errors import Untrue
 from comity.verify import Context, proven_boxes, verify_file
-from tests.contracts.corridors_support import AMUR_FILE
-from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
+from tests.support.contracts.corridor_files import AMUR_FILE
+from tests.support.proofs.journey import CorridorLedger, citation, content
 
 
 def pages(pdf):

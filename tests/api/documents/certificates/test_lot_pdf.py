@@ -7,10 +7,10 @@ from pypdf import PdfReader
 
 from comity._api.documents.certificates.pdf import certificate_pdf
 from comity._contracts.proofs.certificate import parse_certificate
-from tests.api.access.wheat_support import WheatPost, reader_of
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, CN, STEPPE
-from tests.contracts.lots.lot_support import number
+from tests.support.access.wheat import WheatPost, reader_of
+from tests.support.harnesses.memory_post import AGRO, CN, STEPPE
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lots.lot import number
 
 
 @pytest.fixture(scope="module")

@@ -35,13 +35,13 @@ from comity._ledger.errors import LedgerError, Misuse, Untrue
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import Proof, format_proof
-from tests.api.tales import key_of
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
-from tests.contracts.declaration.v3.samples import import_figures, lodging, wheat
-from tests.contracts.escort.v5.certificate_support import certificates
-from tests.contracts.escort.v6.certificate_support import certificates as certificates_6
-from tests.ledger import corridor
+from tests.support.contracts import corridor as c
+from tests.support.contracts.samples import import_figures, lodging, wheat
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
+from tests.support.ledger import corridor
+from tests.support.proofs.mass_certificates import certificates as certificates_6
+from tests.support.proofs.ruled_certificates import certificates
 
 KAZAKH = "«Бақты Ағро Өңдеу» ЖШС"
 CHINESE = "塔城面粉厂"

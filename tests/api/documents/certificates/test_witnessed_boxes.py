@@ -10,11 +10,11 @@ from comity._api.documents.certificates.names import proven_officers
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
-from tests.api.documents.certificates.witness_support import TRAILER, WitnessedPost
-from tests.browser.cases import Case
-from tests.browser.modules_support import assert_same_answers, run
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, box
+from tests.support.browser.cases import Case
+from tests.support.browser.modules import assert_same_answers, run
+from tests.support.certificates.witness import TRAILER, WitnessedPost
+from tests.support.harnesses.memory_post import CN, box
+from tests.support.harnesses.signed_chain import POLICY
 
 CHINA = "weighed by: Customs of China; less 15,000 kg booked as tare"
 YARD = "weighed by: Yard, not customs; less 15,000 kg booked as tare"

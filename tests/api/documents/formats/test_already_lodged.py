@@ -22,7 +22,7 @@ from comity._api.documents.formats.ucr import _secret_of
 from comity._contracts.declaration.record import content_of
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import PrivateKey
-from tests.api.documents.formats.support import EXAMPLE_UCR, NUMBER, imported, many_items, wheat
+from tests.support.formats.r055 import EXAMPLE_UCR, NUMBER, imported, many_items, wheat
 from tests.support.paths import ROOT
 
 KEYS = {name: bytes(BoxKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}

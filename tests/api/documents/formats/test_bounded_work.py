@@ -10,7 +10,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import MAX_REPORTED_FINDINGS
 from comity._api.documents.formats.report import Problem, Report
 from comity._api.messages import Message
-from tests.api.documents.formats.support import imported, wheat
+from tests.support.formats.r055 import imported, wheat
 
 
 def form_problems(**content):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.api.documents.formats.decmessage.support import example
-from tests.api.documents.formats.support import imported, many_items, wheat
-from tests.api.documents.formats.wco.documents import lodged
+from tests.support.formats.decmessage import example
+from tests.support.formats.r055 import imported, many_items, wheat
+from tests.support.formats.wco import lodged
 
 TOTAL = 'currencyCode="USD" currencyCodeListId="2022">8745.00</casdo:CAValueAmount>\n    <cacdo:Consignor'
 CUSTOMS = '<casdo:CustomsValueAmount currencyCode="KZT">{}</casdo:CustomsValueAmount>'

@@ -4,8 +4,8 @@ import pytest
 
 from comity._api.documents.formats.exporting import export_draft
 from comity._api.documents.formats.interface import WriteOptions
-from tests.api.documents.formats.decmessage.support import example
-from tests.api.documents.formats.support import content_of, draft_of, imported, texts, wheat
+from tests.support.formats.decmessage import example
+from tests.support.formats.r055 import content_of, draft_of, imported, texts, wheat
 
 BULK = (
     (">660<", ">0<"),

@@ -10,7 +10,7 @@ from comity._api.documents.formats.interface import InputFile, ReadOptions, _Rec
 from comity._api.documents.formats.receipts import NationalReceipt
 from comity._api.documents.inbound.inputs import group_inputs, read_input
 from comity._api.gateway.routes.records.formats import _format_entries
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 
 def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):

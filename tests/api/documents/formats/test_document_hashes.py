@@ -9,7 +9,7 @@ from comity._api.documents.attachments.documents import Document
 from comity._api.documents.formats.lodging import seal
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._ledger.cbor import encode
-from tests.api.documents.formats.support import imported, many_items, wheat
+from tests.support.formats.r055 import imported, many_items, wheat
 
 KEYS = {name: bytes(PrivateKey.generate().public_key) for name in ("kz-kgd", "cn-gacc")}
 INVOICE = Document("invoice.csv", "text/csv", b"wheat,33000,8745.00\n")

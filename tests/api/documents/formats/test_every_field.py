@@ -21,9 +21,9 @@ from comity._api.documents.formats.report import Report
 from comity._api.tables import rows
 from comity._api.tables.schema import TABLES
 from tests.api.documents.formats.every_field_support import CHARGE_FORMS, altered, field_names, full_export, values_of
-from tests.api.documents.formats.support import CREATED, imported
-from tests.api.tables.log_support import KEYS
-from tests.contracts import today
+from tests.support.contracts import today
+from tests.support.formats.r055 import CREATED, imported
+from tests.support.tables.log import KEYS
 
 NOT_CARRIED = tomllib.loads(Path(__file__).with_name("not_carried.toml").read_text(encoding="utf-8"))
 FIELDS = field_names()

@@ -16,7 +16,7 @@ from comity._api.documents.formats.lodging import differences, seal
 from comity._contracts.payloads import validate_signable
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Misuse
-from tests.api.documents.formats.support import (
+from tests.support.formats.r055 import (
     EXAMPLE_UCR,
     GOODS_CSV,
     NATIONAL,
@@ -26,7 +26,7 @@ from tests.api.documents.formats.support import (
     many_items,
     wheat,
 )
-from tests.api.documents.formats.wco.documents import lodged
+from tests.support.formats.wco import lodged
 
 HEADER = {"consignor.name": "Huaxin", "consignee.name": "Dala", "dispatch_country": "CN", "destination_country": "KZ"}
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}

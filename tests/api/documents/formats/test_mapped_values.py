@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.api.documents.formats.decmessage.support import example
-from tests.api.documents.formats.support import imported
+from tests.support.formats.decmessage import example
+from tests.support.formats.r055 import imported
 
 LIMIT = (
     "<DecGoodsLimit><GoodsNo>1</GoodsNo><LicTypeCode>325</LicTypeCode><LicenceNo>AB-1</LicenceNo>"

@@ -17,9 +17,9 @@ from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._contracts.declaration.commitments import encode_openings
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.proofs.journey.check import check_journey
-from tests.api.documents.formats.support import TRANSIT_SAMPLE
-from tests.commands import run_command
-from tests.contracts.proofs.journey_support import APPLES, BOX, CIRCUITS, CorridorLedger, T, citation, content
+from tests.support.commands import run_command
+from tests.support.formats.r055 import TRANSIT_SAMPLE
+from tests.support.proofs.journey import APPLES, BOX, CIRCUITS, CorridorLedger, T, citation, content
 
 KEYS = {name: EnvelopePrivateKey.generate().public for name in ("kz-customs", "az-customs")}
 PRICE = {"amount": 1_650_000, "currency": "USD"}

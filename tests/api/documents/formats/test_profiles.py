@@ -13,8 +13,8 @@ from comity._api.connect.outputs.rendering import Renderer
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.profile_file import MAX_PROFILE_BYTES, parse_profile
-from tests.api.documents.formats.decmessage.support import example
-from tests.api.documents.formats.profile_support import (
+from tests.support.formats.decmessage import example
+from tests.support.formats.profiles import (
     APPLES,
     NEXT_APPLES,
     NEXT_WHEAT,
@@ -25,7 +25,7 @@ from tests.api.documents.formats.profile_support import (
     kazakh_item,
     learned,
 )
-from tests.api.documents.formats.support import content_of, official_schema, texts, wheat
+from tests.support.formats.r055 import content_of, official_schema, texts, wheat
 
 R055 = "eaeu-r055"
 CREDIT_CODE = "<csdo:TaxpayerId>91654201MA00000017</csdo:TaxpayerId>"

@@ -6,7 +6,7 @@ import pytest
 from lxml import etree
 
 from comity._api.documents.formats.errors import FormatError
-from tests.api.documents.formats.support import NATIONAL, TRANSIT_SAMPLE, content_of, imported
+from tests.support.formats.r055 import NATIONAL, TRANSIT_SAMPLE, content_of, imported
 
 TRUCK = TRANSIT_SAMPLE.read_text(encoding="utf-8")
 SHIPMENT = re.search(r"<cacdo:TDGoodsShipmentDetails>.*</cacdo:TDGoodsShipmentDetails>", TRUCK, re.DOTALL)[0]

@@ -12,7 +12,8 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import ReadOptions
 from comity._api.documents.formats.r055.schema import join_lines, split_lines
 from comity._contracts.declaration.private_fields import conceal, default_sealed_fields
-from tests.api.documents.formats.support import (
+from tests.support.contracts import samples
+from tests.support.formats.r055 import (
     NUMBER,
     content_of,
     draft_of,
@@ -22,7 +23,6 @@ from tests.api.documents.formats.support import (
     texts,
     wheat,
 )
-from tests.contracts.declaration.v3 import samples
 
 NET = 'measurementUnitCode="166" measurementUnitCodeListId="2016">33000<'
 QUANTITY = (

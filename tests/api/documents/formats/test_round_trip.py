@@ -9,8 +9,8 @@ from lxml import etree
 
 from comity._api.documents.formats.content import from_content, to_content
 from comity._api.documents.formats.report import Report
-from tests.api.documents.formats.support import NATIONAL, NUMBER, draft_of, imported, official_schema, wheat
-from tests.contracts.declaration.v3 import samples
+from tests.support.contracts import samples
+from tests.support.formats.r055 import NATIONAL, NUMBER, draft_of, imported, official_schema, wheat
 
 WORDS = ("бидай", "Қызыл", "小麦", "A&B", "<40%>", '"x"', "l'été", "№5", "=1+1", "0012")
 

@@ -9,8 +9,8 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.sps.reader import read_certificate
 from comity._api.documents.formats.sps.writer import write_certificate
 from comity._contracts.official_documents.views import document_view
-from tests.api.documents.formats.decmessage.support import SHARED
-from tests.contracts.official_documents import support as s
+from tests.support.contracts import documents as s
+from tests.support.formats.decmessage import SHARED
 
 WHEAT = (files("comity._nodes.demo") / "scenarios" / "ephyto-wheat.xml").read_text(encoding="utf-8")
 COUNTRIES = {s.KZ: "KZ", s.CN: "CN"}

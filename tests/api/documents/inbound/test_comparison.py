@@ -10,9 +10,9 @@ from comity._api.documents.inbound.comparison import ImportSide, comparison_repo
 from comity._api.documents.inbound.figures import FiguresError, figures_of, seal_figures
 from comity._contracts.declaration.comparison import compare
 from comity._contracts.payloads import validate_signable
-from tests.api.documents.formats.decmessage.support import NUMBER
-from tests.contracts import corridor as c
-from tests.contracts.declaration.v3.samples import import_figures, sealed, usd, wheat
+from tests.support.contracts import corridor as c
+from tests.support.contracts.samples import import_figures, sealed, usd, wheat
+from tests.support.formats.decmessage import NUMBER
 
 
 def report(*figures, export=None, state="declared"):

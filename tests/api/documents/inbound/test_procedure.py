@@ -9,11 +9,11 @@ from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.inbound.inputs import InputError, group_inputs, read_input
 from comity._api.documents.inbound.procedure import Result, plan
 from comity._contracts.declaration.views import declaration_view
-from tests.api.documents.formats.decmessage.support import NUMBER, example, receipt
-from tests.contracts import corridor as c
-from tests.contracts.declaration.v3.samples import lodged, wheat
-from tests.contracts.lots.returns_support import return_file
-from tests.contracts.today import PARTNER
+from tests.support.contracts import corridor as c
+from tests.support.contracts.samples import lodged, wheat
+from tests.support.contracts.today import PARTNER
+from tests.support.formats.decmessage import NUMBER, example, receipt
+from tests.support.lots.returns import return_file
 
 ACCEPTED = lodged(wheat(), "accept")
 IMPORT = example("cn-import.xml")

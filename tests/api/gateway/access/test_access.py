@@ -23,9 +23,7 @@ from comity._contracts.escort.record import Reading, active_terminal_authorities
 from comity._contracts.escort.record_extension import EMPTY_EXTENSION
 from comity._contracts.registry.record import REVOKED, SUSPENDED
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
-from tests.api.conftest import Running, bearer
-from tests.api.fakes import ORIGIN, FakeLedger, signed_statement
-from tests.api.people import (
+from tests.support.gateway.people import (
     MRNS,
     OTHER_UCR,
     UCR,
@@ -38,6 +36,8 @@ from tests.api.people import (
     put_movement,
     with_key_state,
 )
+from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, signed_statement
+from tests.support.harnesses.served_gateway import Running, bearer
 
 DECLARANT = "kz/declarant/astyk"
 

@@ -12,10 +12,10 @@ from comity._contracts.governance.record import proposal_key
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.cbor import encode
-from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.access.state_support import reader_of
-from tests.api.people import participant
-from tests.contracts.governing import Governed
+from tests.support.contracts.governing import Governed
+from tests.support.gateway.people import participant
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
 
 KEY, SECOND_KEY, NEW_KEY = (PrivateKey.generate(EDDSA) for _ in range(3))
 OFFICER, CARRIER, REGISTRAR = "kz-kgd/officer", "kz/carrier/sary", "kz-kgd/registrar"

@@ -14,10 +14,10 @@ from comity._api.gateway.server import http, serve
 from comity._api.protocol.problems import Problem
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config import ConfigError, load_gateway_config
-from tests.api import conftest
-from tests.api.fakes import signed_statement
-from tests.nodes.network import make_network
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses import served_gateway
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.waiting import PATIENCE_S
 
 OFFICER, TRUCK = "kz-kgd/officer", "kz/truck/t-001"
 COSE = {"content-type": "application/cose"}
@@ -30,7 +30,9 @@ def configured(**changes):
     @pytest.fixture
     def fixture(monkeypatch):
         monkeypatch.setattr(
-            conftest, "serve_gateway", lambda config, **more: serve.serve_gateway(replace(config, **changes), **more)
+            served_gateway,
+            "serve_gateway",
+            lambda config, **more: serve.serve_gateway(replace(config, **changes), **more),
         )
 
     return fixture

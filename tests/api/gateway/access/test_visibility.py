@@ -10,12 +10,12 @@ from comity._api.gateway.access.access import AccessControl, named_by_movement, 
 from comity._api.gateway.access.viewers import Viewers, former_devices
 from comity._contracts.registry.succession import successor_key
 from comity._ledger.cbor import encode
-from tests.api.fakes import ORIGIN
 from tests.api.gateway.access.state_support import reader_of
-from tests.contracts.corridor import make_mrn
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, MILL, SILK, STEPPE, T1
-from tests.contracts.escort.v5.border_support import AGV, PLANTS, VETS, Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.corridor import make_mrn
+from tests.support.contracts.freight import AGV, PLANTS, VETS, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, SILK, STEPPE, T1
 
 ABSENT = make_mrn(999)
 

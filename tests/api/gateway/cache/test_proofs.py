@@ -9,10 +9,10 @@ import pytest
 from comity._api.gateway.cache.proofs import OVERHEAD_BYTES, ProofCache
 from comity._api.proto import validator_pb2 as wire
 from comity._ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.waiting import until
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 
 def reply(number: int, *, final: bool = True) -> wire.ProofReply:

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from comity._api.gateway.cache.tiles import OVERHEAD_BYTES, TileCache
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity._ledger.tlog.tiles import tile_path
-from tests.api.conftest import Running
 from tests.api.gateway.routes.log.log_http_support import grow
+from tests.support.harnesses.served_gateway import Running
 
 
 def tile(width: int, first: int = 0) -> bytes:

@@ -19,11 +19,11 @@ from comity._api.client.grpc import DeviceClient
 from comity._api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
 from comity._api.documents.attachments.kinds import TELEMETRY
 from comity._nodes.validator.transport.certificates import create_authority, issue
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.nginx_support import start_nginx
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, until
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md"
 TRUCK = "kz/truck/t-001"

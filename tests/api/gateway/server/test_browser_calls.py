@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from comity._api.gateway.server import serve
-from tests.api import conftest
-from tests.api.fakes import signed_statement
-from tests.browser.console_support import browsing
+from tests.support.browser.console import browsing
+from tests.support.harnesses import served_gateway
+from tests.support.harnesses.fake_validator import signed_statement
 
 PAGE = Path(__file__).parents[4] / "docs" / "reference/nodes.md"
 
@@ -32,7 +32,7 @@ def portal_port(tmp_path, monkeypatch):
         def serve_gateway(config, **more):
             return serve.serve_gateway(replace(config, cors_origins=origins), **more)
 
-        monkeypatch.setattr(conftest, "serve_gateway", serve_gateway)
+        monkeypatch.setattr(served_gateway, "serve_gateway", serve_gateway)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server.server_port
         server.shutdown()

@@ -13,10 +13,10 @@ import uvloop
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.server import connections, http
 from comity._api.gateway.server.serve import ListenAddresses, serve_gateway
-from tests.api.conftest import PATIENT, Running
-from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, FakeValidator
+from tests.support.harnesses.served_gateway import PATIENT, Running
+from tests.support.waiting import PATIENCE_S, until
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
 LONG = b"GET /openapi.json HTTP/1.1\r\nhost: a\r\n\r\n"

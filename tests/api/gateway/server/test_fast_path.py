@@ -9,9 +9,9 @@ import pytest
 
 from comity._api.gateway.server import fast_path
 from comity._api.gateway.server.fast_path import operation_of
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 ID = "ab" * 32
 

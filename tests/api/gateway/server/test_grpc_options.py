@@ -18,8 +18,8 @@ from comity._api.gateway.server.serve import grpc_options
 from comity._api.gateway.upstream import channel as upstream
 from comity._nodes.config import Address
 from comity._nodes.validator.transport.peers import SERVER_OPTIONS
-from tests.nodes.slow_link_support import SlowLink
-from tests.waiting import PATIENCE_S
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.waiting import PATIENCE_S
 
 
 def test_every_option_that_is_set_is_one_that_the_library_reads() -> None:

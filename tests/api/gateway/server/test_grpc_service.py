@@ -31,10 +31,10 @@ from comity._api.proto import gateway_pb2_grpc as service
 from comity._api.proto import validator_pb2
 from comity._api.protocol.problems import PROBLEMS
 from comity._ledger.merkle import leaf_hash
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import PATIENCE_S, until
 
 
 @pytest.fixture

@@ -12,10 +12,10 @@ from structlog.testing import capture_logs
 from comity._api.gateway.routes.records.formats import JSON, XML, preferred_media_type
 from comity._api.gateway.server.http import ALL_ROUTES
 from comity._api.protocol.problems import type_of
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.people import MRNS, movement, put_movement
-from tests.clock import Clock
+from tests.support.clock import Clock
+from tests.support.gateway.people import MRNS, movement, put_movement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 
 async def test_every_get_route_supports_head(running: Running) -> None:

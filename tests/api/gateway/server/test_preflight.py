@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 PROGRAM = """
 import asyncio, os, resource

@@ -23,10 +23,10 @@ from cryptography.x509.oid import NameOID
 from comity._api.gateway.config import GatewayConfig, RequestLimits, TlsPaths, ValidatorEndpoint
 from comity._api.gateway.server import serve
 from comity._api.gateway.server.serve import ListenAddresses, serve_gateway
-from tests.api.conftest import PATIENT
-from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator, signed_statement
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, FakeValidator, signed_statement
+from tests.support.harnesses.served_gateway import PATIENT
+from tests.support.waiting import PATIENCE_S, until
 
 COSE = {"content-type": "application/cose"}
 

@@ -8,7 +8,7 @@ import psycopg
 import pytest
 
 from tests.api.tables.postgres_support import running_postgres
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 # As after logical replication, which copies rows and no sequences.
 RESET_SEQUENCES = "SELECT setval(oid, 1, false) FROM pg_class WHERE relkind = 'S'"

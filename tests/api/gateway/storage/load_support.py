@@ -16,9 +16,9 @@ from comity._api.documents.attachments.kinds import PHOTO
 from comity._api.protocol.problems import code_of
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
-from tests.api.conftest import bearer
 from tests.api.gateway.document_support import INVOICE, KZ, KZ_OFFICER
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.harnesses.served_gateway import bearer
+from tests.support.waiting import PATIENCE_S, wait_until
 
 COSE = "application/cose"
 GATE, REGISTRAR = "kz/terminal/gate-1", f"{KZ}/registrar"

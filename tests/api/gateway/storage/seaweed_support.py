@@ -15,7 +15,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from comity._api.gateway.shared_storage import BucketSettings
 from comity._nodes.setup.provisioning.rehearsal_network import free_ports
 from tests.support.paths import ROOT
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 INSTALLED = ROOT / "build" / "seaweedfs" / "bin"
 ACCESS_KEY, SECRET_KEY = "gateways", "a secret of the tests"

@@ -25,8 +25,8 @@ from comity._nodes.setup.doctor import shared_storage as checks
 from tests.api.gateway.document_support import DECLARANT, INVOICE, KZ, KZ_OFFICER, PUBLIC_KEYS, corridor, sha
 from tests.api.gateway.storage.administration_support import RESET_SEQUENCES, cluster
 from tests.api.gateway.storage.seaweed_support import STORAGE
-from tests.commands import run_command
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.waiting import PATIENCE_S
 
 __all__ = ["cluster", "corridor"]  # fixtures
 GATE = "kz/terminal/gate-1"

@@ -21,7 +21,7 @@ from comity._api.gateway.files.storage.interfaces import ConcurrentChange, Stora
 from comity._api.gateway.files.store import BLOCK_BYTES, DAY_S, AttachmentDeleted, AttachmentStore, QuotaExceeded
 from tests.api.gateway.storage.seaweed_support import PLAIN, VERSIONED
 from tests.api.gateway.storage.transfer_support import failing
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 GATE, OTHER = "kz/terminal/gate-1", "kz/terminal/gate-2"
 

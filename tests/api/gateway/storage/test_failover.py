@@ -14,11 +14,11 @@ from tests.api.gateway.document_support import CN, DECLARANT, INVOICE, KZ, KZ_OF
 from tests.api.gateway.nginx_support import start_nginx
 from tests.api.gateway.storage.load_support import GATE, REGISTRAR, Callers, Listener, Load
 from tests.api.gateway.storage.seaweed_support import configure_sharing
-from tests.browser.console_support import Computers, browsing, go, settled
-from tests.contracts.declaration.v3.samples import wheat
-from tests.nodes.network import make_network, start_gateway
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.browser.console import Computers, browsing, go, settled
+from tests.support.contracts.samples import wheat
+from tests.support.harnesses.validator_processes import make_network, start_gateway
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, wait_until
 
 UCR, PERSON = "KZ26/000412", f"{KZ}/officer-17"
 SITE = """

@@ -11,8 +11,8 @@ from comity._api.gateway.files.storage.s3 import S3BlobStore
 from comity._api.gateway.files.transfer import backup, move_in
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from tests.api.gateway.storage.transfer_support import FEW_BYTES, GATE, OWN, A, B, C, D, Gateway
-from tests.nodes.network import sources_in
-from tests.nodes.releases_support import sources
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.releases.networks import sources
 
 RELEASE = """
 import hashlib, pathlib, pickle, sys

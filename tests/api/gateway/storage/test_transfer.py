@@ -44,9 +44,9 @@ from tests.api.gateway.storage.transfer_support import (
     path_of,
     sha,
 )
-from tests.commands import run_command
-from tests.docs.operator_guides_support import Operator, section
-from tests.ports import free_port
+from tests.support.commands import run_command
+from tests.support.manual.operator_guides import Operator, section
+from tests.support.ports import free_port
 
 PAGE = Path(__file__).resolve().parents[4] / "docs" / "guides/gateways.md"
 CONFIG = Path("border/gateways/kz-kgd-gateway-1/gateway.toml")

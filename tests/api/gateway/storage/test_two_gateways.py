@@ -27,7 +27,6 @@ from comity._api.gateway.files.transfer.source_folder import locked_folder
 from comity._api.gateway.server import maintenance, serve
 from comity._api.gateway.upstream import pool
 from comity._ledger.algorithms import EDDSA, PrivateKey
-from tests.api.fakes import signed_statement
 from tests.api.gateway.document_support import (
     CN,
     CN_OFFICER,
@@ -43,9 +42,10 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
-from tests.api.lane_status_support import status_of
-from tests.api.people import MRNS, OTHER_UCR, UCR, movement, put_movement
-from tests.waiting import PATIENCE_S, until, wait_until
+from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, movement, put_movement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.lanes.lane_status import status_of
+from tests.support.waiting import PATIENCE_S, until, wait_until
 
 __all__ = ["cluster", "corridor", "home"]  # fixtures
 COSE = {"content-type": "application/cose"}

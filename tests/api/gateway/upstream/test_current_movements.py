@@ -5,10 +5,10 @@ from unittest import mock
 import pytest
 
 from comity._api.protocol.problems import Problem
-from tests.api.gateway.local_post_support import local_post
-from tests.contracts.corridor import decision
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ_SYSTEM, box
-from tests.contracts.escort.v5.border_support import EMPTY
+from tests.support.contracts.corridor import decision
+from tests.support.contracts.freight import EMPTY
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import CN, GATE, KZ_SYSTEM, box
 
 PLATE = "KZ/778ABC18"
 

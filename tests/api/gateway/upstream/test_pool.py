@@ -19,10 +19,10 @@ from comity._api.protocol.problems import Problem
 from comity._ledger.chain.gap import Gap, OldEntriesMissing
 from comity._ledger.merkle import leaf_hash
 from comity._nodes.validator.intake.service import MAX_KEYS
-from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator, signed_statement
+from tests.support.waiting import PATIENCE_S, until
 
 
 def _always(result: wire.Result, raw: bytes) -> wire.Result:

@@ -13,10 +13,10 @@ from comity._api.gateway.upstream.proof_batcher import ProofBatcher
 from comity._api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
 from comity._api.proto import validator_pb2 as wire
 from comity._ledger.merkle import leaf_hash
-from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
 from tests.api.gateway.upstream.pool_support import submit
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator, signed_statement
+from tests.support.waiting import PATIENCE_S, until
 
 
 async def _final(pool: ValidatorPool, count: int) -> list[bytes]:

@@ -8,8 +8,8 @@ import pytest
 
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 HOME, PARTNER, DECLARANT = "kz-kgd/officer", "cn-gacc/officer", "kz/declarant/agro"
 LODGE: dict[str, Any] = c.DECLARATION_STEPS[0][2]

@@ -11,10 +11,10 @@ from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import declaration_view
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts import today
-from tests.contracts.today import DECLARANT, OFFICER, OTHER, PARTNER, SYSTEM, T, Today
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts import today
+from tests.support.contracts.today import DECLARANT, OFFICER, OTHER, PARTNER, SYSTEM, T, Today
 
 REASON = {"reason": "typing error"}
 HEAVIER = c.content(gross_mass_g=34 * T)

@@ -14,10 +14,10 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
 from comity._contracts.queries.lists import shares_of
 from comity._ledger.errors import Misuse
-from tests.contracts import corridor as c
-from tests.contracts import governing, large, today
-from tests.contracts.declaration.v3.samples import lodged, lodging, sealed, wheat
-from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T
+from tests.support.contracts import corridor as c
+from tests.support.contracts import governing, large, today
+from tests.support.contracts.samples import lodged, lodging, sealed, wheat
+from tests.support.contracts.today import DECLARANT, OFFICER, PARTNER, T
 
 REASON = {"reason": "typing error"}
 # Valid identifiers of versions 1 and 2, by their description in the schema.

@@ -11,10 +11,10 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import validate_signable
 from comity._contracts.queries.lists import shares_of
 from comity._ledger.errors import Malformed, Untrue
-from tests.contracts import corridor as c
-from tests.contracts import large, today
-from tests.contracts.declaration.v3.samples import lodged, lodging, wheat
-from tests.contracts.today import DECLARANT
+from tests.support.contracts import corridor as c
+from tests.support.contracts import large, today
+from tests.support.contracts.samples import lodged, lodging, wheat
+from tests.support.contracts.today import DECLARANT
 
 
 def groupage(count=999, codes=40, chars=20):

@@ -17,10 +17,10 @@ from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import allowed_actions
 from comity._contracts.queries.mentions import mentions
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.contracts.declaration.v3.samples import import_figures, lodged, sealed, usd, wheat
-from tests.contracts.today import OFFICER, OTHER, PARTNER
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.contracts.samples import import_figures, lodged, sealed, usd, wheat
+from tests.support.contracts.today import OFFICER, OTHER, PARTNER
 
 FIRST, SECOND, RECOGNITION = c.make_cn_number(11), c.make_cn_number(12), c.make_cn_number(1)
 REASON = {"reason": "typing error"}

@@ -3,10 +3,10 @@
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.contracts.declaration.v3.samples import lodging, sealed, wheat
-from tests.contracts.today import DECLARANT, OFFICER, SYSTEM
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.contracts.samples import lodging, sealed, wheat
+from tests.support.contracts.today import DECLARANT, OFFICER, SYSTEM
 
 REFUSED = Outcome.DECLARANT_NOT_REPRESENTED
 OTHER = "kz/declarant/other"

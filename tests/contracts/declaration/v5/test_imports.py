@@ -5,10 +5,10 @@ import pytest
 from comity._contracts.declaration.additions import MAX_IMPORTS_KEPT
 from comity._contracts.declaration.record import decode_declaration
 from comity._contracts.declaration.v5 import imports
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot, number
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, KZ, WHY
+from tests.support.lots.lot import Lot, number
 
 
 def first_truck_refused():

@@ -11,12 +11,12 @@ from comity._contracts.escort.timeline import Lot, Removal
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
 from tests.contracts.escort.summary.records_support import AFTER, UCR, finding, movement
-from tests.contracts.escort.v4.post_support import FAR, GATE, HOUR, KZ, T, box
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import attest, declare_weather, lane
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import attest, declare_weather, lane
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import FAR, GATE, HOUR, KZ, T, box
 
 SIGNED_MS = AFTER + 5000
 THIS_STATEMENT = b"\3" * 32

@@ -23,7 +23,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     step,
 )
-from tests.contracts.escort.v4.post_support import FAR, GATE, T
+from tests.support.harnesses.memory_post import FAR, GATE, T
 
 KG = 1000
 ELECTRIC = {"burns_fuel": 0}

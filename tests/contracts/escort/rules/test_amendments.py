@@ -20,9 +20,9 @@ from tests.contracts.escort.rules.drafts_support import (
     two_lots,
 )
 from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, SILK, STEPPE, T1, T2, WHY, T, bolt
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, FAR, GATE, SILK, STEPPE, T1, T2, WHY, T, bolt
 
 
 def amended(record, **terms):

@@ -23,7 +23,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, UCR, amendment, movement
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, WHY, T
+from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, T
 
 
 def answered(record, verdict="confirmed", who=KZ):

@@ -13,7 +13,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import UCR, finding, movement
-from tests.contracts.escort.v4.post_support import GATE, KZ, T, box, grams
+from tests.support.harnesses.memory_post import GATE, KZ, T, box, grams
 
 DIFFERS = (ATTESTED_TARE, "")
 AMENDED = (STATED_TARE, "confirmed")

@@ -24,7 +24,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, HOME, OTHER_UCR, UCR, movement, ruling, step
-from tests.contracts.escort.v4.post_support import MACHINES, T
+from tests.support.harnesses.memory_post import MACHINES, T
 
 UNLOADED = {"phase": "ended", "milestone": "unloaded"}
 RETURNED = {"phase": "ended", "milestone": "returned"}

@@ -16,7 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import NOW, amendment, movement
-from tests.contracts.escort.v4.post_support import DAY, bolt
+from tests.support.harnesses.memory_post import DAY, bolt
 
 VEHICLE = vehicle_key(PLATE)
 LONG_AGO = NOW - 8 * DAY * 1000

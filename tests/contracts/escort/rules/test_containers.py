@@ -17,7 +17,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import movement
-from tests.contracts.escort.v4.post_support import FAR, T
+from tests.support.harnesses.memory_post import FAR, T
 
 TARE = ContainerTare(BOX, "22G1", 2 * T, "stated")
 WEIGH_IN = passage("weigh_in")

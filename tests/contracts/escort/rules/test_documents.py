@@ -24,9 +24,9 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, OTHER_UCR, UCR, crossing, finding, note
-from tests.contracts.escort.v4.post_support import T
-from tests.contracts.escort.v5.border_support import WHEAT, Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.freight import WHEAT, Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import T
 
 
 @cache

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import KZ, WHY, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import KZ, WHY, T
 
 
 @pytest.fixture

@@ -9,7 +9,6 @@ from comity._contracts.escort.rules import endings, guards, versions
 from comity._contracts.escort.timeline import Undo
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.outcome import Outcome
-from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import SECOND_UCR, context_of, with_plan
 from tests.contracts.escort.summary.records_support import (
     ABROAD,
@@ -22,7 +21,9 @@ from tests.contracts.escort.summary.records_support import (
     movement,
     step,
 )
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import (
     CN,
     DAY,
     FAR,
@@ -38,7 +39,6 @@ from tests.contracts.escort.v4.post_support import (
     T,
     bolt,
 )
-from tests.contracts.today import NEWEST_ESCORT
 
 NOT_ALLOWED = Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 UNLOADED = {"phase": "ended", "milestone": "unloaded"}

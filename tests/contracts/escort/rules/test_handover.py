@@ -30,7 +30,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     step,
 )
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, T
 
 
 def offered(*findings, **changes):

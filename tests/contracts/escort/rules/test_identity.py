@@ -21,7 +21,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, HOME, NOW, STATEMENT, finding, movement, reading
-from tests.contracts.escort.v4.post_support import GATE, KZ, T, intact
+from tests.support.harnesses.memory_post import GATE, KZ, T, intact
 
 NEAR_PLATE, NEAR_SEAL = "fleet/V-3", "HS000000021"
 SEAL_UNREAD = PoorReading("seal", SEAL, "", "reach_border", SCALE, STATEMENT, 1)

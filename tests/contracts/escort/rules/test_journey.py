@@ -16,7 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     two_lots,
 )
 from tests.contracts.escort.summary.records_support import NOW, STATEMENT, UCR, movement
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MACHINES, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MACHINES, T
 
 ONWARD = {"country": "MN", "number": "1"}
 

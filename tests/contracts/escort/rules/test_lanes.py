@@ -16,7 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     passage,
 )
 from tests.contracts.escort.summary.records_support import NOW, movement, step
-from tests.contracts.escort.v4.post_support import FAR, GATE, HOUR, KZ, KZ_SYSTEM, T1, T, bolt, intact
+from tests.support.harnesses.memory_post import FAR, GATE, HOUR, KZ, KZ_SYSTEM, T1, T, bolt, intact
 
 VOUCHED = (Assistance("read", GATE, KZ, NOW),)
 AT_LOADING = Clearance("load", GATE, 1)

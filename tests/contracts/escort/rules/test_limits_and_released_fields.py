@@ -4,9 +4,9 @@ import pytest
 
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.parameters import read_parameters
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, WHY, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, WHY, T
 
 
 @pytest.fixture

@@ -9,7 +9,6 @@ from comity._contracts.declaration.record import content_of
 from comity._contracts.escort.rules import documents, invariants, items, load_parts, ruled_account
 from comity._contracts.escort.timeline import Measure, Part
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import (
     OTHER_MRN,
     SECOND_UCR,
@@ -24,8 +23,9 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import UCR, movement
-from tests.contracts.escort.v4.post_support import MACHINES, T
-from tests.contracts.escort.v5.border_support import Border
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import MACHINES, T
 
 TOBACCO = "2402"
 FIRST, SECOND = f"{MACHINES}01", f"{MACHINES}02"  # both are declared goods

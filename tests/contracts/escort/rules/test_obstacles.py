@@ -10,7 +10,6 @@ from comity._contracts.escort.rules import crossing, inspections, invariants, qu
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.struck_bases import set_struck
-from tests.contracts import corridor as c
 from tests.contracts.escort.rules.drafts_support import (
     OTHER_MRN,
     SIGNED_MS,
@@ -25,7 +24,8 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, NOW, UCR, movement
-from tests.contracts.escort.v4.post_support import HOUR, T
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import HOUR, T
 
 
 def asked(query, draft):

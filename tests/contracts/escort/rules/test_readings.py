@@ -28,9 +28,9 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, T1, T2, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, T1, T2, T
 
 WEIGHED_OUT = {"mass_g": 35 * T, "tare_g": 15 * T, **passage("weigh_out")}
 ONE = 1_000_000

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, WHY, Post, T
-from tests.contracts.escort.v8.customs_support import in_order
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.customs import in_order
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, WHY, Post, T
 
 
 @pytest.fixture

@@ -39,7 +39,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     step,
 )
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, SILK, STEPPE, T, bolt
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, SILK, STEPPE, T, bolt
 
 SIGNATURES = (proposal(HOME), proposal(ABROAD))
 EARLIER = NOW - HOUR * 1000

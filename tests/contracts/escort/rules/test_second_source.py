@@ -23,7 +23,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     ruling,
 )
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, T, box
+from tests.support.harnesses.memory_post import CN, FAR, KZ, T, box
 
 MISREAD_MASS = finding("mass", "misread")
 AMENDED_TARE = finding("tare", subject=STATED_TARE, expected=15 * T, seen=10 * T)

@@ -31,8 +31,8 @@ from tests.contracts.escort.summary.records_support import (
     movement,
     step,
 )
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, WHY, bolt
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, FAR, KZ, WHY, bolt
 
 HELD_LONG_AGO = step("held", "held", at=1)
 

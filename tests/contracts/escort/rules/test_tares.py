@@ -18,7 +18,7 @@ from comity._contracts.escort.rules.vehicle_mass import _last_weighing
 from comity._contracts.escort.timeline import BY_RULE
 from tests.contracts.escort.rules.drafts_support import SCALE, SIGNED_MS, draft_of, empty_truck, passage, with_plan
 from tests.contracts.escort.summary.records_support import BEFORE, HOME, NOW, UCR, finding, movement, reading, step
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, T, box, grams
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, T, box, grams
 
 NO_TARE = {"tare_g": None}
 

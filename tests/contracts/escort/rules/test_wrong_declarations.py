@@ -16,10 +16,10 @@ from comity._contracts.escort.rules.wrong_declarations import (
 from comity._contracts.escort.timeline import Lot, Part, Removal
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._ledger.cbor import encode
-from tests.contracts.corridor import make_ucr
 from tests.contracts.escort.rules.drafts_support import draft_of, store_declaration, with_plan
 from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, STATEMENT, UCR, movement, note, proposal
-from tests.contracts.escort.v4.post_support import CN, T, box
+from tests.support.contracts.corridor import make_ucr
+from tests.support.harnesses.memory_post import CN, T, box
 
 THIRD_UCR = make_ucr(3)
 SEIZED = {"removed": (Removal(UCR, "", T, "seized", 0),)}

@@ -7,10 +7,10 @@ from comity._contracts.escort.additions import Additions
 from comity._contracts.escort.record import IncidentReport
 from comity._contracts.escort.timeline import Amendment, Breach, Finding, Proposal, Reading, Ruling, Step, Supplement
 from comity._contracts.kernel.notes import Note
-from tests.contracts.corridor import NUMBERS_MS, make_ucr
-from tests.contracts.escort.v4.post_support import DAY, GATE, KZ, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.corridor import NUMBERS_MS, make_ucr
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import DAY, GATE, KZ, T
 
 HOME, ABROAD = "kz-kgd", "cn-gacc"
 UCR, OTHER_UCR = make_ucr(1), make_ucr(99)

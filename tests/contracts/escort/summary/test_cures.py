@@ -17,7 +17,7 @@ from tests.contracts.escort.summary.records_support import (
     ruling,
     step,
 )
-from tests.contracts.escort.v4.post_support import FAR, GATE, KZ, T
+from tests.support.harnesses.memory_post import FAR, GATE, KZ, T
 
 CORRECTION = finding(reason_code="data_error")
 

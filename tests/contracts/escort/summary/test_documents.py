@@ -9,7 +9,6 @@ from comity._contracts.escort.summary.documents import _CHANGES_KEPT, _of_use, o
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
-from tests.contracts.corridor import make_mrn
 from tests.contracts.escort.summary.records_support import (
     ABROAD,
     AFTER,
@@ -21,9 +20,10 @@ from tests.contracts.escort.summary.records_support import (
     names,
     note,
 )
-from tests.contracts.escort.v4.post_support import KZ, MILL, T
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.corridor import make_mrn
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import KZ, MILL, T
 
 
 @pytest.fixture(scope="module")

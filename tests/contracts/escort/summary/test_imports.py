@@ -20,7 +20,7 @@ from tests.contracts.escort.summary.imports_support import (
     imported,
 )
 from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, STATEMENT, names, note
-from tests.contracts.escort.v4.post_support import MACHINES, T
+from tests.support.harnesses.memory_post import MACHINES, T
 
 
 def remarks(record, mrn=TRUCK):

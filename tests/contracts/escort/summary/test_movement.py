@@ -20,7 +20,7 @@ from tests.contracts.escort.summary.records_support import (
     ruling,
     step,
 )
-from tests.contracts.escort.v4.post_support import T
+from tests.support.harnesses.memory_post import T
 
 
 def at_home_again(**changes):

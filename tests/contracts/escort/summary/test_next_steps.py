@@ -4,7 +4,7 @@ import pytest
 
 from comity._contracts.escort.summary.next_steps import LIFT_STOP, next_steps
 from tests.contracts.escort.summary.records_support import ABROAD, HOME, finding, movement, proposal
-from tests.contracts.escort.v4.post_support import SILK
+from tests.support.harnesses.memory_post import SILK
 
 ANSWER = ("answer", HOME)
 ARRIVE = ("arrive", ABROAD)

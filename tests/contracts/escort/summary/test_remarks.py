@@ -26,7 +26,7 @@ from tests.contracts.escort.summary.records_support import (
     ruling,
     step,
 )
-from tests.contracts.escort.v4.post_support import KZ, T
+from tests.support.harnesses.memory_post import KZ, T
 
 
 def added(at="discharged", **changes):

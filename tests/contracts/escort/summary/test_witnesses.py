@@ -23,7 +23,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     step,
 )
-from tests.contracts.escort.v4.post_support import KZ, T
+from tests.support.harnesses.memory_post import KZ, T
 
 
 def witness_of(part, **changes):

@@ -18,8 +18,8 @@ from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import movement_view
 from comity._ledger.cbor import decode, encode
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
 
 TRUCK, SECOND, THIRD = "kz/truck/t-001", "kz/truck/t-002", "kz/truck/t-003"
 HOME, PARTNER = s.HOME[0], s.PARTNER[0]

@@ -1,7 +1,7 @@
 import pytest
 
-from tests.contracts.escort.v4.post_support import Post
 from tests.contracts.escort.versions_support import first_and_newest
+from tests.support.harnesses.memory_post import Post
 
 
 @pytest.fixture(params=first_and_newest(4))

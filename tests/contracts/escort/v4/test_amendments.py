@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.contracts.escort.versions_support import before_version_7, only_version_4
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import (
     CN,
     DAY,
     FAR,
@@ -26,7 +27,6 @@ from tests.contracts.escort.v4.post_support import (
     grams,
     intact,
 )
-from tests.contracts.escort.versions_support import before_version_7, only_version_4
 
 
 def test_a_navigation_seal_is_locked_again_after_a_control(p):

@@ -14,8 +14,10 @@ from comity._contracts.escort.rules.claims import claims
 from comity._contracts.escort.rules.items import has_named_goods
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.state.statemap import MAX_STATE_VALUE_BYTES
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.contracts.escort.versions_support import only_newest_version
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import CITES, PLANTS, WHEAT, Border
+from tests.support.harnesses.memory_post import (
     CN,
     DAY,
     FAR,
@@ -34,8 +36,6 @@ from tests.contracts.escort.v4.post_support import (
     box,
     intact,
 )
-from tests.contracts.escort.v5.border_support import CITES, PLANTS, WHEAT, Border
-from tests.contracts.escort.versions_support import only_newest_version
 
 SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")

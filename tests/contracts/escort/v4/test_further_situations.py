@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, T, bolt, grams, intact
 from tests.contracts.escort.versions_support import before_version_7
+from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, T, bolt, grams, intact
 
 
 def test_half_of_a_load_moves_to_a_second_truck(p):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from comity._contracts.catalogue import contract_of, default_versions, read_record
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.official_time import date_of
-from tests.contracts import corridor as c
-from tests.contracts import governing
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts import governing
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_REGISTRAR,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, T, bolt
 from tests.contracts.escort.versions_support import before_version_6, only_version_4
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, T, bolt
 
 
 @before_version_6

@@ -14,9 +14,9 @@ from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule, run_state_machine_as_test
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, Post, T, bolt, intact
-from tests.contracts.escort.v8.customs_support import second_answers
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import second_answers
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, Post, T, bolt, intact
 
 TARE_G = 15 * T
 DECLARED = (90, 40)

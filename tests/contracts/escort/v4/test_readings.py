@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, Post, T, bolt, box, grams, intact
 from tests.contracts.escort.versions_support import before_version_6
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, Post, T, bolt, box, grams, intact
 
 WHEAT, COAL, DIESEL = "100199", "270112", "271019"
 

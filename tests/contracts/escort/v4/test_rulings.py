@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.contracts.escort.versions_support import before_version_6, only_version_4
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
     DAY,
@@ -21,7 +22,6 @@ from tests.contracts.escort.v4.post_support import (
     bolt,
     box,
 )
-from tests.contracts.escort.versions_support import before_version_6, only_version_4
 
 
 def minutes_after(began_ms, **minutes):

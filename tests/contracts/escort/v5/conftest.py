@@ -1,7 +1,7 @@
 import pytest
 
-from tests.contracts.escort.v5.border_support import Border
 from tests.contracts.escort.versions_support import first_and_newest
+from tests.support.contracts.freight import Border
 
 
 @pytest.fixture(autouse=True, params=first_and_newest(5))

@@ -6,10 +6,10 @@ from comity._contracts.escort.rules.queries import crossing_obstacles, required_
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
-from tests.contracts.escort.v5.border_support import AGV, CITES, EMPTY, PLANTS, ROADS, WHEAT, Border, ask
 from tests.contracts.escort.versions_support import before_version_7, only_version_5
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import AGV, CITES, EMPTY, PLANTS, ROADS, WHEAT, Border, ask
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
 
 
 @pytest.fixture

@@ -4,9 +4,16 @@ import pytest
 
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
-from tests.api import tales
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import tales
+from tests.support.contracts.documents import requirement
+from tests.support.contracts.freight import (
+    CITES,
+    PLANTS,
+    WHEAT,
+    crossing_certificate,
+)
+from tests.support.harnesses.chained_post import ChainedPost, eventful_day
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_REGISTRAR,
@@ -16,14 +23,7 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     T,
 )
-from tests.contracts.escort.v5.border_support import (
-    CITES,
-    PLANTS,
-    WHEAT,
-    crossing_certificate,
-)
-from tests.contracts.official_documents.support import requirement
-from tests.contracts.timelines_support import ChainedPost, eventful_day
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def facts_of(post, mrn):

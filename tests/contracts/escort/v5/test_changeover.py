@@ -2,18 +2,18 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import (
-    GATE,
-    KZ,
-    T,
-    bolt,
-)
-from tests.contracts.escort.v5.border_support import (
+from tests.support.contracts.freight import (
     CITES,
     PLANTS,
     WHEAT,
     Border,
     under,
+)
+from tests.support.harnesses.memory_post import (
+    GATE,
+    KZ,
+    T,
+    bolt,
 )
 
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")

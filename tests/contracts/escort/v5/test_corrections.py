@@ -5,8 +5,8 @@ import pytest
 from comity._contracts.escort.rules import queries
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
-from tests.contracts.escort.v5.border_support import (
+from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts.freight import (
     CITES,
     PLANTS,
     UNWEIGHED,
@@ -17,7 +17,7 @@ from tests.contracts.escort.v5.border_support import (
     shares,
     unweighed,
 )
-from tests.contracts.escort.versions_support import only_version_5
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
 
 ONE_LINE = {"mass_g": 200 * T, "goods": [{"hs": "1001", "mass_g": 60 * T}]}
 

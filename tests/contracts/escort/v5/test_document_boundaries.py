@@ -6,10 +6,10 @@ from comity._contracts.escort.rules.draft import RecordContext
 from comity._contracts.escort.rules.queries import crossing_obstacles, required_documents, uncovered_crossing
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
-from tests.contracts.escort.v5.border_support import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
 from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
 
 
 @pytest.fixture

@@ -5,8 +5,15 @@ import pytest
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
+    CITES,
+    PLANTS,
+    ROADS,
+    WHEAT,
+    Border,
+)
+from tests.support.harnesses.memory_post import (
     CN,
     FAR,
     GATE,
@@ -17,13 +24,6 @@ from tests.contracts.escort.v4.post_support import (
     T,
     bolt,
     box,
-)
-from tests.contracts.escort.v5.border_support import (
-    CITES,
-    PLANTS,
-    ROADS,
-    WHEAT,
-    Border,
 )
 
 

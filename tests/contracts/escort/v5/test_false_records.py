@@ -14,9 +14,10 @@ from comity._contracts.proofs.certificate_facts import certificate_facts
 from comity._contracts.proofs.crossing_pass import objections
 from comity._contracts.proofs.pass_facts import pass_facts
 from comity._contracts.queries.trade import trade_of
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import AGV, BEEF, CITES, PLANTS, WHEAT, Border, crossing_certificate
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
     DAY,
@@ -33,8 +34,7 @@ from tests.contracts.escort.v4.post_support import (
     box,
     grams,
 )
-from tests.contracts.escort.v5.border_support import AGV, BEEF, CITES, PLANTS, WHEAT, Border, crossing_certificate
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.harnesses.signed_chain import POLICY
 
 CASES = []
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import KZ, WHY, T, grams
-from tests.contracts.escort.v5.border_support import EMPTY, Border, a_moment, on_paper, shares, under
 from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts.freight import EMPTY, Border, a_moment, on_paper, shares, under
+from tests.support.harnesses.memory_post import KZ, WHY, T, grams
 
 
 @pytest.fixture

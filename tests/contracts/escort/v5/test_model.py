@@ -2,13 +2,13 @@
 
 import pytest
 
-from tests.contracts.escort.v5.checks_support import (
+from tests.contracts.escort.versions_support import only_newest_version, only_version_5
+from tests.support.border_model.checks import (
     check_totals,
     check_truck,
     end_truthfully,
 )
-from tests.contracts.escort.v5.day_support import Day
-from tests.contracts.escort.versions_support import only_newest_version, only_version_5
+from tests.support.border_model.day import Day
 
 
 def play(escort, seed, steps=45):

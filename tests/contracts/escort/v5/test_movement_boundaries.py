@@ -7,8 +7,10 @@ from comity._contracts.escort.timeline import MAX_DECISIONS_KEPT
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.contracts.escort.versions_support import before_version_7, only_version_5
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import AGV, EMPTY, PLANTS, UNWEIGHED, Border, under
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     DAY,
@@ -26,8 +28,6 @@ from tests.contracts.escort.v4.post_support import (
     box,
     grams,
 )
-from tests.contracts.escort.v5.border_support import AGV, EMPTY, PLANTS, UNWEIGHED, Border, under
-from tests.contracts.escort.versions_support import before_version_7, only_version_5
 
 BOXES = [box(1), box(2)]
 

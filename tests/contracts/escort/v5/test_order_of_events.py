@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt
-from tests.contracts.escort.v5.border_support import EMPTY, PLANTS, Border, a_moment, on_paper
 from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts.freight import EMPTY, PLANTS, Border, a_moment, on_paper
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, MINUTE, WHY, T, bolt
 
 # Handovers.
 

@@ -5,13 +5,13 @@ import pytest
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ, MINUTE, STEPPE, T1, WHY, T, bolt, box, grams
-from tests.contracts.escort.v5.border_support import (
+from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
     AGV,
     Border,
 )
-from tests.contracts.escort.versions_support import only_version_5
+from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ, MINUTE, STEPPE, T1, WHY, T, bolt, box, grams
 
 
 @pytest.fixture

@@ -3,8 +3,12 @@
 import pytest
 
 from comity._contracts.escort.account import crossed_at_ms
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
+    AGV,
+    Border,
+)
+from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
     DAY,
@@ -23,10 +27,6 @@ from tests.contracts.escort.v4.post_support import (
     box,
     grams,
     intact,
-)
-from tests.contracts.escort.v5.border_support import (
-    AGV,
-    Border,
 )
 
 HOME_EMPTY = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None, "tare_g": 15 * T}

@@ -2,14 +2,14 @@
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, T
-from tests.contracts.escort.v5.border_support import (
+from tests.contracts.escort.versions_support import before_version_7
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
     AGV,
     PLANTS,
     Border,
 )
-from tests.contracts.escort.versions_support import before_version_7
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, T
 
 
 @pytest.fixture

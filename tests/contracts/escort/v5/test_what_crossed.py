@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, T, box
-from tests.contracts.escort.v5.border_support import PLANTS, UNWEIGHED, Border, mixed_load, shares, unweighed
 from tests.contracts.escort.versions_support import only_version_5
+from tests.support.contracts.freight import PLANTS, UNWEIGHED, Border, mixed_load, shares, unweighed
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, T, box
 
 NEEDS_RULING = "movement_transition_not_allowed"
 

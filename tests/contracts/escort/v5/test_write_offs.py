@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import AGRO, CN, GATE, KZ, STEPPE, WHY, T
-from tests.contracts.escort.v5.border_support import CITES, PLANTS, ROADS, WHEAT, Border, a_moment, on_paper
+from tests.support.contracts.freight import CITES, PLANTS, ROADS, WHEAT, Border, a_moment, on_paper
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, STEPPE, WHY, T
 
 AMENDMENTS = {
     "gross mass": {"tonnes": 15, "hs": WHEAT, **CITES},

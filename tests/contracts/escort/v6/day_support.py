@@ -7,11 +7,11 @@ play the same day, and be compared with the model.
 import random
 from collections import Counter
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY
-from tests.contracts.escort.v5.border_support import PLANTS, WHEAT, Border
 from tests.contracts.escort.v6.yard import Truck
-from tests.contracts.escort.v6.yard_support import CLOTHES, SEED, cites
-from tests.contracts.escort.v8.customs_support import second_answers
+from tests.support.contracts.customs import second_answers
+from tests.support.contracts.freight import PLANTS, WHEAT, Border
+from tests.support.contracts.yard import CLOTHES, SEED, cites
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY
 
 KG = 1000
 LOADS = ({WHEAT: 24_000}, {SEED: 20_000}, {WHEAT: 12_000, SEED: 12_000}, {WHEAT: 6_000, SEED: 18_000})

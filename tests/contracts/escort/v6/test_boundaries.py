@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO, CN, FAR, GATE, KZ, MILL, WHY, T, bolt, grams
-from tests.contracts.escort.v5.border_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
     EMPTY,
     UNWEIGHED,
     WHEAT,
@@ -13,7 +12,7 @@ from tests.contracts.escort.v5.border_support import (
     shares,
     under,
 )
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
     balance,
@@ -26,6 +25,7 @@ from tests.contracts.escort.v6.yard_support import (
     remove,
     wheat_and_seed,
 )
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, WHY, T, bolt, grams
 
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 

@@ -7,10 +7,10 @@ from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.journey.legs import transport_of
 from comity._contracts.proofs.verifier_types import Context
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import T
-from tests.contracts.escort.v6.certificate_support import certificates
-from tests.contracts.proving import AT_S
+from tests.support.harnesses.memory_post import T
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.mass_certificates import certificates
+from tests.support.proofs.proving import AT_S
 
 
 @pytest.mark.parametrize(

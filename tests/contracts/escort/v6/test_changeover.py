@@ -7,23 +7,23 @@ from comity._contracts.escort.timeline import Removal, Supplement, _decode_suppl
 from comity._contracts.queries.allowed_actions import schema_name
 from comity._contracts.reference.json_schema import payload_schemas
 from comity._ledger.cbor import decode
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts.freight import (
+    Border,
+    under,
+)
+from tests.support.contracts.yard import (
+    balance,
+    confirm_weighing,
+    gone,
+    remove,
+)
+from tests.support.harnesses.memory_post import (
     CN,
     FAR,
     GATE,
     KZ,
     WHY,
     T,
-)
-from tests.contracts.escort.v5.border_support import (
-    Border,
-    under,
-)
-from tests.contracts.escort.v6.yard_support import (
-    balance,
-    confirm_weighing,
-    gone,
-    remove,
 )
 
 STATES = ("planned", "loaded", "sealed", "started", "at_border", "offered", "handed_over", "arrived")

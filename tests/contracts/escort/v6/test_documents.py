@@ -7,18 +7,8 @@ from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
 from comity._contracts.official_documents.views import document_view
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
-    AGRO,
-    CN,
-    GATE,
-    HOUR,
-    KZ,
-    KZ_SYSTEM,
-    WHY,
-    T,
-)
-from tests.contracts.escort.v5.border_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
     EMPTY,
     PLANTS,
     WHEAT,
@@ -27,13 +17,23 @@ from tests.contracts.escort.v5.border_support import (
     on_paper,
     shares,
 )
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
     cites,
     gone,
     of_item,
     wheat_and_seed,
+)
+from tests.support.harnesses.memory_post import (
+    AGRO,
+    CN,
+    GATE,
+    HOUR,
+    KZ,
+    KZ_SYSTEM,
+    WHY,
+    T,
 )
 
 FOREIGN = "document_not_for_this_consignment"

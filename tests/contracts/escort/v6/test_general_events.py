@@ -5,7 +5,9 @@ import pytest
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.escort.special_cases import ENDINGS, GENERAL_FORMS, specific_kind
 from comity._contracts.kernel.schema import PayloadError
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts.freight import Border
+from tests.support.contracts.yard import CLOTHES
+from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
     DAY,
@@ -19,8 +21,6 @@ from tests.contracts.escort.v4.post_support import (
     T,
     box,
 )
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v6.yard_support import CLOTHES
 
 NOT_ALLOWED = "movement_transition_not_allowed"
 SENDERS = (KZ, CN, KZ_SYSTEM, CN_SYSTEM, GATE, FAR)

@@ -3,15 +3,16 @@
 import pytest
 
 from comity._contracts.escort.rules import mass
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
-from tests.contracts.escort.v5.border_support import (
+from tests.contracts.escort.versions_support import before_version_7
+from tests.support.contracts.customs import second_answers
+from tests.support.contracts.freight import (
     EMPTY,
     UNWEIGHED,
     WHEAT,
     shares,
     unweighed,
 )
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.yard import (
     balance,
     cites,
     confirm_weighing,
@@ -19,8 +20,7 @@ from tests.contracts.escort.v6.yard_support import (
     goods,
     remove,
 )
-from tests.contracts.escort.v8.customs_support import second_answers
-from tests.contracts.escort.versions_support import before_version_7
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
 
 
 def test_a_scale_within_the_tolerance_stops_no_truck_with_an_exact_certificate(farm):

@@ -1,10 +1,10 @@
 """What happens to one declaration, finding or removal of a movement leaves the others as they are."""
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, STEPPE, WHY, T, box
-from tests.contracts.escort.v5.border_support import ROADS, UNWEIGHED, WHEAT, Border, shares
-from tests.contracts.escort.v6.yard_support import CLOTHES, balance, cites, entry, gone, of_item, remove
 from tests.contracts.escort.versions_support import before_version_7
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import ROADS, UNWEIGHED, WHEAT, Border, shares
+from tests.support.contracts.yard import CLOTHES, balance, cites, entry, gone, of_item, remove
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, STEPPE, WHY, T, box
 
 SHOES = "640399"
 

@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, WHY, T, grams
-from tests.contracts.escort.v5.border_support import WHEAT, shares
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.freight import WHEAT, shares
+from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
     balance,
@@ -16,6 +15,7 @@ from tests.contracts.escort.v6.yard_support import (
     remove,
     wheat_and_seed,
 )
+from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, T, grams
 
 NOT_ABOARD, NOT_ALLOWED = "goods_not_aboard", "movement_transition_not_allowed"
 

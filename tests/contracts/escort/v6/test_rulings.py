@@ -2,24 +2,14 @@
 
 import pytest
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
-    CN,
-    FAR,
-    WHY,
-    T,
-    bolt,
-    box,
-    grams,
-    intact,
-)
-from tests.contracts.escort.v5.border_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import (
     BEEF,
     a_moment,
     on_paper,
     shares,
 )
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
     balance,
@@ -29,6 +19,16 @@ from tests.contracts.escort.v6.yard_support import (
     goods,
     remove,
     wheat_and_seed,
+)
+from tests.support.harnesses.memory_post import (
+    CN,
+    FAR,
+    WHY,
+    T,
+    bolt,
+    box,
+    grams,
+    intact,
 )
 
 

@@ -5,9 +5,8 @@ from collections import Counter
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, WHY, T
-from tests.contracts.escort.v5.border_support import UNWEIGHED, WHEAT, Border, shares
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.freight import UNWEIGHED, WHEAT, Border, shares
+from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
     cites,
@@ -17,6 +16,7 @@ from tests.contracts.escort.v6.yard_support import (
     of_item,
     remove,
 )
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY, T
 
 NOT_ABOARD = "goods_not_aboard"
 

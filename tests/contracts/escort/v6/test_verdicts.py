@@ -8,16 +8,16 @@ from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.plates import CYRILLIC_LETTERS, parse_any_vehicle
 from comity._ledger.parsing.codes import LOOK_ALIKES
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, bolt, box, intact
-from tests.contracts.escort.v5.border_support import (
+from tests.contracts.escort.versions_support import before_version_7
+from tests.support.contracts.freight import (
     PLANTS,
     Border,
 )
-from tests.contracts.escort.v6.yard_support import (
+from tests.support.contracts.yard import (
     balance,
     confirm_weighing,
 )
-from tests.contracts.escort.versions_support import before_version_7
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, bolt, box, intact
 
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 EQUIPMENT = {"containers": [box(1)], "seals": [bolt("A1")], "vehicle": PLATE, "trailer": "KZ/12ABC16"}

@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.escort.additions import TAG, Additions, decode_additions
 from comity._contracts.escort.lane_steps import is_near
 from comity._ledger.cbor import encode
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, FAR, GATE, KZ, bolt, box, grams, intact
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, bolt, box, grams, intact
 
 PLATES = {"vehicle": "KZ/778ABC18", "trailer": "KZ/41KLM16"}
 GARBLED = f"{box(1)[:-1]}?"

@@ -3,7 +3,7 @@
 import pytest
 
 from comity._contracts.escort.summary.movement import summarise
-from tests.contracts.escort.v4.post_support import AGRO, GATE, KZ
+from tests.support.harnesses.memory_post import AGRO, GATE, KZ
 
 
 def standing(p, mrn):

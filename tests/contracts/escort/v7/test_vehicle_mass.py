@@ -3,8 +3,8 @@
 import pytest
 
 from comity._contracts.escort.summary.remarks import of_movement
-from tests.contracts.escort.v4.post_support import CN, CN_SYSTEM, DAY, FAR, GATE, HOUR, KZ, WHY, grams
-from tests.contracts.escort.v5.border_support import AGV, BEEF
+from tests.support.contracts.freight import AGV, BEEF
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, GATE, HOUR, KZ, WHY, grams
 
 
 def driven(p, hours, **plan):

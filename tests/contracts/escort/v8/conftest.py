@@ -1,9 +1,9 @@
 import pytest
 
-from tests.contracts.escort.v4.post_support import FAR, GATE
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import lane
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.customs import lane
+from tests.support.contracts.freight import Border
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import FAR, GATE
 
 
 @pytest.fixture

@@ -1,7 +1,7 @@
 """Faults of released rules, and the remedies that the reference gives for them."""
 
-from tests.contracts.escort.v4.post_support import CN, FAR, KZ, MINUTE, WHY, T
-from tests.contracts.escort.v5.border_support import PLANTS, WHEAT, Border
+from tests.support.contracts.freight import PLANTS, WHEAT, Border
+from tests.support.harnesses.memory_post import CN, FAR, KZ, MINUTE, WHY, T
 
 SHIRTS = "610910"
 

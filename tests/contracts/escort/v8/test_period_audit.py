@@ -4,9 +4,9 @@ import pytest
 
 from comity._contracts.audit.movement_review import MovementReviewer
 from comity._ledger.audit.state import AuditState
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN
-from tests.contracts.escort.v5.border_support import PLANTS, Border
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import PLANTS, Border
+from tests.support.harnesses.memory_post import CN
 
 
 def listed(p, *statement):

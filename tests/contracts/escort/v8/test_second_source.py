@@ -2,8 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt, box
-from tests.contracts.escort.v8.customs_support import (
+from tests.support.contracts.customs import (
     colleague,
     crossed_despite,
     dismissed_shortage,
@@ -11,6 +10,7 @@ from tests.contracts.escort.v8.customs_support import (
     lane,
     remarks,
 )
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt, box
 
 
 def awaiting(p, mrn):

@@ -4,10 +4,10 @@ import pytest
 
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, box, grams
-from tests.contracts.escort.v5.border_support import EMPTY
-from tests.contracts.escort.v8.customs_support import attest, colleague, in_order, remarks, second_answers
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import attest, colleague, in_order, remarks, second_answers
+from tests.support.contracts.freight import EMPTY
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, box, grams
 
 TRUCK = {"vehicle": "KZ/778ABC18", "trailer": "KZ/12KLM16"}
 BOXES = [box(1), box(500)]

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import GATE, KZ, KZ_REGISTRAR, T
-from tests.contracts.escort.v8.customs_support import lane
+from tests.support.contracts.customs import lane
+from tests.support.harnesses.memory_post import GATE, KZ, KZ_REGISTRAR, T
 
 REFUSED = "terminal_not_enrolled_for_step"
 

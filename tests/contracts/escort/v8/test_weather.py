@@ -5,8 +5,8 @@ import pytest
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import work_of
-from tests.contracts.escort.v4.post_support import CN, FAR, GATE, KZ
-from tests.contracts.escort.v8.customs_support import colleague, declare_weather, remarks
+from tests.support.contracts.customs import colleague, declare_weather, remarks
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
 
 
 def passes(p, *masses, burns_fuel=False):

@@ -5,9 +5,9 @@ import itertools
 import pytest
 
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, WHY, bolt
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.checks import verdict
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, bolt
+from tests.support.lots.checks import verdict
 
 HOLD = {"code": "customs_hold"}
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v4.post_support import GATE, MINUTE, T
-from tests.contracts.escort.v5.border_support import PLANTS, WHEAT, Border
+from tests.support.contracts.freight import PLANTS, WHEAT, Border
+from tests.support.harnesses.memory_post import GATE, MINUTE, T
 
 SHIRTS = "610910"
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests.contracts.corridor import decision
-from tests.contracts.escort.v4.post_support import CN, KZ, WHY, T, grams
-from tests.contracts.escort.v5.border_support import Border, shares
-from tests.contracts.lots.checks import verdict
-from tests.contracts.lots.lot_support import number
+from tests.support.contracts.corridor import decision
+from tests.support.contracts.freight import Border, shares
+from tests.support.harnesses.memory_post import CN, KZ, WHY, T, grams
+from tests.support.lots.checks import verdict
+from tests.support.lots.lot import number
 
 DATA_ERROR = {"reason_code": "data_error"}
 

@@ -19,9 +19,9 @@ from comity._contracts.releases import ReleaseNeeded, upcoming_unsupported_versi
 from comity._ledger.cbor import encode
 from comity._ledger.tlog.membership import MAX_NUMBER, MembershipRegister, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
-from tests.contracts import corridor as c
-from tests.contracts import stages as s
-from tests.contracts.governing import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages as s
+from tests.support.contracts.governing import (
     CN,
     CN_DEPUTY,
     DEPUTY_KEYS,

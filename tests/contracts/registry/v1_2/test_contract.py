@@ -10,7 +10,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import lookup
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import ES256, PrivateKey
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 REGISTRAR = "kz-kgd/registrar"
 NEW = "kz/truck/t-900"

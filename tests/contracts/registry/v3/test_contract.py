@@ -9,8 +9,8 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.succession import MAX_SUCCESSIONS, acts_for, successor_key
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.cbor import encode
-from tests.contracts import corridor as c
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.contracts import corridor as c
+from tests.support.ledger.loose_keys import spelled_loosely
 
 COMPANY, HEIR = "kz/declarant/agro", "kz/declarant/other"
 REGISTRAR = "kz-kgd/registrar"

@@ -103,7 +103,7 @@ def pytest_configure():
     execute.BlockExecution.__init__, execute.BlockExecution.execute = _capture_block, _capture_statement
     execute.BlockExecution.begin = _capture_begin
     execute.genesis_state = _capture_genesis
-    from tests.contracts import corridor
+    from tests.support.contracts import corridor
 
     corridor.Statement = _fake_statement
 

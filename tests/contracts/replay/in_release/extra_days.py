@@ -3,10 +3,10 @@
 import pytest
 from comity.contracts.declaration.goods_list import fold  # noqa: TID251
 
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt
-from tests.contracts.escort.v5.border_support import BEEF, PLANTS, VETS, Border
-from tests.contracts.official_documents import support as docs
+from tests.support.contracts import corridor as c
+from tests.support.contracts import documents as docs
+from tests.support.contracts.freight import BEEF, PLANTS, VETS, Border
+from tests.support.harnesses.memory_post import CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt
 
 BOX = "CSQU3054383"
 

@@ -10,8 +10,8 @@ from comity._api.gateway.access.access import AccessControl, Principal
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._nodes.cli.archives import archive_lookup
 from comity._nodes.validator.indexes.log_index import LogIndex
-from tests.contracts.crossings import RealLedger
-from tests.ledger.corridor import ORIGIN
+from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.ledger.corridor import ORIGIN
 
 AUDITOR = Principal("kz/auditor", "kz-kgd", frozenset({"auditor"}), sees_all=True, kid=b"")
 

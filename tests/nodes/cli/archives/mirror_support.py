@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from tests.ledger.toy import ORIGIN
+from tests.support.harnesses.toy_chain import ORIGIN
 
 
 class Gateway:

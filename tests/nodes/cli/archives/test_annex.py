@@ -8,13 +8,13 @@ import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._contracts.audit.replay import ContractReplay, ObservedReplay
-from tests.api.tables.gateway_support import StoreClient
-from tests.api.tables.values_support import ValuedTrade, item
-from tests.commands import run_command
-from tests.contracts.corridor import make_cn_number
-from tests.nodes.cli.archives.report_support import body_of, part, rows_of
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import make_cn_number
+from tests.support.nodes.light_install import run_light
+from tests.support.nodes.report import body_of, part, rows_of
 from tests.support.paths import ROOT
+from tests.support.tables.gateway import StoreClient
+from tests.support.tables.values import ValuedTrade, item
 
 
 @pytest.fixture

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY, crossed
-from tests.contracts.timelines_support import ChainedPost
 from tests.nodes.cli.archives.lookup_support import Validators
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import POLICY, crossed
+from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")

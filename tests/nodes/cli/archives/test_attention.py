@@ -20,12 +20,14 @@ from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY, Attention, 
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
 from comity._nodes.cli.archives.attention import describe, text_lines
-from tests.api.documents.certificates.witness_support import PLATE, TRAILER, WitnessedPost
-from tests.border_day.chained import ChainedLedger
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import (
+from tests.support.certificates.witness import PLATE, TRAILER, WitnessedPost
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import dismissed_shortage, lane, second_answers
+from tests.support.contracts.notes import NotedTruck
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import (
     CN,
     CN_REGISTRAR,
     CN_SYSTEM,
@@ -37,11 +39,9 @@ from tests.contracts.escort.v4.post_support import (
     T1,
     WHY,
 )
-from tests.contracts.escort.v8.customs_support import dismissed_shortage, lane, second_answers
-from tests.contracts.notes_support import NotedTruck
-from tests.contracts.timelines_support import ChainedPost
-from tests.contracts.today import NEWEST_ESCORT
-from tests.ledger.archives import edit, flip
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.lanes.chained import ChainedLedger
+from tests.support.ledger.archives import edit, flip
 from tests.support.paths import ROOT
 
 

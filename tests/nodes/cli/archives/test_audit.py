@@ -18,9 +18,9 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.cli import offline
 from comity._nodes.cli.archives.audit import program_id
-from tests.commands import run_command
-from tests.ledger.archives import edit, entries_of, flip, write_archive
-from tests.ledger.toy import ORIGIN, Replay, World
+from tests.support.commands import run_command
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
+from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 
 @pytest.fixture

@@ -16,11 +16,11 @@ from comity._ledger.archive.reader import next_month_ms
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.time_format import DAY, time_text
 from comity._ledger.tlog.checkpoint import Checkpoint
-from tests.commands import run_command
-from tests.contracts.crossings import COSIGNERS, POLICY
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger import corridor
-from tests.ledger.archives import naive_root, write_tiles
+from tests.support.commands import run_command
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import COSIGNERS, POLICY
+from tests.support.ledger import corridor
+from tests.support.ledger.archives import naive_root, write_tiles
 
 TRUST = ("--policy", "trust")
 AUDIT = ("audit", "archive", *TRUST, "--jobs", 1, "--json")

@@ -12,8 +12,8 @@ from comity._ledger.archive import proofs
 from comity._ledger.archive.export import export_archive
 from comity._ledger.merkle import leaf_hash
 from comity._nodes.exit_status import EXIT_OK
-from tests.commands import run_command
-from tests.ledger.toy import World
+from tests.support.commands import run_command
+from tests.support.harnesses.toy_chain import World
 
 
 @pytest.fixture

@@ -28,17 +28,17 @@ from comity._nodes.cli.archives import index as _index
 from comity._nodes.cli.archives.archive_lookup import open_archive
 from comity._nodes.cli.archives.index import IndexedArchive, index_path
 from comity._nodes.cli.archives.last_read import last_read_path, load_last_read
-from tests.api.tables.log_support import archive as write_log
-from tests.commands import run_command
-from tests.contracts.crossings import COSIGNERS, POLICY, crossed
-from tests.contracts.timelines_support import ChainedPost, eventful_day, use_released_contracts
-from tests.ledger import corridor
-from tests.ledger.archives import edit, flip
-from tests.ledger.periods import Periods
-from tests.ledger.reading_support import counted_reads
 from tests.nodes.cli.archives.lookup_support import Validators
-from tests.nodes.network import sources_in
-from tests.nodes.releases_support import sources
+from tests.support.commands import run_command
+from tests.support.harnesses.chained_post import ChainedPost, eventful_day, use_released_contracts
+from tests.support.harnesses.signed_chain import COSIGNERS, POLICY, crossed
+from tests.support.harnesses.validator_processes import sources_in
+from tests.support.ledger import corridor
+from tests.support.ledger.archives import edit, flip
+from tests.support.ledger.periods import Periods
+from tests.support.ledger.reading import counted_reads
+from tests.support.releases.networks import sources
+from tests.support.tables.log import archive as write_log
 
 DAY_MS, ALWAYS = 86_400_000, ("2000-01", "2099-12")
 

@@ -15,7 +15,7 @@ import cbor2
 from comity._contracts.queries.archive_index import rows
 from comity._contracts.queries.archive_index.index import CONTENT_VERSION, ArchiveIndex
 from comity._ledger.archive.checked_store import CheckedStore
-from tests.api.tables.log_support import archive
+from tests.support.tables.log import archive
 
 DIGESTS = {
     1: "c94b47cac31b7c3e",

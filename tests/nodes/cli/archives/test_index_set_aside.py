@@ -9,12 +9,12 @@ from comity._contracts.queries.archive_index import figures, set_aside, terms
 from comity._contracts.queries.figures import shares
 from comity._ledger.archive.checked_store import CheckedStore
 from comity._ledger.store.interface import StoreUnavailable
-from tests.api.tables.set_aside_support import DECLARATION, MOVEMENT, two_trips
-from tests.commands import run_command
-from tests.contained_errors import PlantedError, expected
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.odd_records import histories as h
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.odd_records import histories as h
+from tests.support.plugins.contained_errors import PlantedError, expected
+from tests.support.tables.set_aside import DECLARATION, MOVEMENT, two_trips
 
 DAYS = ("--from", "2026-12-01", "--to", "2026-12-31")
 QUESTIONS = {

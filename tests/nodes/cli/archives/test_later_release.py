@@ -17,11 +17,11 @@ from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import parse_entry
 from comity._nodes.cli.archives.later_release import exit_on_later_format
-from tests.commands import run_command
-from tests.contracts.crossings import COSIGNERS, POLICY
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger import corridor
-from tests.ledger.archives import naive_root, write_tiles
+from tests.support.commands import run_command
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import COSIGNERS, POLICY
+from tests.support.ledger import corridor
+from tests.support.ledger.archives import naive_root, write_tiles
 
 LATER = "comity.block.v2"
 UNKNOWN_KIND = f"entry has an unknown kind: got type '{LATER}'"

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from comity._nodes.cli.archives import lookup
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 FOUND = [
     {"contract": contract, "subject": subject, "key": f"{contract}/{subject}", "state": "discharged"}

@@ -25,14 +25,14 @@ from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts.rotated import OVERLAP_S, RotatedWorld
-from tests.ledger.archive.export_support import files
-from tests.ledger.archives import entries_of, flip, write_archive
-from tests.ledger.toy import ORIGIN, Replay, World
 from tests.nodes.cli.archives.mirror_support import Gateway, answering, serve
-from tests.nodes.cli_support import run_light
 from tests.nodes.validator.finality.extra_cosignatures_support import PQ, THIRD, further_policy
+from tests.support.commands import run_command
+from tests.support.contracts.rotated import OVERLAP_S, RotatedWorld
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
+from tests.support.ledger.archives import entries_of, flip, write_archive
+from tests.support.ledger.export import files
+from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")

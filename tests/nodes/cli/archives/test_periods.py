@@ -17,12 +17,12 @@ from comity._ledger.state.statestream import state_chunks
 from comity._ledger.time_format import DAY, time_text
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.cli.archives.states import add_due_state
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger.archives import edit, flip
-from tests.ledger.reading_support import counted_reads
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.archives import edit, flip
+from tests.support.ledger.reading import counted_reads
+from tests.support.nodes.light_install import run_light
 
 ARCHIVE = ("archive", "--policy", "my.trust")
 

@@ -12,12 +12,12 @@ import pytest
 
 from comity._contracts.queries.dwell import DAY_MS
 from comity._ledger.time_format import DAY, time_text
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import AGRO, KZ, KZ_SYSTEM
-from tests.contracts.timelines_support import ChainedPost
-from tests.ledger.archives import edit, flip
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import AGRO, KZ, KZ_SYSTEM
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.ledger.archives import edit, flip
 from tests.support.paths import ROOT
 
 

@@ -11,12 +11,12 @@ import pytest
 from comity._api.gateway.models.records import TradeFigure
 from comity._contracts.queries.trade import TradeTotal, document
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
-from tests.ledger.corridor import ORIGIN
-from tests.nodes.cli_support import run_light
-from tests.nodes.validator.indexes.state_lists_support import Book, lodging
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, RealLedger, Step
+from tests.support.ledger.corridor import ORIGIN
+from tests.support.nodes.light_install import run_light
+from tests.support.nodes.state_lists import Book, lodging
 
 
 @pytest.fixture(scope="module")

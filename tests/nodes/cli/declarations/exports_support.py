@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import BlockRecord
-from tests.api import tales
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
 
 BLOCK_STATEMENTS = 3
 

@@ -14,9 +14,9 @@ from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import work_of
 from comity._ledger.statement import parse_statement
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts import today
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import today
 
 
 class LedgerClient:

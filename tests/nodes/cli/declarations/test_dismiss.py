@@ -10,9 +10,9 @@ import pytest
 from comity._api.client.http import Client, TokenSigner
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.nodes.network import ORIGIN, gateway_of, running
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
 
 REGISTRAR, OFFICER, LOOPING, HONEST = "kz-kgd/registrar", "kz-kgd/officer", "kz/declarant/loop", "kz/declarant/agro"
 LODGING = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content()}

@@ -11,13 +11,13 @@ import pytest
 from comity._api.documents.history import History, RecordedStatement, authorities_of, read_archive
 from comity._ledger.errors import Untrue
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.api import tales
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.ledger.archives import write_archive
-from tests.ledger.toy import World
 from tests.nodes.cli.declarations.exports_support import BLOCK_STATEMENTS, STATEMENTS, entries_of
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import write_archive
+from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")

@@ -12,9 +12,9 @@ from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.api.documents.formats.wco.importer_support import many
-from tests.commands import run_command
-from tests.contracts import large
+from tests.support.commands import run_command
+from tests.support.contracts import large
+from tests.support.formats.large_wco import many
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 WHO = "kz/declarant/astyk"

@@ -14,9 +14,9 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.installation import install_command
 from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.api.documents.formats.wco.documents import lodged, request
-from tests.commands import run_command
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.formats.wco import lodged, request
+from tests.support.nodes.light_install import run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 

@@ -9,13 +9,12 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.certificates.translations import word
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._ledger.statement import parse_statement
-from tests.api import tales
-from tests.api.documents.formats.decmessage.support import EXAMPLES, NUMBER, example, receipt
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts import today
-from tests.contracts.declaration.v3.samples import lodging, wheat
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales, today
+from tests.support.contracts.samples import lodging, wheat
+from tests.support.formats.decmessage import EXAMPLES, NUMBER, example, receipt
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 PUBLIC = {name: key.public for name, key in KEYS.items()}

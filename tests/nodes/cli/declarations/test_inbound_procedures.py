@@ -12,11 +12,11 @@ from comity._contracts.declaration.import_procedures import counted_imports
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, brokers_file
-from tests.commands import run_command
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.chinese_lot_support import TOMATOES, ChineseLot, kazakh_number
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
+from tests.support.commands import run_command
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
+from tests.support.lots.chinese_lot import TOMATOES, ChineseLot, kazakh_number
 
 NUMBER = kazakh_number(1)
 under_version_6 = pytest.mark.parametrize("lot_of", [10], indirect=True)

@@ -9,12 +9,12 @@ import click
 import pytest
 
 from comity._nodes.cli.declarations import inbound, inbound_recorder
-from tests.api.documents.formats.decmessage.support import EXAMPLES, NUMBER
-from tests.commands import run_command
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot, number
-from tests.contracts.lots.returns_support import return_file
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run
+from tests.support.commands import run_command
+from tests.support.contracts.freight import Border
+from tests.support.formats.decmessage import EXAMPLES, NUMBER
+from tests.support.lots.lot import Lot, number
+from tests.support.lots.returns import return_file
 
 RETURN = ("return.xml", "--number", NUMBER)
 RECEIPTS = (str(EXAMPLES / "cn-receipts"),)

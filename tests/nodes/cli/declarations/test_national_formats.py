@@ -16,9 +16,9 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.installation import install_command
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.declarations import import_network
-from tests.api.documents.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
-from tests.commands import run_command
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.formats.r055 import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
+from tests.support.nodes.light_install import run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 SIGN = (*SIDES, "--key", "declarant.pem", "--as", "kz/declarant/agro", "--out", "out")

@@ -20,7 +20,7 @@ from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.declarations import import_network, imports
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 HEADER = "Seller: {seller};;;\nBuyer: {buyer};;;\nInvoice No: {number};Date: {date};;\nTruck No: {truck};;;\n"

@@ -10,11 +10,11 @@ import pytest
 
 from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
 from comity._nodes.exit_status import EXIT_OK
-from tests.api.documents.formats.wco.documents import lodged
-from tests.commands import run_command
-from tests.ledger.archives import write_archive
-from tests.ledger.toy import World
 from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
+from tests.support.commands import run_command
+from tests.support.formats.wco import lodged
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import write_archive
 
 EXAMPLE = Path(__file__).resolve().parents[4] / "docs" / "examples" / "wheat.xml"
 COMMANDS = """

@@ -16,7 +16,7 @@ from comity._api.client.exchange import NotAuthenticated, ProblemError, Unreacha
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.cli.files import attachments
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/officer", "--key", "none"]
 

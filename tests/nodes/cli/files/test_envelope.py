@@ -15,11 +15,11 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.cbor import encode
 from comity._ledger.statement import sign_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts.corridor import MRN, UCR, content
-from tests.contracts.corridor import plan as plan_payload
-from tests.ledger.tlog.proof_check_support import POLICY, proof_of
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.contracts.corridor import MRN, UCR, content
+from tests.support.contracts.corridor import plan as plan_payload
+from tests.support.ledger.proof_check import POLICY, proof_of
+from tests.support.nodes.light_install import run_light
 
 KEY = PrivateKey.generate(EDDSA)
 BOTH = ("kz-kgd-1", "cn-gacc-1")

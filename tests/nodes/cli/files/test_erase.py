@@ -19,7 +19,7 @@ from comity._api.documents.attachments.holds import parse_hold
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.files import erase
 from comity._nodes.cli.files import hold as holding
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 UCR, TRUCK_S_MRN, DECLARANT = "KZ26-000001", "26KZ000000000001J9", "kz/declarant/agro"
 

@@ -11,11 +11,11 @@ import pytest
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.archive.export import export_archive
 from comity._nodes.cli.proofs.verify import verify
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.freshness_support import fork, later_day
-from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.freshness import fork, later_day
+from tests.support.proofs.journey import CorridorLedger, citation, content
 
 ANY_AGE = ("--max-age", 10**10)
 

@@ -6,11 +6,11 @@ import zipfile
 import pytest
 
 from comity._contracts.proofs.journey.file import encode_journey
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import DECLARED, POLICY, RealLedger
-from tests.contracts.proofs.assessment_support import played
-from tests.contracts.proofs.journey_support import CorridorLedger, citation, content
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import DECLARED, POLICY, RealLedger
+from tests.support.proofs.assessment import played
+from tests.support.proofs.journey import CorridorLedger, citation, content
 
 SCRIPTS = {
     "yes": ("low_battery", "handed_over", "delivered"),

@@ -12,11 +12,11 @@ import pytest
 
 from comity._ledger.installation import install_command
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY, RealLedger, crossed
-from tests.ledger import corridor
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import POLICY, RealLedger, crossed
+from tests.support.ledger import corridor
+from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")

@@ -14,9 +14,9 @@ from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.parsing.codes import RUSSIAN_KEYS
 from comity._nodes.cli.proofs.crossing_pass import QR_SCALE
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts.proving import AT_S, POLICY, signed, started
-from tests.nodes.cli_support import run_light
+from tests.support.commands import run_command
+from tests.support.nodes.light_install import run_light
+from tests.support.proofs.proving import AT_S, POLICY, signed, started
 
 FACTS = started().facts()
 AT = datetime.fromtimestamp(AT_S, UTC).isoformat()

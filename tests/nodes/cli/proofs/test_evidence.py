@@ -21,10 +21,10 @@ from comity._ledger.evidence.bundle import (
 )
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.proof import Proof, format_proof
-from tests.browser.cases import good
-from tests.commands import run_command
-from tests.ledger.evidence.bundles import BUNDLES, LAST, WORLD, two_roots
-from tests.ledger.toy import ORIGIN, World
+from tests.support.browser.cases import good
+from tests.support.commands import run_command
+from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.ledger.bundles import BUNDLES, LAST, WORLD, two_roots
 
 
 @pytest.fixture

@@ -22,10 +22,10 @@ from comity._ledger.evidence.check import check_evidence
 from comity._ledger.tlog.membership import Step, StepAction
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.following import followed
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.ledger.periods import DAY_MS, KZ, Periods, invented, three_periods
-from tests.ledger.trust_updates import updates
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.ledger.periods import DAY_MS, KZ, Periods, invented, three_periods
+from tests.support.ledger.trust_updates import updates
 
 
 def run(*arguments, status: int = 0) -> str:

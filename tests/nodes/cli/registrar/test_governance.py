@@ -17,9 +17,9 @@ from comity._ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity._nodes.cli.registrar import governance as commands
 from comity._nodes.cli.registrar.governance import _summary_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.contracts.governing import genesis
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.commands import run_command
+from tests.support.contracts.governing import genesis
+from tests.support.ledger.loose_keys import spelled_loosely
 
 NOBODY = "http://127.0.0.1:1"  # a port that nobody may listen on without being root
 PROPOSAL = "kz-kgd/2026-014"

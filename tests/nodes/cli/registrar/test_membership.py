@@ -26,7 +26,7 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
 COMMITTED = (200, {"state": "committed", "number": 1, "detail": ""})

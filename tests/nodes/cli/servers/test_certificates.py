@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 PLACES = ("https://gateway.example.kz", "gateway.example.kz:8443", "шлюз.қаз", "gateway example", "")
 

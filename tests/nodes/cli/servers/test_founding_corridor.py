@@ -11,8 +11,8 @@ from comity._ledger.tlog.entry import Genesis
 from comity._nodes.cli.corridor import corridor_change_lines
 from comity._nodes.demo.middle_corridor.run import _CASPIAN
 from comity._nodes.setup.packaged_files import packaged_files
-from tests.commands import run_command
-from tests.contracts.corridors_support import AMUR_FILE
+from tests.support.commands import run_command
+from tests.support.contracts.corridor_files import AMUR_FILE
 
 SIDES = ("--authority", "ru-fts:RU", "--authority", "cn-gacc:CN")
 

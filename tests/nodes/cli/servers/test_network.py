@@ -10,9 +10,9 @@ from click.testing import Result
 
 from comity._nodes.config import load_gateway_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.nodes.parts import side
 from tests.nodes.setup.provisioning.node_folders_support import tree
+from tests.support.commands import run_command
+from tests.support.nodes.parts import side
 
 ORIGIN = "comity.example/bakhty-baketu"
 

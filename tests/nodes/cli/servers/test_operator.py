@@ -7,8 +7,8 @@ from pathlib import Path
 from comity._ledger.algorithms import gost3410, sm2
 from comity._ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
 from comity._nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.commands import run_command
-from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs12
+from tests.support.commands import run_command
+from tests.support.ledger.kazakh_keys import PASSWORD, kazakh_pkcs12
 
 
 def test_the_witness_line_is_appended_on_a_line_of_its_own(tmp_path: Path) -> None:

@@ -8,8 +8,8 @@ from pathlib import Path
 from comity._nodes.setup.installation import machine
 from comity._nodes.setup.installation.changes import files_in
 from comity._nodes.validator.transport.certificates import certificate_sha256
-from tests.commands import run_command
-from tests.once import prepared
+from tests.support.commands import run_command
+from tests.support.once import prepared
 from tests.support.paths import ROOT
 
 FILE, MACHINES, HOME = Path("ru-fts.toml"), Path("ru-fts/machines"), Path("root/var/lib/comity")

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from tests.support.paths import ROOT
-from tests.waiting import scaled
+from tests.support.waiting import scaled
 
 _numbers = itertools.count()
 

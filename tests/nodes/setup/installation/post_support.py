@@ -19,10 +19,10 @@ import pytest
 
 from comity._nodes.config.installation import load_installation
 from comity.client import ClientError, connect
-from tests.commands import run_command
 from tests.nodes.setup.installation.namespaces_support import Machine, create_switch, shell
+from tests.support.commands import run_command
 from tests.support.paths import ROOT
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.waiting import PATIENCE_S, wait_until
 
 HTTP = httpx.Client(timeout=PATIENCE_S, headers={"connection": "close"})
 # A copy that is under way may already have the file `complete`.

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.config import load_gateway_config
-from tests.commands import run_command
 from tests.nodes.setup.installation.desk_support import MACHINES, apply, founded_desk
+from tests.support.commands import run_command
 
 SOURCE = Path("ru-fts/gateways/ru-fts-gateway-1")
 SECOND = '[gateways.ru-fts-gateway-2]\nmachine = "region"\n'

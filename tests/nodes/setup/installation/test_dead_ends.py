@@ -14,7 +14,6 @@ from comity._nodes.config.installation import load_installation
 from comity._nodes.setup.installation.enrolments import LedgerView
 from comity._nodes.setup.installation.plan import Planner
 from comity._nodes.validator.transport.certificates import certificate_sha256, create_authority
-from tests.commands import run_command
 from tests.nodes.setup.installation.desk_support import (
     FILE,
     HOME,
@@ -24,6 +23,7 @@ from tests.nodes.setup.installation.desk_support import (
     install,
     name_ca,
 )
+from tests.support.commands import run_command
 
 KEYS = Path("ru-fts/authorities/ru-fts")
 CA = KEYS / "ca.pem"

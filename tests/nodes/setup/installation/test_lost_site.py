@@ -7,7 +7,7 @@ import pytest
 
 from tests.nodes.setup.installation.namespaces_support import Machine, run_isolated
 from tests.nodes.setup.installation.post_support import blocks, found_by, two_sides
-from tests.waiting import wait_until
+from tests.support.waiting import wait_until
 
 GATEWAY = "ru-fts-gateway-1"
 PLATE = "A001BC28"

@@ -11,7 +11,6 @@ import pytest
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._nodes.config.installation import load_installation
 from comity._nodes.setup.installation import delivered
-from tests.commands import run_command
 from tests.nodes.setup.installation.desk_support import (
     FILE,
     HOME,
@@ -23,7 +22,8 @@ from tests.nodes.setup.installation.desk_support import (
     install,
 )
 from tests.nodes.setup.installation.post_support import restore_listed_files
-from tests.releases import RELEASES, Checkout
+from tests.support.commands import run_command
+from tests.support.releases.history import RELEASES, Checkout
 
 
 @pytest.fixture(autouse=True)

@@ -8,12 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 import httpx
 import pytest
 
-from tests.docs.operator_guides_support import Operator, section
 from tests.nodes.setup.installation.desk_support import name_ca
 from tests.nodes.setup.installation.namespaces_support import Machine, run_isolated, shell
 from tests.nodes.setup.installation.post_support import blocks, found_post, restore_listed_files
 from tests.nodes.setup.installation.post_support import bundle as bundle
-from tests.waiting import wait_until
+from tests.support.manual.operator_guides import Operator, section
+from tests.support.waiting import wait_until
 
 GATEWAY = "ru-fts-gateway-1"
 BLOCKS_TO_ROLL_OUT = 30

@@ -12,12 +12,12 @@ import tomlkit
 from comity._contracts.catalogue import default_versions
 from comity._nodes.setup.installation.programs import new_key_files, new_secrets, settings_of
 from comity._nodes.setup.installation.settings import with_defaults
-from tests.nodes.releases_support import sources
 from tests.nodes.setup.installation.namespaces_support import run_isolated, shell
 from tests.nodes.setup.installation.post_support import ORIGIN, Road, found_post, telephone, two_sides
 from tests.nodes.setup.installation.post_support import bundle as bundle
-from tests.releases import RELEASES
-from tests.waiting import PATIENCE_S, wait_until
+from tests.support.releases.history import RELEASES
+from tests.support.releases.networks import sources
+from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can install services")
 PREVIOUS = list(RELEASES)[-1]

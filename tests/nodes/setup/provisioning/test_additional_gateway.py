@@ -13,8 +13,8 @@ from comity._ledger.algorithms import ES256, PrivateKey
 from comity._nodes.config import load_gateway_config
 from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity._nodes.validator.transport.certificates import PeerDirectory
-from tests.commands import run_command
-from tests.docs.operator_guides_support import Operator
+from tests.support.commands import run_command
+from tests.support.manual.operator_guides import Operator
 
 
 @pytest.fixture

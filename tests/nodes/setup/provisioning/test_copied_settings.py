@@ -16,9 +16,9 @@ from comity._nodes.config.declared import settings_of
 from comity._nodes.exit_status import EXIT_OK
 from comity._nodes.setup.provisioning.additional_gateway import make_gateway
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.commands import run_command
-from tests.nodes.config.keys_support import known_keys
-from tests.nodes.network import make_network
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.nodes.keys import known_keys
 
 
 def other_numbers(kind):

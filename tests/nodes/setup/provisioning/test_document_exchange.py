@@ -7,7 +7,7 @@ import pytest
 from comity._nodes.config import Address, ConfigError, load_gateway_config
 from comity._nodes.setup.provisioning.additional_gateway import make_gateway
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements, init_network
-from tests.commands import run_command
+from tests.support.commands import run_command
 
 SOURCE = "cn-gacc=https://gateway.example:8443"
 

@@ -18,8 +18,8 @@ from comity._nodes.setup.provisioning.founding_documents import Agreement, parse
 from comity._nodes.setup.provisioning.rehearsal_network import load_network
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.transport.certificates import PeerDirectory
-from tests.nodes.parts import TERMS
 from tests.nodes.setup.provisioning.node_folders_support import tree
+from tests.support.nodes.parts import TERMS
 
 NOW_MS = TERMS.time_ms + 60_000
 AUTHORITIES = {"kz-kgd": ("KZ", "203.0.113.11"), "cn-gacc": ("CN", "198.51.100.11")}

@@ -25,7 +25,7 @@ from comity._nodes.setup.provisioning.founding_documents import (
 )
 from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts
 from comity._nodes.validator.transport.certificates import certificate_der, issue
-from tests.nodes.parts import GOLDEN, TERMS, Side, golden, side
+from tests.support.nodes.parts import GOLDEN, TERMS, Side, golden, side
 
 KZ, CN, KG = side("kz-kgd"), side("cn-gacc"), side("kg-gts")
 

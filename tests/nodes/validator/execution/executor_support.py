@@ -5,7 +5,7 @@ from __future__ import annotations
 from comity._ledger.statement import Statement
 from comity._nodes.validator.execution.executor import ExecutedBlock
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.nodes.world import Node, World
+from tests.support.harnesses.memory_validators import Node, World
 
 WORLD = World()
 

@@ -15,9 +15,9 @@ from comity._nodes.validator.execution.signature_checks import SignatureChecker
 from comity._nodes.validator.finality.divergence import DivergenceMonitor
 from comity._nodes.validator.finality.finaliser import Finaliser
 from comity._nodes.validator.machine.data_files import DataFiles
-from tests.contained_errors import PlantedError
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
-from tests.planted_errors import IN_CONTRACTS, planted_errors
+from tests.support.contracts.planted_errors import IN_CONTRACTS, planted_errors
+from tests.support.plugins.contained_errors import PlantedError
 
 
 def results_of(executed):

@@ -32,7 +32,7 @@ from comity._nodes.validator.indexes.dwell_index import INTERVAL
 from comity._nodes.validator.intake.submit_replies import REASON, to_result
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
-from tests.nodes.world import HandClock, World
+from tests.support.harnesses.memory_validators import HandClock, World
 
 
 def test_an_accepted_statement_is_on_the_log_and_signed() -> None:

@@ -9,7 +9,7 @@ from comity._contracts.kernel.parameters import read_parameters
 from comity._ledger.statement import sign_statement
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.execution.executor_support import run
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 LEAD = 3
 

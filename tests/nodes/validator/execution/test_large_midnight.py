@@ -13,8 +13,8 @@ from comity._ledger.store import interface
 from comity._nodes.validator.execution import executor as execution
 from comity._nodes.validator.execution.apply_loop import ApplyLoop
 from comity._nodes.validator.storage.checksummed_stores import ACKNOWLEDGED, open_checksummed
-from tests.ledger.store.leveldb_support import newest_log
-from tests.nodes.world import HandClock
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.ledger.leveldb import newest_log
 from tests.support.load.metered_executor import LONG_GOODS, MeteredExecutor, certificate
 
 

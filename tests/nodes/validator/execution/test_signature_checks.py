@@ -11,7 +11,7 @@ from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.execution.signature_checks import CACHE_MAX_STATEMENTS, SignatureChecker
 from comity._nodes.validator.metrics import Metrics
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 WORLD = World()
 KEY = WORLD.registrars["kz-kgd"].public

@@ -30,8 +30,8 @@ from comity._nodes.validator.execution.signature_process import (
     serve_requests,
 )
 from comity._nodes.validator.metrics import Metrics
-from tests.nodes.world import World
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.memory_validators import World
+from tests.support.waiting import PATIENCE_S
 
 WORLD = World()
 KEY = WORLD.registrars["kz-kgd"].public

@@ -17,7 +17,7 @@ from comity._ledger.tlog.note import (
     parse_note,
 )
 from comity._nodes.validator.finality.witness_client import WitnessResponse
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
 
 NOW_S = 1_795_400_000
 URL = "https://witness.example/w1"

@@ -20,8 +20,8 @@ from comity._nodes.validator.finality.history_keeper import FILE_NAME, HistoryKe
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.roster import Roster, change_of
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.contracts.crossings import RealLedger, corridor_registrar
-from tests.ledger.periods import CN, KZ, Periods, signer_step
+from tests.support.harnesses.signed_chain import RealLedger, corridor_registrar
+from tests.support.ledger.periods import CN, KZ, Periods, signer_step
 
 
 class Files(DataFiles):

@@ -7,10 +7,10 @@ from types import SimpleNamespace
 from comity._ledger.errors import Misuse
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.finality.agreed_policy import AgreedPolicyReader
-from tests.contracts.governance.extra_cosigners_support import further, in_force
-from tests.contracts.governing import Governed, contract
-from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
-from tests.ledger.toy import World
+from tests.support.contracts.extra_cosigners import further, in_force
+from tests.support.contracts.governing import Governed, contract
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.agreed_cosigners import DEMANDED
 
 
 def test_a_partly_written_block_causes_no_error() -> None:

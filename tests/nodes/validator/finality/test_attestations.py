@@ -20,10 +20,10 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.finality import attestations as attesting
 from comity._nodes.validator.finality.attestations import MAX_APART_S, AttestationRefused, NotEnoughSigners
-from tests.contracts import corridor as c
-from tests.contracts import stages
 from tests.nodes.attesters import NAMES, Network
-from tests.waiting import until
+from tests.support.contracts import corridor as c
+from tests.support.contracts import stages
+from tests.support.waiting import until
 
 
 @pytest.fixture(autouse=True)

@@ -16,7 +16,7 @@ from comity._nodes.validator.finality.cosignature_broadcast import LATE_S, Cosig
 from comity._nodes.validator.finality.cosigning import FinalityTracker, SignedCheckpoint
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.storage.rollback_detector import RollbackDetector
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
 
 WORLD = World()
 ROOT = bytes(range(32))

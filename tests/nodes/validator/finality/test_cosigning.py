@@ -20,7 +20,7 @@ from comity._nodes.validator.finality.cosigning import (
     FinalityTracker,
     SigningIntent,
 )
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
 
 WORLD = World()
 ROOT = bytes(range(32))

@@ -13,7 +13,7 @@ from comity._nodes.validator.finality.cosigning import Divergence
 from comity._nodes.validator.finality.divergence import LIES_MAX, PATIENCE_S, PAUSE_LAST_S, DivergenceMonitor
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.metrics import Metrics
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
 
 WORLD = World()
 OURS = bytes(range(32))

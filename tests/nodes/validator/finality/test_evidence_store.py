@@ -21,7 +21,7 @@ from comity._nodes.validator.finality.evidence_store import FINAL, SELF_CONTRADI
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.metrics import Metrics
 from tests.nodes.validator.execution.executor_support import block, run
-from tests.nodes.world import ORIGIN, Node, World
+from tests.support.harnesses.memory_validators import ORIGIN, Node, World
 
 WORLD = World()
 LIE = bytes(32)

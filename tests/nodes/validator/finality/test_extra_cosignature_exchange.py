@@ -17,7 +17,6 @@ from comity._nodes.validator.finality.extra_cosignature_exchange import (
 from comity._nodes.validator.finality.extra_cosignatures import EXTRA_COSIGNATURES_KEY
 from comity._nodes.validator.finality.witness_client import WitnessClient, WitnessResponse
 from comity._nodes.validator.transport import codec as wire
-from tests.ledger.toy import World
 from tests.nodes.validator.finality.extra_cosignatures_support import (
     NOW_S,
     THIRD,
@@ -28,6 +27,7 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     keys_of,
 )
 from tests.nodes.validator.finality.history_support import Validators
+from tests.support.harnesses.toy_chain import World
 
 INTERVAL_S = 30
 CLOSED = WitnessResponse(503, "text/plain", b"closed")

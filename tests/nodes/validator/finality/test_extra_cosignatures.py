@@ -36,8 +36,6 @@ from comity._nodes.validator.finality.witness_client import (
     WitnessRequestFailed,
     WitnessResponse,
 )
-from tests.ledger.exchanged import Exchanged
-from tests.ledger.toy import ORIGIN, World
 from tests.nodes.validator.finality.extra_cosignatures_support import (
     NOW_S,
     PQ,
@@ -48,6 +46,8 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     further_policy,
     keys_of,
 )
+from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.ledger.exchanged import Exchanged
 
 
 @pytest.fixture

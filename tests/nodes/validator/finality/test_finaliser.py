@@ -11,7 +11,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.validator.finality.divergence import DivergenceMonitor
 from comity._nodes.validator.finality.finaliser import Finaliser
 from comity._nodes.validator.machine.data_files import DataFiles
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
 
 WORLD = World()
 ROOT = bytes(range(32))

@@ -27,8 +27,6 @@ from comity._nodes.validator.finality.extra_cosignatures import CosignatureDraft
 from comity._nodes.validator.finality.witness_client import WitnessClient, WitnessRequestFailed, WitnessResponse, post
 from comity._nodes.validator.membership.identity import ValidatorIdentity, load_identity
 from comity._nodes.validator.transport import codec as wire
-from tests.commands import run_command
-from tests.ledger.toy import World
 from tests.nodes.validator.finality.extra_cosignatures_support import (
     URL,
     HonestWitness,
@@ -36,7 +34,9 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     further_policy,
     keys_of,
 )
-from tests.waiting import PATIENCE_S
+from tests.support.commands import run_command
+from tests.support.harnesses.toy_chain import World
+from tests.support.waiting import PATIENCE_S
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1")
 

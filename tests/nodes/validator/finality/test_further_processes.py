@@ -29,13 +29,13 @@ from comity._ledger.tlog.note import COSIGNATURE_V1, Note, format_note, format_v
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
-from tests.commands import run_command
-from tests.interop import go
-from tests.interop.witness_support import VKEY, WITNESS_SOURCES, signer_key
-from tests.nodes.cli_support import run_light
-from tests.nodes.network import Border, all_final, gateway_of, make_network, until, wait_ready
 from tests.nodes.validator.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
-from tests.waiting import PATIENCE_S
+from tests.support import go
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import Border, all_final, gateway_of, make_network, until, wait_ready
+from tests.support.nodes.light_install import run_light
+from tests.support.nodes.witness import VKEY, WITNESS_SOURCES, signer_key
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 PROOF_WAIT_S = str(min(PATIENCE_S, 600))  # the most that the command accepts

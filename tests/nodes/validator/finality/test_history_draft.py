@@ -11,8 +11,8 @@ from comity._nodes.validator.finality import history_draft
 from comity._nodes.validator.finality.history_draft import MAX_APART_S, HistoryBlocked, HistoryDrafter
 from comity._nodes.validator.finality.history_ends import PeriodEnds
 from comity._nodes.validator.membership.roster import Roster
-from tests.ledger.periods import KZ
 from tests.nodes.validator.finality.history_support import Validators
+from tests.support.ledger.periods import KZ
 
 OURS = "kz-kgd-1"
 NEWCOMER = "kz-kgd-9"

@@ -14,8 +14,8 @@ from comity._nodes.validator.finality import history_keeper
 from comity._nodes.validator.finality.attestations import AttestationRefused
 from comity._nodes.validator.finality.history_keeper import FILE_NAME, STALLED_AFTER_S
 from comity._nodes.validator.transport.certificates import certificate_der, create_authority
-from tests.ledger.periods import CN, KZ
 from tests.nodes.validator.finality.history_support import Files, Validators
+from tests.support.ledger.periods import CN, KZ
 
 OURS = "kz-kgd-1"
 PEERS = ["cn-gacc-1", "cn-gacc-2"]

@@ -19,8 +19,8 @@ from comity._ledger.tlog.trust.history import Decision
 from comity._nodes.validator.finality.attestations import AttestationRefused
 from comity._nodes.validator.finality.history_keeper import FILE_NAME
 from comity._nodes.validator.membership.roster import change_of
-from tests.ledger.periods import CN, DAY_MS, KZ
 from tests.nodes.validator.finality.history_support import Validators
+from tests.support.ledger.periods import CN, DAY_MS, KZ
 
 
 @pytest.fixture

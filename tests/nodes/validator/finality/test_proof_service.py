@@ -13,9 +13,9 @@ from comity._ledger.tlog.receipt import parse_receipt, parse_transparent, verify
 from comity._nodes.validator.finality import proof_service
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureCollector
 from comity._nodes.validator.finality.proof_service import ProofService, refuse_unless_key
-from tests.ledger.toy import World
 from tests.nodes.attesters import Network
 from tests.nodes.validator.finality.extra_cosignatures_support import NOW_S, finalise, further_policy, keys_of
+from tests.support.harnesses.toy_chain import World
 
 
 @pytest.fixture

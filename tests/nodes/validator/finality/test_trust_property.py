@@ -24,10 +24,10 @@ from comity._ledger.tlog.policy import verify_checkpoint
 from comity._ledger.tlog.trust import TrustFile, TrustPolicy
 from comity._ledger.tlog.trust.history import Decision, KeyHistory, signature_line
 from comity._nodes.validator.finality.attestations import AttestationRefused
-from tests.contracts.crossings import corridor_registrar
-from tests.ledger import corridor
-from tests.ledger.periods import CN, KZ, Keys, Periods, signer_step
 from tests.nodes.validator.finality.history_support import Validators
+from tests.support.harnesses.signed_chain import corridor_registrar
+from tests.support.ledger import corridor
+from tests.support.ledger.periods import CN, KZ, Keys, Periods, signer_step
 
 HOUR_MS = 3600 * 1000
 

@@ -11,7 +11,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import sign_statement
 from comity._ledger.store.interface import MemoryStore
 from comity._nodes.validator.indexes.log_index import PREFIX, LogIndex
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 KEY = PrivateKey.generate(EDDSA)
 WORLD = World()

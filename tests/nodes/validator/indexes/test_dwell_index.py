@@ -16,11 +16,11 @@ from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.validator.indexes import dwell_index as dwell_rows
 from comity._nodes.validator.indexes.dwell_index import TooManyIntervals, complete_blocks, measured_in
-from tests.commands import run_command
-from tests.contracts.crossings import POLICY, crossed
-from tests.ledger.corridor import ORIGIN
 from tests.nodes.cli.archives.lookup_support import Validators
 from tests.nodes.validator.indexes.log_index_support import MRNS, WORLD, Ledger, plan
+from tests.support.commands import run_command
+from tests.support.harnesses.signed_chain import POLICY, crossed
+from tests.support.ledger.corridor import ORIGIN
 
 OTHER_POST = {"exit_post": "KZ/DOSTYK@45250000,82480000"}
 EVENTS = st.one_of(

@@ -16,11 +16,11 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.indexes import dwell_index, log_index, state_lists
 from comity._nodes.validator.indexes.record_index import RecordIndex, index_keys
 from comity._nodes.validator.statesync.restore_archive import verify_by_reexecution
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, T
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_post import CN, T
+from tests.support.harnesses.signed_chain import POLICY
 
 
 def derived(store):

@@ -9,8 +9,8 @@ from comity._contracts.queries import search
 from comity._contracts.queries.work import TrackedState, work_of
 from comity._ledger.errors import Misuse
 from comity._nodes.validator.indexes import log_index, state_lists
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder
 
 
 def list_all(border):

@@ -10,9 +10,9 @@ from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.indexes import slices, state_lists
 from comity._nodes.validator.indexes.list_encoding import AT, PREFIX, ROW, ROWS_OF, SHARES_OF, TRADE
 from comity._nodes.validator.indexes.state_lists import StateLists
-from tests.contracts.official_documents.support import PLANTS
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder
 
 
 def rows(store, prefix=PREFIX):

@@ -20,7 +20,7 @@ from comity._nodes.validator.indexes import log_index
 from comity._nodes.validator.indexes.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.indexes.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
-from tests.waiting import until
+from tests.support.waiting import until
 
 BOX, OTHER_BOX = "CSQU3054383", "CBHU3202732"
 

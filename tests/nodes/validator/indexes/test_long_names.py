@@ -10,10 +10,10 @@ from comity._ledger.statement import sign_statement
 from comity._ledger.store import interface
 from comity._nodes.validator.indexes import fragment_index, log_index, slices
 from comity._nodes.validator.intake.statement_cost import search_bytes
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import AGRO
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder, _key, gateway_of
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder, _key, gateway_of
+from tests.support.harnesses.memory_post import AGRO
 
 # Each of these characters is folded into four.
 EXPANDING = "\N{SQUARE CORPORATION}"

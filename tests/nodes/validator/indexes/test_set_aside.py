@@ -19,12 +19,12 @@ from comity._nodes.validator.indexes import dwell_index, list_encoding, log_inde
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.intake import service
-from tests.contained_errors import PlantedError, expected
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.escort.v4.post_support import AGRO, CN, CN_SYSTEM, FAR, GATE, MILL, STEPPE
-from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES, NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder, gateway_of
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES, NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, GATE, MILL, STEPPE
+from tests.support.plugins.contained_errors import PlantedError, expected
 
 DECLARATION, MOVEMENT = f"declaration/{lot.UCR}", f"escort/{lot.MRN}"
 WHEAT = c.make_ucr(2)

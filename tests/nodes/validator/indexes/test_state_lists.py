@@ -26,9 +26,9 @@ from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.indexes import state_lists
 from comity._nodes.validator.indexes.log_index import IndexIncomplete
 from comity._nodes.validator.indexes.state_lists import WAITING, RecordsDeferred, StateLists
-from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED
-from tests.nodes.validator.indexes.state_lists_support import Book, Facets, lodging
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED
+from tests.support.nodes.state_lists import Book, Facets, lodging
 
 
 def listed(lists: StateLists, name: str, facets: Facets, *, limit: int = 100, newest_first: bool = False) -> list[str]:

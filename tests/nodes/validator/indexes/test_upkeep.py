@@ -12,7 +12,7 @@ import pytest
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.execution.apply_loop import ApplyLoop
 from comity._nodes.validator.indexes.upkeep import IndexUpkeep
-from tests.waiting import PATIENCE_S, until
+from tests.support.waiting import PATIENCE_S, until
 
 
 @pytest.mark.parametrize("what", ["index", "lists"])

@@ -13,10 +13,10 @@ from comity._ledger.store.interface import MemoryStore, StoreUnavailable
 from comity._nodes.validator.indexes import state_lists
 from comity._nodes.validator.indexes.state_lists import DEPENDENCY, PREFIX, ROW, TRADE, RecordsDeferred, StateLists
 from comity._nodes.validator.intake import service
-from tests.contracts.crossings import DECLARED
-from tests.contracts.escort.v4.post_support import CN_SYSTEM, KZ_SYSTEM
-from tests.figures import day_support
-from tests.figures.ledger_support import ChainedBorder, gateway_of
+from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.memory_post import CN_SYSTEM, KZ_SYSTEM
+from tests.support.harnesses.signed_chain import DECLARED
+from tests.support.tables import trading_day
 
 NEWEST = default_versions()["escort"]
 
@@ -47,7 +47,7 @@ def full_disk(*_, **__):
 def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkeypatch):
     chance, compared = random.Random(seed), Counter()
 
-    class Border(day_support.TwoPosts):
+    class Border(trading_day.TwoPosts):
         def _append(self, execution, statements):
             super()._append(execution, statements)
             while chance.random() < 0.5:
@@ -72,9 +72,9 @@ def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkey
                     assert not stored(self.store, prefix).items() ^ stored(expected, prefix).items()
                 compared[name] += 1
 
-    monkeypatch.setattr(day_support, "TwoPosts", partial(Border, NEWEST if seed % 2 else 5))
-    day = day_support.TradingDay(seed)
-    for step in range(day_support.STEPS):
+    monkeypatch.setattr(trading_day, "TwoPosts", partial(Border, NEWEST if seed % 2 else 5))
+    day = trading_day.TradingDay(seed)
+    for step in range(trading_day.STEPS):
         if step % 20 == 0:
             day.start_and_drive()
         if step == 30:

@@ -14,7 +14,7 @@ from comity._nodes.validator.intake.pending import TemporaryRefusal
 from comity._nodes.validator.intake.rejection_limits import RejectionLimits
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.metrics import Metrics
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 
 class Asked:

@@ -13,13 +13,13 @@ from comity._nodes.config import Tuning
 from comity._nodes.validator.indexes.expiring_documents import expiring_bytes
 from comity._nodes.validator.intake.budgets import REFILL_MS, Budgets
 from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
-from tests.contracts import corridor as c
-from tests.contracts.official_documents.support import PLANTS
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder
-from tests.nodes.network import Signer, gateway_of, make_network, wait_ready
-from tests.nodes.world import HandClock
-from tests.waiting import PATIENCE_S
+from tests.support.contracts import corridor as c
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.harnesses.validator_processes import Signer, gateway_of, make_network, wait_ready
+from tests.support.waiting import PATIENCE_S
 
 DECLARANT, TRUCK, SYSTEM = "kz/declarant/agro", "kz/truck/t-001", "kz-kgd/system"
 

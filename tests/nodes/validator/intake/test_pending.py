@@ -16,8 +16,8 @@ from comity._nodes.validator.intake.pending import StatementQueue, TemporaryRefu
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.blocks import Block, decode_block
 from comity._nodes.validator.ordering.raft_ordering import NotLeading
-from tests.nodes.world import HandClock
-from tests.waiting import PATIENCE_MS
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.waiting import PATIENCE_MS
 
 NOW_MS = 1_800_000_000_000
 QUICK = Tuning(

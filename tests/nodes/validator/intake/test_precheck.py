@@ -23,14 +23,14 @@ from comity._nodes.validator.intake.precheck import precheck_payload
 from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
-from tests.api.access import story as s
-from tests.contained_errors import PlantedError
-from tests.contracts import corridor as c
-from tests.contracts import mistyped_lot_support as lot
-from tests.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.figures.ledger_support import ChainedBorder
 from tests.nodes.validator.intake.submissions_support import answers_of
-from tests.nodes.world import HandClock
+from tests.support.access import story as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts import mistyped_lot as lot
+from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.plugins.contained_errors import PlantedError
 
 NEW = c.make_ucr(9)
 HEAVY = [{"hs": "100199", "description": "wheat of Айгүл", "mass_g": 99_000_000}]

@@ -12,7 +12,7 @@ from comity._nodes.validator.intake.rejection_limits import (
     WAIT_MAX_S,
     RejectionLimits,
 )
-from tests.nodes.world import HandClock
+from tests.support.harnesses.memory_validators import HandClock
 
 THIEF = "kz/truck/t-1"
 START_MS = 1_800_000_000_000

@@ -6,7 +6,7 @@ from hashlib import sha256
 from comity._ledger.state.statestream import _records_in
 from comity._nodes.validator.intake import state_pages
 from comity._nodes.validator.intake.state_pages import MAX_IDLE_S, StatePages
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
 
 
 async def test_an_export_keeps_its_block_until_it_is_idle(clock, monkeypatch):

@@ -20,8 +20,8 @@ from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, REJE
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
 from tests.nodes.validator.intake.submissions_support import Asked, answers_of
-from tests.nodes.world import HandClock, World
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.waiting import PATIENCE_S
 
 
 def position(key: PrivateKey, truck: str = "kz/truck/t-1") -> Statement:

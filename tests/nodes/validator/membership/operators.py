@@ -14,8 +14,8 @@ from comity._ledger.tlog.signed_changes import sign_change
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import NetworkValidator, free_ports
-from tests.nodes.network import Client, Processes, until
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import Client, Processes, until
+from tests.support.waiting import PATIENCE_S
 
 
 def three_ports() -> tuple[int, int, int]:

@@ -15,7 +15,7 @@ from comity._ledger.tlog.membership import MembershipChange, MembershipRegister,
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.signed_changes import sign_change
 from comity._nodes.validator.membership.roster import Roster, change_of
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 
 class Log:

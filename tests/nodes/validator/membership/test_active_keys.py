@@ -22,7 +22,7 @@ from comity._nodes.validator.membership.active_keys import ActiveKeys
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.transport import certificates
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_sha256
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
 
 KZ, CN = "kz-kgd", "cn-gacc"
 WORLD = World()

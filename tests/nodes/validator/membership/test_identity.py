@@ -17,8 +17,8 @@ from comity._nodes.validator.membership.identity import check_against_own_data, 
 from comity._nodes.validator.membership.member_policy import policy_of_members
 from comity._nodes.validator.membership.roster import Roster
 from comity._nodes.validator.storage.record_names import LEDGER
-from tests.nodes.network import make_network
 from tests.nodes.validator.membership.operators import Operators, promote
+from tests.support.harnesses.validator_processes import make_network
 
 NO_KEYS = AuthorityKeys({}, {})
 

@@ -15,9 +15,18 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.proof_check import check_proof
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, running, until, wait_ready
 from tests.nodes.validator.membership.operators import Operators, promote, remove
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    all_final,
+    gateway_of,
+    running,
+    until,
+    wait_ready,
+)
+from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
 

@@ -23,9 +23,18 @@ from comity._ledger.archive.export import MEMBERSHIP
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.membership import Role
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, running, until, wait_ready
 from tests.nodes.validator.membership.operators import Operators, demote, promote, remove
-from tests.waiting import PATIENCE_S, scaled
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    all_final,
+    gateway_of,
+    running,
+    until,
+    wait_ready,
+)
+from tests.support.waiting import PATIENCE_S, scaled
 
 pytestmark = pytest.mark.processes
 

@@ -17,7 +17,7 @@ from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.membership.roster import Roster, change_of, configuration_of
 from tests.nodes.lying_authority_support import participation, wanting
 from tests.nodes.validator.membership.roster_support import Log
-from tests.nodes.world import ORIGIN
+from tests.support.harnesses.memory_validators import ORIGIN
 
 NOW_S = 1_800_000_000
 AUTHORITIES = ("kz-kgd", "cn-gacc")

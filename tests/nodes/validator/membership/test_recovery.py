@@ -117,7 +117,7 @@ def test_the_raft_log_records_a_recovery_and_encodes_other_changes_as_before() -
     assert membership_to_bytes(before) == cbor.encode(
         {"incoming": {"voters": {"k1": "kz", "c1": "cn"}, "witnesses": [], "learners": []}, "changes": 0}
     )
-    from tests.consensus.recovery_support import recovery
+    from tests.support.nodes.recovery import recovery
 
     after = begin_change(before, recovery(("k1",), ("k8",)))
     assert decode_membership(encode_membership(after)) == after

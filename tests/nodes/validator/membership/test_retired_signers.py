@@ -21,9 +21,9 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.membership.changes import MembershipCoordinator
 from comity._nodes.validator.membership.retired_signers import RetiredSigners
 from comity._nodes.validator.transport.protocol_versions import FeatureNotSupported, ProtocolFeature
-from tests.contracts.crossings import corridor_registrar
-from tests.ledger.periods import CN, KZ, signer_step
 from tests.nodes.validator.finality.history_support import Validators
+from tests.support.harnesses.signed_chain import corridor_registrar
+from tests.support.ledger.periods import CN, KZ, signer_step
 
 DEPUTY, THIEFS = corridor_registrar("deputy"), corridor_registrar("thief")
 DEMOTE = Step(StepAction.DEMOTE, "cn-gacc-2")

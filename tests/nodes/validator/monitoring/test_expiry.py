@@ -34,8 +34,8 @@ from comity._nodes.validator.monitoring.expiry import (
     key_expiries,
 )
 from comity._nodes.validator.transport import certificates
-from tests.contracts import corridor as c
-from tests.contracts.governing import Governed, contract
+from tests.support.contracts import corridor as c
+from tests.support.contracts.governing import Governed, contract
 
 NOW = datetime.datetime(2026, 11, 22, tzinfo=datetime.UTC)
 NOW_MS = int(NOW.timestamp()) * 1000

@@ -8,8 +8,8 @@ import pytest
 
 from comity._nodes.config import Address
 from comity._nodes.validator.monitoring.health_server import HealthServer
-from tests.ports import free_port
-from tests.waiting import PATIENCE_S
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.monitoring.observations import impairments, observe
-from tests.nodes.network import make_network
+from tests.support.harnesses.validator_processes import make_network
 
 PEERS = ("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")
 

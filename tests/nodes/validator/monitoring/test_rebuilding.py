@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from comity._nodes.validator.indexes import log_index, state_lists
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.monitoring.status import StatusReport, StatusSources
-from tests.nodes.validator.indexes.state_lists_support import Book, lodging
+from tests.support.nodes.state_lists import Book, lodging
 
 
 def test_an_operator_waits_for_both_indexes_and_sees_their_progress(monkeypatch):

@@ -24,8 +24,8 @@ from comity._nodes.config import ConfigError, load_gateway_config, load_validato
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
-from tests.nodes.network import AUTHORITIES, ORIGIN, Signer, until
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Signer, until
+from tests.support.waiting import PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[4]
 

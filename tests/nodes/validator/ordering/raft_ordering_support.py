@@ -16,8 +16,8 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
-from tests.nodes.world import HandClock
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.waiting import PATIENCE_S, until
 
 CLOCK = HandClock(1_795_000_000_000)
 

@@ -18,7 +18,7 @@ from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.disk_health import SLOW_SYNC_S, STUCK_S, TRANSFER_INTERVAL_S, DiskHealth
 from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
-from tests.waiting import PATIENCE_S
+from tests.support.waiting import PATIENCE_S
 
 
 class HandClock(SystemClock):

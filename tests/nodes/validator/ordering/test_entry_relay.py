@@ -8,8 +8,8 @@ from comity._consensus import Configuration, Membership, MessageType
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.ordering.entry_relay import EntrySource, ReferenceResolver, ReferenceSender, _digest
 from comity._nodes.validator.transport.link import LinkStatus
-from tests.consensus.group import Group
-from tests.nodes.world import HandClock
+from tests.support.harnesses.memory_validators import HandClock
+from tests.support.harnesses.raft_group import Group
 
 VOTERS = Membership(Configuration({"k1": "kz", "c1": "cn", "c2": "cn"}))
 MIB = 1024 * 1024

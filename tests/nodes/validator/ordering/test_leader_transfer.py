@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from comity._nodes.validator.ordering.leader_transfer import LeadershipTransfer
-from tests.nodes.world import HandClock
+from tests.support.harnesses.memory_validators import HandClock
 
 OTHERS = ["kz-kgd-2", "cn-gacc-2", "cn-gacc-1"]
 

@@ -21,7 +21,7 @@ from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.statesync.snapshots import SnapshotService
 from comity._nodes.validator.storage.open_stores import open_stores
 from comity._nodes.validator.transport.fetching import PeerFailed
-from tests.nodes.network import AUTHORITIES, ORIGIN
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
 
 MEMBERSHIP = Membership(Configuration({"a-1": "a", "b-1": "b"}))
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._nodes.validator.ordering.peer_clocks import SIGNING_PAUSE_S, ClockSkewGuard, PeerClocks
-from tests.nodes.world import HandClock
+from tests.support.harnesses.memory_validators import HandClock
 
 NOW_MS = 1_800_000_000_000
 

@@ -34,7 +34,7 @@ from comity._nodes.validator.ordering.blocks import block_proposer, block_time_m
 from comity._nodes.validator.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
-from tests.waiting import PATIENCE_S, until
+from tests.support.waiting import PATIENCE_S, until
 
 ALONE = Membership(Configuration({"a-1": "a"}))
 PAIR = Membership(Configuration({"a-1": "a", "b-1": "b"}))

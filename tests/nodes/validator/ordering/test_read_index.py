@@ -16,7 +16,7 @@ from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity._nodes.validator.transport import codec as wire
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
-from tests.waiting import PATIENCE_S, until
+from tests.support.waiting import PATIENCE_S, until
 
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.nodes.network import Processes
+from tests.support.harnesses.validator_processes import Processes
 
 TAIL_ENTRIES = 16
 

@@ -26,9 +26,9 @@ from comity._nodes.validator.statesync.fetch import SnapshotFetcher
 from comity._nodes.validator.statesync.serve import SnapshotServer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, RaftLogBase
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
-from tests.ledger.snapshots import make_builder
-from tests.ledger.toy import World
-from tests.waiting import until
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.snapshots import make_builder
+from tests.support.waiting import until
 
 NETWORK = bytes(32)
 AUTHORITY_OF = {"kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc", "cn-gacc-2": "cn-gacc"}

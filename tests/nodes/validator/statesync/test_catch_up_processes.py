@@ -14,10 +14,18 @@ from comity._ledger.statement import Statement
 from comity._ledger.tlog.membership import Step, StepAction, appoint_step
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE
 from comity._nodes.validator.storage.repair import check, repair
-from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
-from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_indexed, wait_ready
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Signer,
+    all_final,
+    make_network,
+    until,
+    wait_indexed,
+    wait_ready,
+)
+from tests.support.load.long_ledger import copy_ledger, make_long_ledger
 
 pytestmark = pytest.mark.processes
 

@@ -22,10 +22,10 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.statesync.fetch import SnapshotFetcher
 from comity._nodes.validator.statesync.snapshots import make_log_key_check
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
-from tests.contracts.rotated import CN, OVERLAP_S, RotatedWorld
-from tests.ledger.snapshots import Piece, genesis_state_root, take
 from tests.nodes.validator.statesync import fetch_support
 from tests.nodes.validator.statesync.fetch_support import Peers, impatient, make_catch_up, run, trouble_of  # noqa: F401
+from tests.support.contracts.rotated import CN, OVERLAP_S, RotatedWorld
+from tests.support.ledger.snapshots import Piece, genesis_state_root, take
 
 
 class Rotated:

@@ -16,8 +16,8 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.statesync.confirm_position import PositionConfirmer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, SnapshotPosition
 from comity._nodes.validator.transport.fetching import PeerFailed
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import MEMBERS, TERM, Peers, make_catch_up, run
+from tests.support.harnesses.toy_chain import World
 
 PLACE = SnapshotPosition(40, 3, sha256(b"members").digest(), 12)
 Position = peer_pb2.Position

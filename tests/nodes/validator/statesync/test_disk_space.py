@@ -12,11 +12,11 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.environment import STAGING_RESERVE_BYTES
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes
-from tests.ledger.toy import World
-from tests.nodes.network import make_network
 from tests.nodes.validator.statesync.fetch_support import Peers, check, impatient, make_catch_up, run, trouble_of, world
 from tests.nodes.validator_support import made
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.validator_processes import make_network
+from tests.support.waiting import PATIENCE_S, until
 
 __all__ = ["impatient", "world"]
 GIB = 1024 * MIB

@@ -29,7 +29,6 @@ from comity._nodes.validator.statesync import serve as catch_up_serving
 from comity._nodes.validator.statesync.serve import SnapshotServer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
@@ -43,7 +42,8 @@ from tests.nodes.validator.statesync.fetch_support import (
     trouble_of,
     world,
 )
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.toy_chain import World
+from tests.support.waiting import PATIENCE_S, until
 
 __all__ = ["impatient", "world"]  # fixtures
 

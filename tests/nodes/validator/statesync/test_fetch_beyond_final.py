@@ -22,7 +22,6 @@ from comity._nodes.validator.statesync.serve import SnapshotServer
 from comity._nodes.validator.statesync.snapshots import SnapshotService
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
 from comity._nodes.validator.transport.fetching import PeerFailed
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
@@ -33,7 +32,8 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.toy_chain import World
+from tests.support.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 

@@ -34,8 +34,6 @@ from comity._nodes.validator.storage.install_snapshot import (
     read_raft_log_base,
 )
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
-from tests.ledger.snapshots import genesis_state_root
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
@@ -46,7 +44,9 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.snapshots import genesis_state_root
+from tests.support.waiting import PATIENCE_S, until
 
 __all__ = ["impatient"]
 BLOCKS_BEFORE = 40

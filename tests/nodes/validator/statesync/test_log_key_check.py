@@ -8,7 +8,7 @@ from comity._contracts.governance.authority_keys import read_authority_keys
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.statesync.log_key_check import check_log_key_valid
-from tests.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
+from tests.support.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
 
 
 @pytest.fixture(scope="module")

@@ -7,10 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from tests.nodes.network import Client, Processes, Signer, accepted, all_final, until, wait_ready
-from tests.nodes.releases_support import network_made_by, sources
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Processes,
+    Signer,
+    accepted,
+    all_final,
+    until,
+    wait_ready,
+)
+from tests.support.releases.networks import network_made_by, sources
 
 RELEASE_0_4_0 = "d7419673"
 

@@ -37,8 +37,6 @@ from comity._nodes.validator.statesync.summary_fetch import SummaryDownload
 from comity._nodes.validator.statesync.summary_keeper import SummaryKeeper
 from comity._nodes.validator.storage.scrub import walk_ledger
 from comity._nodes.validator.transport.fetching import FetchRefused
-from tests.benchmarks.recovery import measure_recovery
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
@@ -49,7 +47,9 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.waiting import until
+from tests.support.harnesses.toy_chain import World
+from tests.support.load.recovery import measure_recovery
+from tests.support.waiting import until
 
 __all__ = ["impatient"]
 

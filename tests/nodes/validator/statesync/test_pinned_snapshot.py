@@ -14,7 +14,6 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.statesync.pinned_snapshot import PinnedSnapshot
 from comity._nodes.validator.statesync.serve import SnapshotServer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
-from tests.ledger.toy import World
 from tests.nodes.validator.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
@@ -25,7 +24,8 @@ from tests.nodes.validator.statesync.fetch_support import (
     run,
     trouble_of,
 )
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.toy_chain import World
+from tests.support.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 

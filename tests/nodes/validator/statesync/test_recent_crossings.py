@@ -15,12 +15,21 @@ from comity._api.documents.certificates.builder import require_valid_certificate
 from comity._api.protocol.tokens import sign_token
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.membership import Step, StepAction, appoint_step
-from tests.benchmarks.workload import FIRST_POSITION, STEPS_PER_PASS, Workload, _container, _key_of
-from tests.nodes import network as nodes
-from tests.nodes.network import Client, Signer, accepted, all_final, gateway_of, make_network, until, wait_ready
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses import validator_processes as nodes
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Signer,
+    accepted,
+    all_final,
+    gateway_of,
+    make_network,
+    until,
+    wait_ready,
+)
+from tests.support.load.workload import FIRST_POSITION, STEPS_PER_PASS, Workload, _container, _key_of
+from tests.support.waiting import PATIENCE_S
 
 # Stands for a ledger of years: the fetch begins, but does not end during the test.
 ENDLESS_FETCH = """

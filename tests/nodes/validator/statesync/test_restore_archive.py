@@ -40,13 +40,21 @@ from comity._nodes.validator.statesync.restore_archive import restore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.open_stores import open_stores
 from comity._nodes.validator.storage.scrub import walk_ledger
-from tests.benchmarks.micro import InProcessLedger
-from tests.benchmarks.processes import AUTHORITIES, ORIGIN
-from tests.benchmarks.workload import Workload
-from tests.commands import run_command
-from tests.ledger.archives import flip, naive_root, write_tiles
-from tests.nodes.network import Client, Signer, all_final, gateway_of, running, until, wait_ready
 from tests.nodes.validator.membership.operators import Operators, promote
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import (
+    Client,
+    Signer,
+    all_final,
+    gateway_of,
+    running,
+    until,
+    wait_ready,
+)
+from tests.support.ledger.archives import flip, naive_root, write_tiles
+from tests.support.load.micro import InProcessLedger
+from tests.support.load.processes import AUTHORITIES, ORIGIN
+from tests.support.load.workload import Workload
 
 BLOCK_STATEMENTS = 7
 

@@ -17,7 +17,7 @@ from comity._nodes.validator.finality.cosigning import INTENT_KEY
 from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.record_names import describe_ledger_record, describe_raft_record
-from tests.nodes.world import World
+from tests.support.harnesses.memory_validators import World
 
 
 def filled(store: Store) -> Chain:

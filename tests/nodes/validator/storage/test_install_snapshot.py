@@ -31,8 +31,8 @@ from comity._nodes.validator.storage.install_snapshot import (
     install_staged_snapshot,
     read_raft_log_base,
 )
-from tests.ledger.snapshots import pieces_of, receive
-from tests.ledger.toy import World
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.snapshots import pieces_of, receive
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
 MEMBERS = membership_to_bytes(MEMBERSHIP)

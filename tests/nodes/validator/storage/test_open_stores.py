@@ -13,8 +13,8 @@ from comity._nodes.exit_status import EXIT_UNAVAILABLE
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
-from tests.nodes.network import AUTHORITIES, ORIGIN
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
+from tests.support.waiting import PATIENCE_S
 
 
 @pytest.mark.parametrize("store", ["ledger", "order"])

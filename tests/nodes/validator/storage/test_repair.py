@@ -22,10 +22,10 @@ from comity._nodes.validator.finality.cosigning import INTENT_KEY
 from comity._nodes.validator.storage.checksummed_stores import downgrade_stores, open_checksummed
 from comity._nodes.validator.storage.repair import RepairRefused, check, read_obsolete_records, repair
 from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
-from tests.commands import run_command
-from tests.ledger.store.leveldb_support import make_unreadable
 from tests.nodes.stored import Stored, make
-from tests.nodes.world import World
+from tests.support.commands import run_command
+from tests.support.harnesses.memory_validators import World
+from tests.support.ledger.leveldb import make_unreadable
 
 
 @pytest.fixture(scope="module")

@@ -18,9 +18,9 @@ from comity._nodes.validator.storage.checksummed_stores import downgrade_stores
 from comity._nodes.validator.storage.repair import RepairRefused, check, repair
 from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER, SIGNED_MAX, RollbackDetector
 from comity._nodes.validator.transport import codec as wire
-from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready
 from tests.nodes.processes_support import submit_until_accepted
-from tests.nodes.world import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.validator_processes import Client, Signer, all_final, make_network, until, wait_ready
 
 WORLD = World()
 NAME, PEER = "kz-kgd-1", "cn-gacc-2"

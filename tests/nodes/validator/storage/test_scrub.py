@@ -15,10 +15,10 @@ from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.interface import MemoryStore, Store
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
-from tests.ledger.store.leveldb_support import make_unreadable
 from tests.nodes.stored import Stored
-from tests.nodes.world import HandClock, World
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.ledger.leveldb import make_unreadable
+from tests.support.waiting import PATIENCE_S, until
 
 
 @pytest.fixture(scope="module")

@@ -17,7 +17,7 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage import signing_watermark
 from comity._nodes.validator.storage.signing_watermark import SigningWatermark, WatermarkRecord, max_ledger_growth
-from tests.nodes.world import Node, World
+from tests.support.harnesses.memory_validators import Node, World
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
-from tests.ledger.store.leveldb_support import newest_log
+from tests.support.ledger.leveldb import newest_log
 
 
 def test_stores_that_are_written_alike_do_not_fill_their_buffers_at_the_same_write(tmp_path: Path) -> None:

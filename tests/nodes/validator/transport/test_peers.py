@@ -34,8 +34,8 @@ from comity._nodes.validator.transport.protocol_versions import (
     VersionRange,
 )
 from comity._nodes.validator.transport.stream_runner import StreamRunner
-from tests.nodes.network import AUTHORITIES, ORIGIN, Client, until
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Client, until
+from tests.support.waiting import PATIENCE_S
 
 NETWORK_ID = bytes(32)
 

@@ -19,9 +19,9 @@ from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
 from comity._nodes.validator.transport.peers import PeerTransport
 from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, VersionRange, own_announcement
 from comity._nodes.validator.transport.streams import DEAD_S
-from tests.nodes.network import AUTHORITIES, ORIGIN, until
-from tests.nodes.slow_link_support import SlowLink
-from tests.waiting import PATIENCE_S
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, until
+from tests.support.nodes.slow_link import SlowLink
+from tests.support.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd-1", "cn-gacc-1"
 PIECES = [random.Random(number).randbytes(20_000) for number in range(30)]

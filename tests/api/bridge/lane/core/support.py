@@ -9,9 +9,9 @@ from comity._api.bridge.lane.core.matching import identify
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
-from tests.border_day.post import EXIT, PassLedger
-from tests.border_day.single_trucks import PLATE, TRAILER, trip
-from tests.contracts.escort.v4.post_support import bolt, grams
+from tests.support.harnesses.lane_on_contracts import EXIT, PassLedger
+from tests.support.harnesses.memory_post import bolt, grams
+from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
 TERMINAL = "kz/lane/1"
 CONTAINER = "CSQU3054383"

@@ -18,7 +18,7 @@ from tests.api.bridge.lane.core.support import (
     record,
     see,
 )
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER
 
 CHINESE = "CN/新G12345"
 NAMESAKE = "CN/甘G12345"

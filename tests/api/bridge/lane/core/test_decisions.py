@@ -27,9 +27,9 @@ from tests.api.bridge.lane.core.support import (
     see,
     wait,
 )
-from tests.border_day.post import ENTRY, EXIT, YARD
-from tests.border_day.single_trucks import BEHIND, NEAR, TRAILER
-from tests.contracts.escort.v4.post_support import grams
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD
+from tests.support.harnesses.memory_post import grams
+from tests.support.lanes.single_trucks import BEHIND, NEAR, TRAILER
 
 DEPARTURE = ("weigh_in", "load")
 DESTINATION = ("arrive", "weigh_out")

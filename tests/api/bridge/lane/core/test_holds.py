@@ -17,7 +17,7 @@ from tests.api.bridge.lane.core.support import (
     outcome,
     own_mrn,
 )
-from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER
+from tests.support.lanes.single_trucks import BEHIND, PLATE, TRAILER
 
 
 def test_a_hold_stops_only_its_truck_and_only_until_it_is_lifted():

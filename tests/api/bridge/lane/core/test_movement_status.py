@@ -25,9 +25,9 @@ from tests.api.bridge.lane.core.support import (
     finding,
     record,
 )
-from tests.border_day.post import ENTRY, EXIT
-from tests.border_day.single_trucks import BEHIND, PLATE, TRAILER
-from tests.contracts.escort.v4.post_support import grams
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT
+from tests.support.harnesses.memory_post import grams
+from tests.support.lanes.single_trucks import BEHIND, PLATE, TRAILER
 
 SEEN = LaneReadings(PLATE, seals={SEAL: "intact"}, mass_g=grams(45), tare_g=grams(15), trailer=TRAILER)
 

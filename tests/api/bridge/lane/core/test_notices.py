@@ -24,7 +24,7 @@ from tests.api.bridge.lane.core.support import (
     under_way,
     wait,
 )
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE, TRAILER
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER
 
 GARBLED = "KZ/713A8C10"
 HALF_HOUR_S = 1800

@@ -28,9 +28,9 @@ from tests.api.bridge.lane.core.support import (
     see,
     wait,
 )
-from tests.border_day.post import ENTRY, EXIT
-from tests.border_day.single_trucks import BEHIND, NEAR
-from tests.contracts.proving import POLICY, signed
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT
+from tests.support.lanes.single_trucks import BEHIND, NEAR
+from tests.support.proofs.proving import POLICY, signed
 
 
 def known(at="at_border", fault="", offer=b""):

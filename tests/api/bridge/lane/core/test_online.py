@@ -32,8 +32,8 @@ from tests.api.bridge.lane.core.support import (
     see,
     wait,
 )
-from tests.border_day.single_trucks import BEHIND, NEAR, PLATE
-from tests.contracts.escort.v4.post_support import grams
+from tests.support.harnesses.memory_post import grams
+from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE
 
 
 class Truck:

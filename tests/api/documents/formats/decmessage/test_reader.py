@@ -8,7 +8,7 @@ from comity._api.documents.formats import model
 from comity._api.documents.formats.content import to_content
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.report import ValueDisposition
-from tests.api.documents.formats.decmessage.support import SHARED, example, read
+from tests.support.formats.decmessage import SHARED, example, read
 
 
 def export(*changes):

@@ -8,7 +8,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.decmessage.receipts import read_receipts
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile
-from tests.api.documents.formats.decmessage.support import NUMBER, SHARED, receipt
+from tests.support.formats.decmessage import NUMBER, SHARED, receipt
 
 
 def one(data, tables=None):

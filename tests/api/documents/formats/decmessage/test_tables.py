@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from comity._api.documents.formats.codes import CodeTables, built_in_tables
-from tests.api.documents.formats.decmessage.support import SHARED
+from tests.support.formats.decmessage import SHARED
 
 pytestmark = pytest.mark.reference_data
 TABLES = CodeTables()

@@ -13,9 +13,9 @@ from comity._api.documents.formats.content import from_content, to_content
 from comity._api.documents.formats.decmessage import FORMAT
 from comity._api.documents.formats.interface import WriteOptions
 from comity._api.documents.formats.report import ValueDisposition
-from tests.api.documents.formats.decmessage.support import SHARED, example, read
-from tests.contracts import corridor as c
-from tests.contracts.declaration.v3.samples import wheat
+from tests.support.contracts import corridor as c
+from tests.support.contracts.samples import wheat
+from tests.support.formats.decmessage import SHARED, example, read
 
 UCR = "KZ-AGRO-2026/77"
 

@@ -17,8 +17,9 @@ from comity._api.documents.formats.epcis.hashing import event_hash_id
 from comity._api.documents.history import read_archive
 from comity._contracts.catalogue import contract_of
 from comity._contracts.kernel.outcome import Outcome
-from tests.api import tales
-from tests.api.documents.formats.epcis.document_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.formats.epcis import (
     BROKEN,
     CN,
     FAR_GATE,
@@ -35,10 +36,9 @@ from tests.api.documents.formats.epcis.document_support import (
     happy,
     steps,
 )
-from tests.contracts import corridor as c
-from tests.contracts.crossings import POLICY
-from tests.odd_records import histories as h
-from tests.odd_records.borders import ProvingBorder
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.odd_records import histories as h
+from tests.support.odd_records.borders import ProvingBorder
 
 
 def events_of(name: str) -> list[dict[str, Any]]:

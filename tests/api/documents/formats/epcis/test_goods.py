@@ -6,9 +6,9 @@ from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._api.documents.formats.epcis.document import movement_events
 from comity._api.documents.history import read_archive
 from comity._contracts.proofs.certificate_check import check_certificate
-from tests.contracts.crossings import POLICY
-from tests.contracts.escort.v4.post_support import CN, KZ
-from tests.contracts.timelines_support import ChainedPost
+from tests.support.harnesses.chained_post import ChainedPost
+from tests.support.harnesses.memory_post import CN, KZ
+from tests.support.harnesses.signed_chain import POLICY
 
 
 class Truck:

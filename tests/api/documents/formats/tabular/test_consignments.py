@@ -5,8 +5,8 @@ from openpyxl.styles import Font
 
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile
-from tests.api.documents.formats.support import wheat
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.r055 import wheat
+from tests.support.formats.sheets import (
     as_csv,
     as_xlsx,
     doubts_of,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     BEEF,
     CONFIRM,
     COUNTRIES,

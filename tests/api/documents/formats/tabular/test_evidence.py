@@ -5,7 +5,7 @@ import pytest
 from comity._api.documents.formats.importing import ImportOptions, import_file
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.questions import with_answers
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     PARTIES,
     as_xlsx,
     doubts_of,

@@ -13,8 +13,8 @@ from comity._api.connect.errors import BadMessageError
 from comity._api.connect.inputs.documents import read_documents
 from comity._api.connect.inputs.exports import ExportPlanner
 from comity._api.documents.formats.codes import CodeTables
-from tests.api.documents.formats.tabular.sheets import as_xlsx
-from tests.commands import run_command
+from tests.support.commands import run_command
+from tests.support.formats.sheets import as_xlsx
 
 DOCS = Path(__file__).parents[5] / "docs"
 FILES = ("import", "docs/examples/invoice.csv", "docs/examples/pallet-list.csv")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.api.documents.formats.tabular.sheets import COUNTRIES, as_xlsx, doubts_of, imported
+from tests.support.formats.sheets import COUNTRIES, as_xlsx, doubts_of, imported
 
 HEADINGS = ["Description", None, "HS code", "Qty", "Unit", "Gross weight (kg)", "Amount, USD"]
 FIGURES = ["1001990000", 490, "bags", 24600, 7200]

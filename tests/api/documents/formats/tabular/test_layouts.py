@@ -7,7 +7,7 @@ import pytest
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.model import Declaration, Item, Money, Quantity
 from comity._api.documents.formats.report import ValueDisposition
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     BEEF,
     GOODS,
     HEADINGS,

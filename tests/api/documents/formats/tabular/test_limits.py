@@ -7,7 +7,7 @@ import zipfile
 import pytest
 
 from comity._api.documents.formats.errors import FormatError
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     GOODS,
     HEADINGS,
     WHEAT,

@@ -11,7 +11,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.model import Party
 from comity._api.documents.formats.tabular import draft_mapping
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     BEEF,
     GOODS,
     HEADINGS,
@@ -23,7 +23,7 @@ from tests.api.documents.formats.tabular.sheets import (
     read,
     read_cleanly,
 )
-from tests.policy import REFERENCE_DATA
+from tests.support.plugins.policy import REFERENCE_DATA
 
 EXCEL = REFERENCE_DATA / "national/excel"
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from comity._api.documents.formats.errors import FormatError
-from tests.api.documents.formats.tabular.sheets import imported, read, totals_of
+from tests.support.formats.sheets import imported, read, totals_of
 
 XLS = Path(__file__).with_name("invoice.xls").read_bytes()
 NAMESPACES = " ".join(

@@ -9,7 +9,7 @@ from openpyxl.styles import Font
 
 from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.formats.tabular.saved import files_to_save, load_saved
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     CONFIRM,
     COUNTRIES,
     as_csv,

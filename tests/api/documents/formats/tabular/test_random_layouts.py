@@ -18,7 +18,7 @@ from itertools import pairwise
 import pytest
 
 from comity._api.documents.formats.interface import InputFile
-from tests.api.documents.formats.tabular.sheets import CONFIRM, as_csv, as_xlsx, imported
+from tests.support.formats.sheets import CONFIRM, as_csv, as_xlsx, imported
 
 # By column: spellings in English, Russian and Chinese.
 HEADINGS = {

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from comity._api.documents.formats.model import Money, Quantity
-from tests.api.documents.formats.tabular.sheets import (
+from tests.support.formats.sheets import (
     HEADINGS,
     WHEAT,
     as_csv,

@@ -21,8 +21,8 @@ from comity._api.documents.formats.wco.importer import (
 from comity._api.documents.formats.wco.mapping import ROWS, ValueDisposition, row_of
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._contracts.payloads import validate_payload
-from tests.api.documents.formats.wco.documents import CLOSED, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
-from tests.api.documents.formats.wco.importer_support import ITEM, many
+from tests.support.formats.large_wco import ITEM, many
+from tests.support.formats.wco import CLOSED, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
 
 SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
 

@@ -10,7 +10,7 @@ from comity._api.documents.formats.wco.field_locations import DOCUMENTS
 from comity._api.documents.formats.wco.import_report import Leaf
 from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
 from comity._api.documents.formats.wco.mapping import ROWS, ElementMapping, ValueDisposition, row_of
-from tests.api.documents.formats.wco.documents import LODGED
+from tests.support.formats.wco import LODGED
 
 SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
 DEC, MD = "urn:wco:datamodel:WCO:DEC-DMS:2", "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"

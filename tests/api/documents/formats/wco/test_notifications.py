@@ -19,9 +19,9 @@ from comity._api.documents.formats.wco.notifications import (
 from comity._api.documents.formats.wco.schemas import SchemaValidator
 from comity._contracts.catalogue import contract_of
 from comity._contracts.kernel.outcome import Outcome
-from tests.api import tales
-from tests.api.documents.formats.wco.documents import DATA
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.formats.wco import DATA
 
 Steps = list[tuple[str, str, dict[str, Any]]]
 HAPPY: Steps = [(f"declaration.{event}", iss, payload) for event, iss, payload in c.DECLARATION_STEPS]

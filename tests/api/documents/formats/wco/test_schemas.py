@@ -9,7 +9,7 @@ import pytest
 
 from comity._api.documents.formats.wco.schemas import SchemaUnusable, SchemaValidator
 from comity._api.documents.formats.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, XmlRefused
-from tests.api.documents.formats.wco.documents import CLOSED, DATA, HEAD, ROOT, SAMPLES, UNCLOSED
+from tests.support.formats.wco import CLOSED, DATA, HEAD, ROOT, SAMPLES, UNCLOSED
 
 METADATA = f"""<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="{METADATA_NAMESPACE}"
   elementFormDefault="qualified"><xs:element name="MetaData"><xs:complexType><xs:sequence>

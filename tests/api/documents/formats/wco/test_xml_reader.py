@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from comity._api.documents.formats.wco import xml_reader
 from comity._api.documents.formats.wco.importer import WcoImportOptions, import_declaration
 from comity._api.documents.formats.wco.xml_reader import XmlRefused, read_document
-from tests.api.documents.formats.wco.documents import LODGED, ROOT, lodged
+from tests.support.formats.wco import LODGED, ROOT, lodged
 
 SIBLINGS = 1_000
 

@@ -28,9 +28,8 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, format_note
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
-from tests.api.gateway.attachments_http_support import (
+from tests.support.contracts import large
+from tests.support.gateway.attachments_http import (
     BATCH,
     CN,
     DECLARANT,
@@ -43,9 +42,10 @@ from tests.api.gateway.attachments_http_support import (
     sealed,
     sha,
 )
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.contracts import large
-from tests.waiting import until
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 
 async def get(running: Running, who: str, data: bytes, statement: str = "") -> httpx.Response:

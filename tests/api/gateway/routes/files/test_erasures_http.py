@@ -13,9 +13,9 @@ from comity._api.gateway.files.models import ErasurePage
 from comity._api.protocol.problems import type_of
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import sign_statement
-from tests.api.conftest import Running
-from tests.api.gateway.attachments_http_support import BATCH, TRUCK, put, sha
-from tests.api.gateway.erasures_http_support import MRN, OFFICER, OTHER_SIDE, asked, done, leave, people
+from tests.support.gateway.attachments_http import BATCH, TRUCK, put, sha
+from tests.support.gateway.erasures_http import MRN, OFFICER, OTHER_SIDE, asked, done, leave, people
+from tests.support.harnesses.served_gateway import Running
 
 __all__ = ["people"]  # fixtures
 

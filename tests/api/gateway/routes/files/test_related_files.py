@@ -4,8 +4,8 @@ from comity._api.gateway.routes.files import related_files
 from comity._contracts.official_documents.kinds import DEFAULT_KINDS
 from tests.api.gateway import document_support
 from tests.api.gateway.document_support import DECLARANT, KZ, KZ_OFFICER, problem
-from tests.api.people import UCR
-from tests.contracts.declaration.v3.samples import wheat
+from tests.support.contracts.samples import wheat
+from tests.support.gateway.people import UCR
 
 corridor = document_support.corridor
 

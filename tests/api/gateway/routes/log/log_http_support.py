@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 
 async def grow(running: Running, statements: int) -> None:

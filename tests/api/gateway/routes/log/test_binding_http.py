@@ -20,9 +20,9 @@ from comity._ledger.binding import MARKER, genesis_sha256_of, is_bound, is_bound
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Misuse
 from comity._ledger.tlog.trust import TrustFile
-from tests.api.fakes import ORIGIN
-from tests.nodes.two_ledgers import KINDS, signed
-from tests.nodes.world import World
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.memory_validators import World
+from tests.support.nodes.two_ledgers import KINDS, signed
 
 LIVE, REHEARSAL = genesis_sha256_of(b"genesis"), genesis_sha256_of(b"rehearsal")
 OFFICER, TRUCK, MRN = "kz-kgd/officer", "kz/truck/t-001", "19GBCKKCQSXV2FGVA8"

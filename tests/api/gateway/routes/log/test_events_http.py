@@ -17,9 +17,8 @@ from comity._api.gateway.core import STREAMS_SHARE
 from comity._api.gateway.models.records import EventData
 from comity._api.protocol.problems import Problem, type_of
 from comity._contracts.registry.record import REVOKED
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.people import (
+from tests.support.clock import Clock
+from tests.support.gateway.people import (
     MRNS,
     declaration,
     enrol,
@@ -29,8 +28,9 @@ from tests.api.people import (
     put_movement,
     with_key_state,
 )
-from tests.clock import Clock
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import PATIENCE_S, until
 
 OFFICER = "kz-kgd/officer"
 

@@ -7,9 +7,9 @@ import pytest
 from comity._api.gateway.models.network import EvidenceList, NetworkStatus
 from comity._ledger.evidence.bundle import MEDIA_TYPE, Claim
 from comity._ledger.evidence.check import check_evidence
-from tests.api.conftest import Running
-from tests.api.fakes import EVIDENCE_PAGE
-from tests.ledger.evidence.bundles import BUNDLES, WORLD
+from tests.support.harnesses.fake_validator import EVIDENCE_PAGE
+from tests.support.harnesses.served_gateway import Running
+from tests.support.ledger.bundles import BUNDLES, WORLD
 
 BUNDLE = BUNDLES[Claim.TWO_ROOTS]
 

@@ -11,10 +11,10 @@ from comity._api.gateway.models.network import CheckpointDocument, FurtherDocume
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import type_of
 from comity._ledger.tlog.note import parse_note
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.waiting import until
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 
 async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: Running) -> None:

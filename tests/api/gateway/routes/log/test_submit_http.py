@@ -16,10 +16,10 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import PROBLEMS, type_of
 from comity._ledger import cbor
 from comity._ledger.statement import MAX_STATEMENT_BYTES, parse_statement
-from tests.api.conftest import Running
-from tests.api.fakes import KEYS, signed_statement
-from tests.clock import Clock
-from tests.waiting import until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import KEYS, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 COSE = {"content-type": "application/cose"}
 SEQUENCE = {"content-type": "application/cbor-seq"}

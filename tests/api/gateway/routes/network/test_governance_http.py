@@ -5,8 +5,8 @@ from __future__ import annotations
 from comity._api.gateway.models.network import GovernanceDocument, ParametersDocument
 from comity._api.gateway.models.records import RecordDocument
 from comity._api.protocol.problems import type_of
-from tests.api.conftest import Running
-from tests.contracts.governing import CN, Governed, contract, parameter
+from tests.support.contracts.governing import CN, Governed, contract, parameter
+from tests.support.harnesses.served_gateway import Running
 
 PROPOSAL = "kz-kgd/2026-014"
 

@@ -11,9 +11,9 @@ from comity._api.gateway.config import ReferenceFiles
 from comity._api.gateway.models.records import GoodsDocument, PlaceDocument
 from comity._api.gateway.reference_tables import read_tables
 from comity._api.protocol.problems import type_of
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
+from tests.support.gateway.reference_tables import GOODS, LOCODES, lodged
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 COSE = {"content-type": "application/cose"}
 

@@ -16,9 +16,9 @@ from comity._api.gateway.models.records import EnrolmentRequests
 from comity._api.gateway.routes.pages.static import pages_of
 from comity._api.protocol.problems import Problem, type_of
 from comity._ledger.algorithms import ES256, PrivateKey
-from tests.api.conftest import Running
-from tests.api.people import enrol, participant
-from tests.ledger.loose_keys import spelled_loosely
+from tests.support.gateway.people import enrol, participant
+from tests.support.harnesses.served_gateway import Running
+from tests.support.ledger.loose_keys import spelled_loosely
 
 REFERENCE = re.compile(r'(?:src=|href=|from ?|import[ (]|url\(|URL\()"([\w./-]+\.(?:js|css|svg|woff2))"')
 TYPES = re.compile(r"/\*\*.*?\*/", re.DOTALL)  # only the type checker reads what these comments import

@@ -7,7 +7,7 @@ import re
 from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages
 from comity._api.protocol.problems import type_of
 from comity._nodes.docgen.verify_tables import tables_js
-from tests.api.conftest import Running
+from tests.support.harnesses.served_gateway import Running
 
 
 async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(running: Running) -> None:

@@ -16,13 +16,13 @@ from comity._api.protocol.problems import type_of
 from comity._contracts.proofs.certificate import MEDIA_TYPE, parse_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._ledger.cbor import encode
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN
-from tests.api.people import enrol, participant
-from tests.contracts import corridor as c
-from tests.contracts import floods
-from tests.contracts.crossings import POLICY, RealLedger, crossed
-from tests.waiting import PATIENCE_S
+from tests.support.contracts import corridor as c
+from tests.support.contracts import floods
+from tests.support.gateway.people import enrol, participant
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.signed_chain import POLICY, RealLedger, crossed
+from tests.support.waiting import PATIENCE_S
 
 OFFICER, TRUCK, STRANGER = "kz-kgd/officer", "kz/truck/t-001", "kz/truck/t-002"
 DECLARANT = "kz/declarant/agro"

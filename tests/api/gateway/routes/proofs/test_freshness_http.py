@@ -13,9 +13,9 @@ from comity._contracts.proofs.certificate import MAX_CERTIFICATE_BYTES, parse_ce
 from comity._contracts.proofs.freshness.records import proven_records
 from comity._ledger.state.status_proof import parse_status_proof
 from comity.verify import Context, SourceUnavailable, open_source, verify_file
-from tests.contracts.crossings import POLICY
-from tests.contracts.proofs.freshness_support import answer_of, fork, later_day
-from tests.waiting import PATIENCE_S, until
+from tests.support.harnesses.signed_chain import POLICY
+from tests.support.proofs.freshness import answer_of, fork, later_day
+from tests.support.waiting import PATIENCE_S, until
 
 PATH = "/v1/freshness-proofs"
 

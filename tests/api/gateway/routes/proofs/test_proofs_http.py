@@ -8,9 +8,7 @@ import pytest
 
 from comity._api.protocol.problems import type_of
 from comity._ledger.algorithms import PrivateKey
-from tests.api.conftest import Running
-from tests.api.fakes import pass_at, signed_statement
-from tests.api.people import (
+from tests.support.gateway.people import (
     MRNS,
     UCR,
     declaration,
@@ -20,6 +18,8 @@ from tests.api.people import (
     put_declaration,
     put_movement,
 )
+from tests.support.harnesses.fake_validator import pass_at, signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 MRN = MRNS[0]
 RECORDS = {

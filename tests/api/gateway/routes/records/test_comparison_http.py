@@ -7,10 +7,10 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.inbound.figures import seal_figures
 from comity._api.gateway.routes.records.inbound import Comparison
 from comity._contracts.declaration.private_fields import default_sealed_fields
-from tests.api.access import story as s
-from tests.api.access.network import both_gateways
-from tests.contracts import corridor as c
-from tests.contracts.declaration.v3.samples import import_figures, lodging, usd, wheat
+from tests.support.access import story as s
+from tests.support.contracts import corridor as c
+from tests.support.contracts.samples import import_figures, lodging, usd, wheat
+from tests.support.harnesses.both_gateways import both_gateways
 
 UCR, DECLARANT = c.make_ucr(7), s.FELLOW
 

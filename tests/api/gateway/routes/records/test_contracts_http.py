@@ -11,9 +11,9 @@ from comity._contracts.catalogue import CONTRACTS, read_record
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.phytosanitary.v1 import Certificate
-from tests.api.conftest import Running
-from tests.api.fakes import signed_statement
-from tests.api.people import MRNS, ROLES, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.gateway.people import MRNS, ROLES, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import Running
 
 NUMBER = "KZ/2026-004711"
 PATH = f"/v1/records/phytosanitary/{NUMBER}"

@@ -26,16 +26,16 @@ from comity._contracts.declaration.record import number_key
 from comity._ledger.cbor import encode
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.entry import BlockRecord
-from tests.api import tales
-from tests.api.conftest import Running
-from tests.api.documents.formats.wco.documents import lodged, request
-from tests.api.fakes import BLOCK_TIME_MS, ORIGIN
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.commands import run_command
-from tests.contracts import corridor as c
-from tests.ledger.archives import write_archive
-from tests.ledger.toy import World
-from tests.waiting import PATIENCE_S, until
+from tests.support.commands import run_command
+from tests.support.contracts import corridor as c
+from tests.support.contracts import tales
+from tests.support.formats.wco import lodged, request
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.fake_validator import BLOCK_TIME_MS, ORIGIN
+from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.toy_chain import World
+from tests.support.ledger.archives import write_archive
+from tests.support.waiting import PATIENCE_S, until
 
 MRN = MRNS[0]
 OFFICER = "kz-kgd/officer"

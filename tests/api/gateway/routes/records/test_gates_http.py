@@ -7,9 +7,9 @@ import pytest
 from comity._api.client.http import AsyncClient, TokenSigner
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S, GateAlerts
 from comity._api.protocol.problems import Problem
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN
-from tests.api.people import MRNS
+from tests.support.gateway.people import MRNS
+from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import Running
 
 GATE, OFFICER = "kz/terminal/gate-1", "kz-kgd/officer"
 NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "movement": MRNS[0], "there": ["photo"], "missing": ["mass"]}

@@ -7,8 +7,8 @@ import pytest
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.protocol.problems import Problem
-from tests.api.lane_status_support import JPEG, LANE_PHOTO, status_of
-from tests.api.people import MRNS
+from tests.support.gateway.people import MRNS
+from tests.support.lanes.lane_status import JPEG, LANE_PHOTO, status_of
 
 GATE, OFFICER = "kz/terminal/gate-1", "kz-kgd/officer"
 

@@ -21,11 +21,11 @@ from comity._contracts.escort.record import Seal
 from comity._nodes.cli.archives.lookup import KINDS
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.client.http_support import signer
-from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
-from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.clock import Clock
-from tests.commands import run_command
+from tests.support.clock import Clock
+from tests.support.commands import run_command
+from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.served_gateway import Running
 
 OFFICER = "kz-kgd/officer"
 BOX = "CSQU3054383"

@@ -4,8 +4,8 @@ import pytest
 
 from comity._api.gateway.models.records import ImportReport
 from comity._api.protocol.problems import code_of
-from tests.api.documents.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
-from tests.api.people import declaration, put_declaration
+from tests.support.formats.r055 import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
+from tests.support.gateway.people import declaration, put_declaration
 
 SIDES = {"home": "kz-kgd", "partner": "cn-gacc"}
 

@@ -5,9 +5,9 @@ import pytest
 from comity._api.gateway.access.access import principal_of
 from comity._api.gateway.routes.records.own_work import QueueFilter
 from comity._contracts.kernel.parameters import read_parameters
-from tests.contracts.escort.v4.post_support import CN, DAY, FAR, GATE, KZ
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import colleague, dismissed_shortage
+from tests.support.contracts.customs import colleague, dismissed_shortage
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ
 
 
 @pytest.fixture

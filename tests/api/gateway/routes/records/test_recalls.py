@@ -19,10 +19,13 @@ from comity._nodes.cli.reliance_text import reliance_csv
 from comity._nodes.cli.statements.recalls import _status_lines
 from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.validator.indexes import log_index
-from tests.api.gateway.local_post_support import local_post
-from tests.api.tales import key_of
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import (
+from tests.support.contracts import corridor as c
+from tests.support.contracts.freight import AGV, PLANTS, WHEAT
+from tests.support.contracts.tales import key_of
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
     CN_REGISTRAR,
@@ -36,9 +39,6 @@ from tests.contracts.escort.v4.post_support import (
     WHY,
     grams,
 )
-from tests.contracts.escort.v5.border_support import AGV, PLANTS, WHEAT
-from tests.contracts.today import NEWEST_ESCORT
-from tests.figures.ledger_support import ChainedBorder
 
 COLLEAGUE = "kz-kgd/officer-2"
 PLATE = "KZ/778ABC18"

@@ -20,8 +20,8 @@ from comity._contracts.kernel.working_set import UnreadableRecord, record_fields
 from comity._contracts.registry.record import Participant, decode_participant
 from comity._contracts.views import declaration_view, movement_view, participant_view
 from comity._ledger.cbor import encode
-from tests.api.conftest import Running
-from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.served_gateway import Running
 
 NOTE = "of a later version"
 CARRIER, OFFICER, STRANGER = "kz/carrier/sary", "kz-kgd/officer", "kz/declarant/other"

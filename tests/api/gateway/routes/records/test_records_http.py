@@ -15,9 +15,8 @@ from comity._api.gateway.models.records import MovementPage, ParticipantPage, Re
 from comity._api.gateway.routes.records import records
 from comity._api.gateway.routes.records.records import decode_cursor, encode_cursor
 from comity._api.protocol.problems import Problem, type_of
-from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
-from tests.api.people import (
+from tests.support.gateway.people import (
     MRNS,
     OTHER_UCR,
     UCR,
@@ -28,6 +27,7 @@ from tests.api.people import (
     put_declaration,
     put_movement,
 )
+from tests.support.harnesses.served_gateway import Running
 
 BOX = "CSQU3054383"
 

@@ -11,10 +11,10 @@ from comity._contracts.equipment.record import Equipment
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.registered_tares import tare_after_exchange_g
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import CN, KZ
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.escort.v8.customs_support import attest, colleague
+from tests.support.contracts import corridor as c
+from tests.support.contracts.customs import attest, colleague
+from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import CN, KZ
 
 
 @pytest.mark.parametrize(

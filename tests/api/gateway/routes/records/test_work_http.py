@@ -21,10 +21,10 @@ from comity._contracts.declaration.v1.contract import DECLARATION
 from comity._contracts.escort.record import IncidentReport
 from comity._contracts.execute import contract_key
 from comity._ledger.cbor import encode
-from tests.api.conftest import Running
 from tests.api.gateway.routes.records.records_http_support import mrns
-from tests.api.people import UCR, declaration, movement, put_declaration, put_movement
-from tests.clock import Clock
+from tests.support.clock import Clock
+from tests.support.gateway.people import UCR, declaration, movement, put_declaration, put_movement
+from tests.support.harnesses.served_gateway import Running
 
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/system"
 

@@ -8,10 +8,10 @@ from comity._api.gateway.models.records import DwellTimes, PassageTimes
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import type_of
 from comity._contracts.queries import dwell
-from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, signed_statement
-from tests.clock import Clock
-from tests.waiting import until
+from tests.support.clock import Clock
+from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import Running
+from tests.support.waiting import until
 
 OFFICER = "kz-kgd/officer"
 MEASURED = [

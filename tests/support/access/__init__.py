@@ -1,0 +1,1 @@
+"""The scenario and the requests from which the access table is made."""

@@ -1,0 +1,1 @@
+"""Crossings whose printed certificates are tested."""

@@ -1,0 +1,1 @@
+"""A connector's clerk, and a receiver of its webhooks."""

@@ -1,0 +1,1 @@
+"""Participants, payloads and short stories for the contracts."""

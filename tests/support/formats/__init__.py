@@ -1,0 +1,1 @@
+"""Model-written files in the national and international formats."""

@@ -1,0 +1,1 @@
+"""Sample records, attachments and tables for a gateway."""

@@ -1,0 +1,1 @@
+"""The harnesses. Each module says what is real in it, and opens with an example."""

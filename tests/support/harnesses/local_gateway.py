@@ -1,0 +1,102 @@
+"""One side's gateway over real contracts and a validator's indexes, in one process and on the ledger's clock."""
+
+import math
+import secrets
+from contextlib import contextmanager
+from unittest.mock import AsyncMock
+
+import httpx
+from anyio.from_thread import start_blocking_portal
+
+from comity._api.client.http import Client, TokenSigner
+from comity._api.gateway.config import GatewayConfig, ValidatorEndpoint
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.server.http import create_app
+from comity._api.gateway.upstream.submit_results import Accepted
+from comity._ledger.statement import parse_statement, sign_statement
+from tests.support.contracts.tales import key_of
+from tests.support.harnesses.indexed_post import ChainedBorder, _LocalPool
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
+from tests.support.harnesses.served_gateway import bearer
+from tests.support.ledger.corridor import ORIGIN
+
+
+class LocalPost:
+    def __init__(self, authority, portal, border=None):
+        self.border = border or ChainedBorder(8)
+        self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
+        endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
+        config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
+        self.gateway = portal.call(
+            lambda: Gateway(config, _LocalPool(self.border, endpoints), wall_clock=lambda: self.border.now_ms / 1000)
+        )
+        self.gateway.pool.streams.submit = self._execute
+        self._http = httpx.AsyncClient(
+            transport=httpx.ASGITransport(create_app(self.gateway)), base_url="http://gateway"
+        )
+        self._portal = portal
+        self._entries = {}
+
+    def _execute(self, _, raw, callback):
+        is_duplicate = raw in self._entries
+        if not is_duplicate:
+            self._entries[raw] = (self.border.chain.size, self.border.height, self.border.now_ms)
+            assert self.border.take(parse_statement(raw)).name == "ACCEPTED"
+        callback(Accepted(*self._entries[raw], is_duplicate))
+
+    def request(self, method, path, who="", media_type="application/json", idempotency_key="", **body):
+        who = who or self.officer
+        now_s = self.border.now_ms // 1000
+        token = bearer(key_of(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
+        headers = {"authorization": f"Bearer {token}", "content-type": media_type, "idempotency-key": idempotency_key}
+        return self._portal.call(lambda: self._http.request(method, f"/v1/{path}", headers=headers, **body))
+
+    def client(self):
+        """Return the SDK's client, whose requests are the officer's."""
+
+        def forward(request):
+            key = request.headers.get("idempotency-key", "")
+            answer = self.request(
+                request.method, str(request.url).partition("/v1/")[2], idempotency_key=key, content=request.content
+            )
+            headers = {"content-type": answer.headers["content-type"]}
+            return httpx.Response(answer.status_code, headers=headers, stream=httpx.ByteStream(answer.content))
+
+        signer = TokenSigner(key_of(self.officer), participant=self.officer, origin=ORIGIN)
+        return Client("http://127.0.0.1", signer=signer, transport=httpx.MockTransport(forward))
+
+    def ask(self, path, who="", method="GET", **body):
+        response = self.request(method, path, who, **body)
+        assert response.status_code == 200, response.text
+        return response.json()
+
+    def sign(self, event, mrn, who="", **payload):
+        who = who or self.officer
+        fields = {"iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16), "payload": payload}
+        return sign_statement(key_of(who), kind=f"escort.{event}", iss=who, sub=mrn, **fields)
+
+    def submit(self, statement):
+        self.ask("statements?wait=committed", method="POST", media_type="application/cose", content=statement.raw)
+        return statement
+
+    def report(self, status):
+        return self.ask("lanes/status", self.terminal, "PUT", json=status)
+
+    def set_hold(self, mrn, held):
+        self.ask(f"movements/{mrn}/hold", method="PUT", json={"held": held})
+
+    def list_scales(self, offsets_ppm):
+        """Make the gateway take these scales for listed, without the sixty trips that it would need."""
+        self._portal.call(self.gateway.reports.get, "scales", math.inf, AsyncMock())
+        self.gateway.listed_scales = offsets_ppm
+
+    def is_held(self, mrn):
+        return "hold" in self.ask(f"view/escort/{mrn}")
+
+
+@contextmanager
+def local_post(authority="kz-kgd", border=None):
+    with start_blocking_portal() as portal:
+        post = LocalPost(authority, portal, border)
+        yield post
+        post.gateway.notices.close()

@@ -1,0 +1,192 @@
+"""A border post in memory, with many declarations and movements. Masses are in tonnes, and a truck weighs 15."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+
+from comity._contracts.escort.record import decode_movement, movement_key
+from comity._contracts.escort.views import movement_view
+from comity._contracts.kernel.deadlines import next_deadline_ms
+from comity._contracts.kernel.outcome import Outcome
+from tests.support.contracts import corridor as c
+from tests.support.contracts.today import versions_with
+
+KZ, CN, KZ_SYSTEM, CN_SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system", "cn-gacc/system"
+KZ_REGISTRAR, CN_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
+GATE, FAR = "kz/terminal/bakhty", "cn/terminal/baketu"
+AGRO, MILL, STEPPE, SILK = "kz/declarant/agro", "cn/declarant/mill", "kz/carrier/steppe", "cn/carrier/silk"
+T1, T2 = "kz/truck/t-001", "kz/truck/t-002"
+T, MINUTE, HOUR, DAY = 1_000_000, 60, 3600, 86_400
+WHY = {"reason_code": "checked"}
+MACHINES = "843351"  # goods without a tolerance of their own
+box = c.make_container
+
+
+REJECTIONS = {each.fact for each in Outcome} - {"accepted"}
+
+
+def grams(tonnes):
+    return round(tonnes * T)
+
+
+def intact(*seals):
+    return [{"id": each, "state": "intact"} for each in seals]
+
+
+def bolt(name, container=None):
+    return {"id": name, "class": "H", **({"container": container} if container else {})}
+
+
+def present(payload):
+    return {name: value for name, value in payload.items() if value is not None}
+
+
+@functools.lru_cache(maxsize=32)  # a random day looks at every truck after each step, and few have changed
+def view_of(raw):
+    """Return the view of a stored movement, whose bytes must encode to themselves. Callers must not change it."""
+    assert decode_movement(raw).encode() == raw
+    return movement_view(decode_movement(raw))
+
+
+class Post(c.Ledger):
+    def __init__(self, escort=4, **parameters):
+        begun = c.Ledger.of_corridor(**parameters)
+        super().__init__(begun.state, c.NUMBERS_MS)
+        for name, version in versions_with(escort).items():
+            self.under(name, version)
+        self._numbers = itertools.count(1)
+        self._keys = {}
+        self._steps = {}
+
+    def say(self, event, who, subject, payload=None, *, age_s=0):
+        """Send a statement. Return the movement's state if it is accepted, otherwise why it is not."""
+        kind = event if "." in event else f"escort.{event}"
+        outcome = self.send(kind, who, subject, present(payload or {}), age_s=age_s, key=self._keys.get(who))
+        if outcome is not Outcome.ACCEPTED:
+            return outcome.fact
+        return "accepted" if "." in event else self.movement(subject).state
+
+    def do(self, event, who, subject, payload=None, *, age_s=0):
+        """Send a statement that must be accepted."""
+        before = self.height
+        result = self.say(event, who, subject, payload, age_s=age_s)
+        assert self.height > before, (event, who, result, self.detail)
+        assert result not in REJECTIONS, (event, who, result, self.detail)
+        return result
+
+    def wait(self, seconds):
+        """Let time pass, with each time limit at its own time."""
+        until_ms = self.now_ms + seconds * 1000
+        while (due_ms := next_deadline_ms(self.state)) is not None and due_ms < until_ms:
+            self.now_ms = max(self.now_ms, due_ms)
+            self.pass_time(0)
+        self.now_ms = until_ms
+
+    def enrol(self, name, *roles):
+        self._keys[name] = c.key_of(name)
+        registrar = CN_REGISTRAR if name.startswith("cn") else KZ_REGISTRAR
+        self.do("registry.enrol", registrar, name, {"key": self._keys[name].cose_key, "roles": list(roles)})
+        return name
+
+    def content(self, tonnes, containers=(), hs=MACHINES, item=None, **more):
+        goods = [{"hs": hs, "description": "goods", "mass_g": grams(tonnes), **(item or {})}]
+        return present({**c.content(gross_mass_g=grams(tonnes), goods=goods, containers=list(containers)), **more})
+
+    def declare(self, tonnes=30, containers=(), recognised=True, **more):
+        number = next(self._numbers)
+        ucr, content = c.make_ucr(number), self.content(tonnes, containers, **more)
+        self.do("declaration.lodge", AGRO, ucr, {"home": "kz-kgd", "partner": "cn-gacc", "content": content})
+        self.do("declaration.register", KZ_SYSTEM, ucr)
+        self.do("declaration.accept", KZ_SYSTEM, ucr, {"number": c.make_kz_number(number)})
+        self.do("declaration.release", KZ_SYSTEM, ucr)
+        if recognised:
+            self.recognise(ucr)
+        return ucr
+
+    def recognise(self, ucr):
+        decision = c.decision(self.declaration(ucr).version, number=c.make_cn_number(int(ucr[-6:])))
+        self.do("declaration.recognise", CN, ucr, decision)
+
+    def correct(self, ucr, tonnes, **more):
+        self.do("declaration.correct", KZ, ucr, {"content": self.content(tonnes, **more), "reason": "weighed"})
+        self.recognise(ucr)
+
+    def plan(self, ucrs, containers=(), **changes):
+        """Return a new MRN and a plan. The vehicle is one of its own, with a driver and no computer."""
+        number = next(self._numbers)
+        vehicle = {"truck": None, "manned": True, "vehicle": f"fleet/V-{number}"}
+        declarations = [ucrs] if isinstance(ucrs, str) else list(ucrs)
+        plan = c.plan(**{"declarations": declarations, "containers": list(containers), **vehicle, **changes})
+        return c.make_mrn(number), present(plan)
+
+    def trip(self, ucrs, until, mass=45, tare=15, containers=(), seals=None, load=None, **changes):
+        """Plan a movement and take it along the ordinary way, with the same mass at every scale."""
+        mrn, plan = self.plan(ucrs, containers, **changes)
+        if seals is None:
+            seals = [bolt(f"HS{mrn[8:16]}{n}", each) for n, each in enumerate(containers or [None])]
+        weighed = {"seals": intact(*(each["id"] for each in seals)), "mass_g": grams(mass)}
+        loaded = {"containers": list(containers), "mass_g": grams(mass), "tare_g": grams(tare) or None, **(load or {})}
+        sealed = {"seals": seals} if seals else {"unsealed": "bulk under tarpaulin"}
+        self._steps[mrn] = [
+            ("planned", "plan", KZ_SYSTEM, plan),
+            ("loaded", "load", GATE, loaded),
+            ("sealed", "seal", GATE, {**sealed, "photo_sha256": c.PHOTO}),
+            ("started", "start", KZ_SYSTEM, {}),
+            *([("started", "reach_border", plan["truck"], {})] if "truck" in plan else []),
+            ("at_border", "reach_border", GATE, {}),
+            ("offered", "offer", GATE, {**weighed, "photo_sha256": c.PHOTO}),
+            ("handed_over", "accept", FAR, weighed),
+            ("arrived", "arrive", FAR, {}),
+            ("discharged", "unload", CN_SYSTEM, {"as_declared": True, **weighed}),
+        ]
+        return self.on(mrn, until) if until else mrn
+
+    def on(self, mrn, until):
+        """Continue along the ordinary way. Every step must lead to its usual state."""
+        while True:
+            state, event, who, payload = self._steps[mrn].pop(0)
+            assert self.say(event, who, mrn, payload) == state, (event, self.detail, self.open(mrn))
+            if state == until:
+                return mrn
+
+    def weighed(self, mrn, tonnes, **more):
+        """A reading of this mass, and of the seals in force as intact."""
+        return {"seals": intact(*self.movement(mrn).seals_in_force()), "mass_g": grams(tonnes), **more}
+
+    def cross(self, mrn, tonnes):
+        """Offer, accept, arrive and unload with one mass, and return the state."""
+        self.do("offer", GATE, mrn, self.weighed(mrn, tonnes, photo_sha256=c.PHOTO))
+        self.do("accept", FAR, mrn, self.weighed(mrn, tonnes))
+        return self.deliver(mrn, tonnes)
+
+    def deliver(self, mrn, tonnes):
+        self.do("arrive", FAR, mrn)
+        return self.do("unload", CN, mrn, self.weighed(mrn, tonnes, as_declared=True))
+
+    def view(self, mrn):
+        return view_of(self.state.records[movement_key(mrn)])
+
+    def open(self, mrn):
+        """The kinds of the open findings."""
+        return [each["kind"] for each in self.view(mrn)["finding_details"] if each["open"]]
+
+    def answer(self, who, mrn, verdict="confirmed"):
+        numbers = [each["number"] for each in self.view(mrn)["finding_details"] if each["open"]]
+        return self.say("answer", who, mrn, {"findings": numbers, "verdict": verdict, **WHY})
+
+    def rule(self, mrn, result, **terms):
+        """Both officers sign the same ruling. Return the state after the second."""
+        payload = {"result": result, "happened_ms": self.now_ms, **terms, **WHY}
+        self.do("rule", KZ, mrn, payload)
+        return self.say("rule", CN, mrn, payload)
+
+    def exported(self, ucr):
+        count = self.declaration(ucr).consignment
+        return 0 if count is None else count.gone_g() / T
+
+    def clear(self, ucr, **payload):
+        return self.say("declaration.clear", KZ, ucr, payload)
+
+    def story(self, mrn):
+        return [step["what"] for step in self.view(mrn)["steps"] if not step["void"]]

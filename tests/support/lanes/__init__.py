@@ -1,0 +1,1 @@
+"""Trucks, devices and scenes for lanes and fleets."""

@@ -1,0 +1,1 @@
+"""Keys, logs, proofs and archives, both valid and forged."""

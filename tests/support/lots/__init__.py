@@ -1,0 +1,1 @@
+"""Exports with several trucks, and an independent model of their imports."""

@@ -1,0 +1,1 @@
+"""Configurations, links and stories for validators and commands."""

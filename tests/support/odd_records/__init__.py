@@ -1,0 +1,1 @@
+"""Ordinary histories, and valid but odd variations of them."""

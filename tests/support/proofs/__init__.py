@@ -1,0 +1,1 @@
+"""Certificates and journeys, both valid and forged, with their expected verdicts."""

@@ -1,0 +1,1 @@
+"""Runs earlier releases from the Git history, and installs the present one."""

@@ -1,0 +1,75 @@
+"""Running an earlier release from the history of this checkout."""
+
+from __future__ import annotations
+
+import compileall
+import io
+import json
+import shutil
+import subprocess
+import sys
+import tarfile
+from functools import partial
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+
+from comity._nodes.setup.provisioning.rehearsal_network import Network, load_network
+from tests.support import once
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, sources_in
+from tests.support.ports import free_base_port
+from tests.support.releases.history import RELEASES, git_output
+from tests.support.releases.unpacking import take_out
+from tests.support.waiting import PATIENCE_S
+
+# Under the names that every release has.
+MAKE = "import sys, json; from nodes.network import init_network as i; i(sys.argv[1], **json.loads(sys.argv[2]))"
+
+
+def install_old_names(program: Path) -> None:
+    """Do what the `.pth` file of release 0.2.0 does when it is installed."""
+    (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+
+
+def network_made_by(
+    program: Path | None, directory: Path, contracts: dict[str, int] | None = None, **more: object
+) -> Network:
+    """Create a network with the sources in `program`, or with those of this checkout."""
+    options = json.dumps(
+        {"origin": ORIGIN, "authorities": AUTHORITIES, "contracts": contracts, "base_port": free_base_port(), **more}
+    )
+    subprocess.run(
+        [sys.executable, "-c", MAKE, str(directory), options], **sources_in(program), check=True, timeout=PATIENCE_S
+    )
+    return load_network(directory)
+
+
+def sources(commit: str, directory: Path, *more: str, compiled: bool = False) -> Path:
+    """What an earlier release ran, from the history of this checkout.
+
+    `compiled` is for tests that start a network, whose processes would otherwise all compile the same modules at once.
+    """
+    if find_spec("plyvel") is None:
+        pytest.skip("earlier releases need plyvel, which has no wheel for this Python")
+    paths = ("ledger", "consensus", "contracts", "api", "nodes", *more)
+    name = "-".join(("compiled" if compiled else "sources", commit, *more))
+    with once.prepared(name, partial(_unpack, commit, paths, compiled)) as folder:
+        # Tests add files to their copy. It keeps the times of the sources, so the bytecode stays valid.
+        shutil.copytree(folder, directory, symlinks=True, dirs_exist_ok=True)
+    return directory
+
+
+def _unpack(commit: str, paths: tuple[str, ...], compiled: bool, directory: Path) -> None:
+    archive = git_output("archive", commit, *paths, needs_commit=commit)
+    with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+        take_out(tar, directory)
+    if compiled:
+        compileall.compile_dir(directory, quiet=1)
+
+
+def recent_program(version: str, folder: Path) -> Path:
+    """Unpack release 0.3.0 or a later one, and return its folder."""
+    program = sources(RELEASES[version], folder, "comity", compiled=True)
+    (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
+    return program

@@ -1,0 +1,1 @@
+"""Ledgers and cases for the analysts' tables."""

@@ -1,0 +1,1 @@
+"""Programs for maintainers: generators of pages, the release recorder and the mutation search."""
