@@ -44,7 +44,7 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.figures.overview_support import load_overview
 from tests.support.commands import run_command
-from tests.support.harnesses.indexed_post import _LocalPool
+from tests.support.harnesses.indexed_post import LocalPool
 from tests.support.load.block_executor import BlockExecutor
 from tests.support.load.long_ledger import make_final
 from tests.support.load.processes import AUTHORITIES, ORIGIN
@@ -133,7 +133,7 @@ async def consoles_of(post):
     authority = post.network.authorities[0]
     endpoints = (ValidatorEndpoint("kz-kgd-1", "127.0.0.1", 1),)  # never dialled
     config = GatewayConfig(name="gateway", authority=authority.name, origin=ORIGIN, validators=endpoints)
-    gateway = Gateway(config, _LocalPool(post, endpoints))
+    gateway = Gateway(config, LocalPool(post, endpoints))
     key = PrivateKey.from_pem(authority.key("system").read_bytes())
     async with httpx.AsyncClient(transport=httpx.ASGITransport(create_app(gateway)), base_url="http://gateway") as http:
 

@@ -23,16 +23,14 @@ from comity._contracts.escort.base.fields import MAX_DECLARATIONS
 from comity._contracts.escort.rules.goods_lines import MAX_TRUCK_LINES
 from comity._contracts.governance.payloads import MAX_CHANGES
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
-from comity._ledger.statement import sign_statement
 from comity._nodes.validator.indexes.log_index import MAX_NAMES_SCANNED
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from tests.benchmarks import daily_costs
 from tests.support.contracts import corridor as c
-from tests.support.contracts.documents import PLANTS
-from tests.support.contracts.freight import CITES, WHEAT
+from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, _key, gateway_of
-from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
+from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.memory_post import AGRO, CITES, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
 
 BLOCK_STATEMENTS = 500
 NAMES_PER_DECLARATION = 18
@@ -44,13 +42,11 @@ class BulkBorder(ChainedBorder):
 
     def fill(self, steps):
         for start in range(0, len(steps), BLOCK_STATEMENTS):
-            execution, statements = self._begin(), []
-            for kind, signer, subject, payload in steps[start : start + BLOCK_STATEMENTS]:
-                fields = {"kind": kind, "iss": signer, "sub": subject, "iat_s": self.now_ms // 1000}
-                cti = next(self._serials).to_bytes(16, "big")
-                statements.append(sign_statement(_key(signer), **fields, cti=cti, payload=present(payload)))
-                assert execution.execute(statements[-1], lambda *_: None).accepted, (kind, execution.detail)
-            self._append(execution, statements)
+            statements = [
+                self.book.sign(kind, signer, subject, present(payload), age_s=0)
+                for kind, signer, subject, payload in steps[start : start + BLOCK_STATEMENTS]
+            ]
+            self.book.block(statements, step_ms=0)
         self.list_all()
 
     def list_all(self):

@@ -4,7 +4,6 @@ import asyncio
 import json
 import secrets
 import shutil
-from collections import defaultdict
 from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
 from types import SimpleNamespace
 from unittest import mock
@@ -35,12 +34,7 @@ class SharedLedger(PassLedger, ChainedBorder):
     """The lanes read it directly, and the gateway through a validator's indexes."""
 
     def __init__(self):
-        self.is_cut = self.is_down = False
-        self.recorded = set()
-        self.mentions = defaultdict(dict)
-        self._decoded = {}
-        ChainedBorder.__init__(self, 8)
-        self.govern("pass_minutes", 180)
+        super().__init__(8)
 
 
 class SiteLink(PassLink):

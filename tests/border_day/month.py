@@ -12,7 +12,7 @@ import asyncio
 import json
 import random
 import tempfile
-from collections import Counter, defaultdict, deque
+from collections import Counter, deque
 from pathlib import Path
 from typing import NamedTuple
 from unittest import mock
@@ -22,20 +22,18 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.inbound.figures import seal_figures
 from comity._contracts.catalogue import default_versions
-from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.weighings import WeighedTrip, Weighing
-from comity._contracts.queries.mentions import mentions
 from comity._ledger.archive.export import export_archive
 from comity._ledger.tlog.checkpoint import Checkpoint
 from tests.border_day.day import CLEARING_S, Day
 from tests.border_day.round_trips import ABROAD, OFFICERS, SYSTEMS, note_change, skip_proofs_and_uploads
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import in_order, second_answers
-from tests.support.harnesses.indexed_post import ChainedBorder
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, OPEN, YARD, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate
 from tests.support.harnesses.memory_post import AGRO, DAY, MILL, SILK, STEPPE, WHY, intact
 from tests.support.harnesses.signed_chain import COSIGNERS
+from tests.support.lanes.chained import ChainedLedger
 from tests.support.lanes.trucks import DRIVER_KG, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
 from tests.support.ledger import corridor
 
@@ -74,36 +72,11 @@ DIRTY_LANE = "kz/lane/kz-exit-2"
 UNDERVALUED_RATE = 0.08
 
 
-class MonthLedger(ChainedBorder):
-    """It also has the index in which the lanes look trucks up."""
-
-    movement = Ledger.movement
+class MonthLedger(ChainedLedger):
+    statement_ms = 1000
 
     def __init__(self):
-        self.mentioned = defaultdict(dict)
-        self._decoded = {}
-        super().__init__(default_versions()["escort"], START_MS, default_versions())
-
-    def send(self, kind, who, subject, payload, **more):
-        outcome = super().send(kind, who, subject, payload, **more)
-        if outcome is Outcome.ACCEPTED and kind.startswith("escort."):
-            for term in (*mentions(kind, subject, payload), OPEN):
-                self.mentioned[term][subject] = None
-        return outcome
-
-
-class _LedgerForLanes:
-    """The ledger as a lane's link reads it."""
-
-    open_movements = Ledger.open_movements
-    is_down = False
-
-    def __init__(self, ledger):
-        self._ledger = ledger
-        self.mentions = ledger.mentioned
-
-    def __getattr__(self, name):
-        return getattr(self._ledger, name)
+        super().__init__(start_ms=START_MS, versions=default_versions())
 
 
 class Month(Day):
@@ -125,7 +98,7 @@ class Month(Day):
             for carrier in CARRIERS[side]:
                 self.ledger.enrol(carrier, "carrier")
             for lane, signs in LANES.items():
-                gate = Gate(_LedgerForLanes(self.ledger), folder, signs, f"{side}-{lane}", side, **self._rules)
+                gate = Gate(self.ledger, folder, signs, f"{side}-{lane}", side, **self._rules)
                 skip_proofs_and_uploads(gate)
                 self.gates[side, lane] = gate
         dice = random.Random(seed)

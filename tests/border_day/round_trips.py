@@ -170,7 +170,7 @@ class RoundTrips(Day):
         if truck.home == "kz":
             ucr = ledger.declare(tonnes, hs=code)
         else:
-            number = next(ledger._numbers)
+            number = next(ledger.numbers)
             ucr = f"CN26-{number:06}"
             content = ledger.content(tonnes, hs=code, origin="CN", destination="KZ")
             ledger.do("declaration.lodge", MILL, ucr, {"home": "cn-gacc", "partner": "kz-kgd", "content": content})

@@ -11,7 +11,6 @@ import pytest
 
 from comity._api.bridge.lane.core.readings import weighing
 from tests.border_day.outage import PassGate
-from tests.support.border_model.day import fork
 from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
 from tests.support.harnesses.memory_post import CN, KZ, box, grams
 from tests.support.lanes.single_trucks import BEHIND, PLATE, TRAILER, after, trip
@@ -43,7 +42,7 @@ class Queue:
     def __init__(self, folder, post, fleet):
         ledger, mrns, marks = _waiting_trucks(post, tuple(fleet.items()))
         self.is_offline = post == "offline"
-        self.ledger = fork(ledger)
+        self.ledger = ledger.fork()
         self.ledger.mentions = deepcopy(ledger.mentions)
         self.ledger.recorded = set()
         self.mrns = dict(mrns)

@@ -3,8 +3,6 @@
 The states are found by trying every step from every state, under the contracts of a new network.
 """
 
-import copy
-
 import pytest
 
 from comity._api.gateway.access.access import principal_of
@@ -29,7 +27,7 @@ from tests.support.harnesses.memory_post import (
     SILK,
     STEPPE,
     WHY,
-    Post,
+    MemoryPost,
     bolt,
     grams,
 )
@@ -118,15 +116,9 @@ def troubles(post, mrn):
     ]
 
 
-def fork(post):
-    other = copy.copy(post)
-    other.state = post.copy().state
-    return other
-
-
 def after(post, who, kind, subject, payload):
     """Return the ledger after a statement, or why that is rejected."""
-    other = fork(post)
+    other = post.fork()
     outcome = other.send(kind, who, subject, payload)
     return other if outcome is Outcome.ACCEPTED else f"{outcome.fact} ({other.detail})"
 
@@ -158,7 +150,7 @@ def walk(first, contract, subject, successors):
 
 
 def declarations():
-    first, ucr = Post(7), c.make_ucr(1)
+    first, ucr = MemoryPost(7), c.make_ucr(1)
     first.do("declaration.lodge", AGRO, ucr, {"home": "kz-kgd", "partner": "cn-gacc", "content": first.content(30)})
 
     def successors(post):
@@ -166,7 +158,7 @@ def declarations():
             who = AGRO if event.startswith("request") else CN if "recogni" in event else KZ
             yield after(post, who, f"declaration.{event}", ucr, payload)
 
-    exported = Post(7)
+    exported = MemoryPost(7)
     exported.trip(exported.declare(), "discharged")
     return (
         ucr,
@@ -176,7 +168,7 @@ def declarations():
 
 
 def movements():
-    first = Post(7)
+    first = MemoryPost(7)
     mrn = first.trip(first.declare(), "planned", tare_g=grams(15))
 
     def successors(post):
@@ -186,7 +178,7 @@ def movements():
             steps = [step for step in steps if step[1] != "rule"]
         for who, event, payload in (*steps, *troubles(post, mrn)):
             yield after(post, who, f"escort.{event}", mrn, payload)
-        later = fork(post)
+        later = post.fork()
         later.wait(DAY)
         yield later
 
@@ -253,7 +245,7 @@ def test_from_each_exception_the_main_buttons_empty_both_queues(offline):
 
 
 def test_a_truck_that_may_not_cross_is_refused_and_not_offered_again(offline):
-    post = Post(7)
+    post = MemoryPost(7)
     mrn = post.trip(post.declare(), "offered")
 
     def shown(who, *blocked):

@@ -7,10 +7,11 @@ import pytest
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import CITES, PLANTS, WHEAT, Border, crossing_certificate
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses import signed_chain
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
-from tests.support.harnesses.memory_post import CN, KZ, WHY, T, bolt
+from tests.support.harnesses.memory_post import CITES, CN, KZ, WHY, MemoryPost, T, bolt
 from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, Link
 from tests.support.proofs.mass_certificates import certificates as certificates_6
 from tests.support.proofs.proving import AT_S, POLICY, Proven, signed
@@ -90,7 +91,7 @@ def test_a_lane_without_a_link_opens_on_a_pass(released, tmp_path):
 
 
 def test_status_proofs_say_the_same(released):
-    p = Border(phytosanitary="10")
+    p = MemoryPost(5, phytosanitary="10")
     certificate, ucr = p.certificate(90), p.wheat(90)
     destroyed, inspected, left = (p.trip(ucr, state) for state in ("at_border", "arrived", "handed_over"))
     p.do("amend", KZ, destroyed, {"removed": [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"}], **WHY})

@@ -15,8 +15,8 @@ from comity._contracts.registry.record import participant_key
 from comity._ledger.parsing.text import UnparsableInput
 from tests.support.contracts import corridor as c
 from tests.support.contracts.corridor_files import AMUR_FILE, pilot_with
-from tests.support.contracts.freight import Border, under
-from tests.support.harnesses.memory_post import CN, KZ, WHY
+from tests.support.contracts.freight import under
+from tests.support.harnesses.memory_post import CN, KZ, WHY, MemoryPost
 
 AMUR = AMUR_FILE.read_text()
 BAKHTY, DOSTYK = "KZ/BAKHTY@46672000,82735000", "KZ/DOSTYK@45250000,82480000"
@@ -74,7 +74,7 @@ def test_a_route_serves_both_directions():
 )
 @pytest.mark.parametrize("has_file", [True, False])
 def test_only_a_corridor_file_fixes_pairs_and_positions(exit_post, entry_post, is_allowed, has_file):
-    post = under(Border())
+    post = under(MemoryPost(5))
     post.govern("posts", "CNBKT KZ/BAKHTY KZ/DOSTYK CNALP")
     post.govern("corridor", pilot_with() if has_file else "none")
     expected = Outcome.ACCEPTED if is_allowed or not has_file else Outcome.POST_NOT_ALLOWED
@@ -97,7 +97,7 @@ def test_only_a_corridor_file_fixes_pairs_and_positions(exit_post, entry_post, i
     ],
 )
 def test_a_third_countrys_number_may_have_dots_from_version_4(version, country, number, is_valid):
-    post = under(Border(), declaration=version)
+    post = under(MemoryPost(5), declaration=version)
     ucr = post.declare(30, recognised=False)
     post.state.records[participant_key(CN)] = replace(post.participant(CN), country=country).encode()
     outcome = post.send("declaration.recognise", CN, ucr, c.decision(number=number))

@@ -7,7 +7,7 @@ from comity._contracts.escort.record import decode_movement
 from comity._contracts.execute import BlockExecution
 from comity._contracts.queries.endings import endings_of, possibly_ended
 from tests.contracts.escort.v6.day_support import Day
-from tests.support.harnesses.memory_post import Post
+from tests.support.harnesses.memory_post import MemoryPost
 
 
 @pytest.mark.parametrize("escort", [6, newest_versions()["escort"]])
@@ -42,7 +42,7 @@ def test_random_days(escort, monkeypatch):
 
 
 def test_a_record_without_a_timeline_shows_its_ending():
-    post = Post(3)
+    post = MemoryPost(3)
     mrn = post.trip(post.declare(), "arrived")
     assert endings_of(post.movement(mrn)) == {}
     assert list(endings_of(post.movement(post.on(mrn, "discharged"))).values()) == ["discharged"]

@@ -6,7 +6,7 @@ from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, remarks
 from tests.support.contracts.notes import FINDINGS, MISTAKE, NotedTruck
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, Post
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, MemoryPost
 
 CONTRACTS = ["escort", "declaration"]
 AWAITED = {"kind": "laboratory", "pending": True}
@@ -15,7 +15,7 @@ EXCESS = "version 1 declares 5 g less than has left or is under way"
 
 @pytest.fixture
 def post():
-    return Post(NEWEST_ESCORT)
+    return MemoryPost(NEWEST_ESCORT)
 
 
 @pytest.fixture(params=CONTRACTS)

@@ -6,9 +6,8 @@ import pytest
 
 from comity._api.protocol.activation import ACTIVATED_TOGETHER
 from tests.support.contracts.customs import colleague, in_order
-from tests.support.contracts.freight import Border
 from tests.support.contracts.notes import NotedTruck
-from tests.support.harnesses.memory_post import KZ, T
+from tests.support.harnesses.memory_post import KZ, MemoryPost, T
 from tests.support.lots.lot import Lot
 
 VERSIONS = ACTIVATED_TOGETHER[0]
@@ -21,7 +20,7 @@ def activated(request):
 
 @pytest.fixture
 def post(activated):
-    post = Border(9)
+    post = MemoryPost(9)
     for name in activated:
         post.under(name, VERSIONS[name])
     return post

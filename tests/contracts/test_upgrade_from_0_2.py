@@ -3,6 +3,7 @@
 from comity._contracts.catalogue import default_versions
 from comity._contracts.execute import contract_key
 from comity._ledger.cbor import decode
+from tests.support.contracts import chained_ledger
 from tests.support.harnesses import chained_post
 from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, KZ_REGISTRAR
 
@@ -11,7 +12,7 @@ PROPOSALS = (tuple(default_versions()),)
 
 
 def test_a_truck_under_way_finishes_and_documents_work_afterwards(monkeypatch):
-    monkeypatch.setattr(chained_post, "default_versions", lambda: RELEASED)
+    monkeypatch.setattr(chained_ledger, "default_versions", lambda: RELEASED)
     post, newest = chained_post.ChainedPost(escort=3), default_versions()
     mrn = post.trip(post.declare(), "at_border")
     for number, names in enumerate(PROPOSALS):

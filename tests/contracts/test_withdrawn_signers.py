@@ -19,7 +19,7 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, lane
 from tests.support.contracts.notes import MISTAKE, NotedTruck
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_REGISTRAR, WHY, Post, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_REGISTRAR, WHY, MemoryPost, T
 
 FIRST = "kz-kgd/first"
 PLATE = "KZ/123ABC02"
@@ -159,7 +159,7 @@ EVENTS = {
 
 @pytest.fixture
 def post():
-    post = Post(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     post.enrol(FIRST, "customs.officer")
     return post
 

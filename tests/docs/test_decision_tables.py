@@ -10,10 +10,10 @@ from comity._nodes.cli.statements.groups import declaration, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.corridor_files import PILOT
 from tests.support.contracts.customs import in_order
-from tests.support.contracts.freight import AGV, Border
+from tests.support.contracts.freight import AGV
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_commands import gateway as gateway
-from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, SILK, STEPPE, T1, bolt
+from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, SILK, STEPPE, T1, MemoryPost, bolt
 from tests.support.manual.tutorial import DOCS
 
 WHY = "--reason-code checked"
@@ -179,7 +179,7 @@ DECLARATIONS = {
 
 @pytest.fixture
 def post(gateway):
-    gateway.ledger = Border(NEWEST_ESCORT)
+    gateway.ledger = MemoryPost(NEWEST_ESCORT)
     return gateway.ledger
 
 

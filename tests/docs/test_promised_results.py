@@ -5,9 +5,8 @@ import re
 import pytest
 
 from comity._nodes.config.founding_parameters import _RECOMMENDED
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import DAY, GATE, KZ
+from tests.support.harnesses.memory_post import DAY, GATE, KZ, MemoryPost
 from tests.support.manual.tutorial import DOCS
 
 
@@ -20,7 +19,7 @@ def may_plan(post, days):
 def test_the_example_of_a_proposal_raises_the_time_for_a_leg_from_three_days_to_five(page):
     text = (DOCS / page).read_text(encoding="utf-8")
     ((name, value),) = re.findall(r'"five days for a leg" --parameter (\w+)=(\d+)', text)
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     assert [may_plan(post, days) for days in (3, 4)] == [True, False]
     post.govern(name, int(value))
     assert [may_plan(post, days) for days in (5, 6)] == [True, False]
@@ -37,7 +36,7 @@ def test_each_tolerance_in_the_guide_to_going_live_is_where_a_lighter_load_is_st
 
 
 def offered_lighter(tonnes, goods, setting_g, missing_kg):
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     post.govern("goods_tolerances", _RECOMMENDED["goods_tolerances"])
     post.govern("mass_tolerance_g", setting_g)
     ucr = post.declare(tonnes, hs={"machines": "843351", "tomatoes": "070200"}[goods])

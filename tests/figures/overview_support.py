@@ -7,7 +7,7 @@ DAYS, UNDER_WAY = 14, 5
 
 
 def ledger(days, trucks_a_day):
-    border = ChainedBorder()
+    border = ChainedBorder(5)
     for _ in range(days):
         border.now_ms += DAY_MS - border.now_ms % DAY_MS
         for _ in range(trucks_a_day):

@@ -10,12 +10,11 @@ from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.scales import scale_samples
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
 from tests.figures.trial import Corridor, with_error
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, FAR, WHY
+from tests.support.harnesses.memory_post import CN, FAR, WHY, MemoryPost
 
 
 def unloaded(tare_g=15_000_000, **amendment):
-    border = Border(8)
+    border = MemoryPost(8)
     mrn = border.trip(border.declare(), "handed_over")
     if amendment:
         border.do("amend", CN, mrn, amendment | WHY)

@@ -20,10 +20,10 @@ from comity._contracts.catalogue import default_versions
 from comity._ledger.state.status_proof import parse_status_proof
 from comity._nodes.validator.finality.proof_service import ProofService
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.indexed_post import _key, _LocalPool
+from tests.support.harnesses.indexed_post import LocalPool
 from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, STEPPE
 from tests.support.harnesses.served_gateway import bearer
-from tests.support.harnesses.signed_chain import POLICY
+from tests.support.harnesses.signed_chain import POLICY, signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.odd_records import histories as h
 from tests.support.odd_records.borders import ProvingBorder
@@ -83,7 +83,7 @@ _CONTRACT_OF = {
 _UNCHANGED_PARTICIPANTS = {*c.CAST, "kz-kgd/registrar", "cn-gacc/registrar"} - {AGRO, GATE, h.T1}
 
 
-class _ProvingPool(_LocalPool):
+class _ProvingPool(LocalPool):
     """Adds what a validator needs to prove its state: here, a cosigned checkpoint of the whole chain."""
 
     def __init__(self, border, endpoints):
@@ -149,7 +149,7 @@ def ask_everything(border):
 
     @cache
     def headers(who):
-        return {"authorization": f"Bearer {bearer(_key(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)}"}
+        return {"authorization": f"Bearer {bearer(signing_key(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)}"}
 
     async def ask():
         answers = []

@@ -24,9 +24,9 @@ from comity._nodes.validator.indexes import log_index
 from tests.odd_records.planting import ErrorPlanter
 from tests.odd_records.routes import app_of, asked_routes
 from tests.support.connectors.clerk import post_with_clerk
-from tests.support.harnesses.indexed_post import _key
 from tests.support.harnesses.memory_post import AGRO, CN_SYSTEM, FAR, GATE, KZ, SILK, STEPPE, WHY, grams
 from tests.support.harnesses.served_gateway import bearer
+from tests.support.harnesses.signed_chain import signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.odd_records import histories as h
 from tests.support.odd_records.borders import ProvingBorder
@@ -130,7 +130,7 @@ async def gateway_with_planter(world, pair, monkeypatch, **settings):
         async def ask(who, url):
             gateway.reports = ReportCache()
             BoardRows.__init__(board_row.__self__)
-            token = bearer(_key(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
+            token = bearer(signing_key(who), who, aud=ORIGIN, iat=now_s, exp=now_s + 60)
             return await http.get(url, headers={"authorization": f"Bearer {token}"})
 
         yield ask, planter

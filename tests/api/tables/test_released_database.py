@@ -59,7 +59,7 @@ def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, monkeypat
 
 
 def test_an_upgrade_counts_the_imports_again_and_drops_what_it_sets_aside(tmp_path):
-    border = ChainedBorder()
+    border = ChainedBorder(5)
     absurd = [{"quantities": [{"amount": "30000000", "unit": "TNE"}]}]
     stored = [{"mass_g": grams(30), "extension": mark} for mark in ("WHSE", "XWHS")]
     for items in (absurd, stored):

@@ -14,9 +14,9 @@ from tests.border_day.cheats.judge import cheats, shrink, verdict
 from tests.border_day.cheats.story import Story, draw
 from tests.border_day.cheats.trip import Trip
 from tests.support.contracts.customs import in_order
-from tests.support.contracts.freight import EMPTY, Border
+from tests.support.contracts.freight import EMPTY
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import FAR, GATE, KZ_SYSTEM
+from tests.support.harnesses.memory_post import FAR, GATE, KZ_SYSTEM, MemoryPost
 
 
 @pytest.mark.parametrize(
@@ -58,7 +58,7 @@ def test_a_disabled_rule_is_noticed(monkeypatch, rule, seed, cheat):
 
 
 def test_a_connectors_key_starts_an_empty_truck_of_any_mass_as_the_table_says():
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn, plan = post.plan([], tare_g=40_000_000, **EMPTY)
     post.do("plan", KZ_SYSTEM, mrn, plan)
     post.do("start", KZ_SYSTEM, mrn)

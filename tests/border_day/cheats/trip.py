@@ -16,10 +16,10 @@ from tests.border_day.cheats.sides import FLEET, SIDES
 from tests.border_day.cheats.story import GOODS, STAGES
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, declare_weather, lane
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import versions_with
 from tests.support.harnesses.memory_post import (
     WHY,
+    MemoryPost,
     bolt,
     box,
     intact,
@@ -42,7 +42,7 @@ class Sighting(NamedTuple):
 
 class Trip:
     def __init__(self, story, escort):
-        self.story, self.p, self.has_register = story, Border(escort), escort >= 8
+        self.story, self.p, self.has_register = story, MemoryPost(escort), escort >= 8
         (self.destination,) = SIDES.keys() - {story.origin}
         self.home = SIDES[story.origin]
         self.partner = SIDES[self.destination]

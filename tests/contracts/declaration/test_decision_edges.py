@@ -15,9 +15,8 @@ from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
 from tests.contracts.escort.summary.records_support import UCR
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import CITES, Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, T
+from tests.support.harnesses.memory_post import AGRO, CITES, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, MemoryPost, T
 from tests.support.lots.lot import Lot, number
 
 
@@ -123,7 +122,7 @@ def test_a_long_list_is_marked_as_complete_and_stays_so(lot):
 
 
 def test_under_version_4_a_full_list_can_be_amended_and_drops_only_a_cancelled_import():
-    lot = Lot(0, 60, Border(8))
+    lot = Lot(0, 60, MemoryPost(8))
     fill_imports(lot, MAX_IMPORTS)
     lot.do("amend", 1, figures={"goods": [{"hs": MACHINES}]})
     lot.do("cancel", 1)
@@ -132,7 +131,7 @@ def test_under_version_4_a_full_list_can_be_amended_and_drops_only_a_cancelled_i
 
 
 def test_under_version_4_a_number_is_on_the_record_once():
-    lot = Lot(0, 60, Border(8))
+    lot = Lot(0, 60, MemoryPost(8))
     lot.declare(1, "cancel")
     lot.declare(1)
     assert len(record_of(lot).all_imports) == 1
@@ -180,7 +179,7 @@ def test_only_the_home_authoritys_system_represents_a_declarant():
 
 
 def test_a_correction_that_the_documents_do_not_cover_keeps_the_time_of_the_release():
-    post = Border(NEWEST_ESCORT, phytosanitary="10")
+    post = MemoryPost(NEWEST_ESCORT, phytosanitary="10")
     post.certificate(30)
     ucr = post.wheat(30)
     post.trip(ucr, "handed_over")

@@ -5,17 +5,16 @@ from functools import cache
 import pytest
 
 from tests.support.contracts import corridor as c
-from tests.support.contracts.documents import DocumentLedger
-from tests.support.contracts.freight import CITES, WHEAT, Border
+from tests.support.contracts.documents import WHEAT, DocumentLedger
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, KZ, T
+from tests.support.harnesses.memory_post import CITES, CN, KZ, MemoryPost, T
 
 UCR = c.make_ucr(1)
 
 
 @cache
 def exported_without_certificate():
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     post.trip(post.wheat(30), "discharged")
     return post
 

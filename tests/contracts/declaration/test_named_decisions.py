@@ -3,20 +3,18 @@
 import pytest
 
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    BEEF,
-    Border,
-)
+from tests.support.contracts.documents import BEEF
 from tests.support.harnesses.memory_post import (
     AGRO,
     KZ,
     WHY,
+    MemoryPost,
 )
 
 
 @pytest.fixture
 def p():
-    return Border()
+    return MemoryPost(5)
 
 
 def accepted(p):
@@ -59,7 +57,7 @@ def test_both_authorities_can_forbid_decisions_that_name_nothing(p):
 
 
 def test_other_evidence_does_not_clear_an_amendment_that_lacks_its_documents():
-    p = Border(veterinary="02")
+    p = MemoryPost(5, veterinary="02")
     u = p.declare()
     p.amend_declaration(u, p.content(30, hs=BEEF))
     assert p.clear(u, evidence={"kind": "letter", "number": "1", "sha256": c.PHOTO}) == "required_document_missing"

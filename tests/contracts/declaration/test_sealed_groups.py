@@ -5,8 +5,7 @@ import pytest
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.newest import SEALED_GROUPS
 from tests.contracts.declaration.sealing_support import PARTIES, PRICE, content_with, sealed_export
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import AGRO, CN, KZ_SYSTEM, MACHINES
+from tests.support.harnesses.memory_post import AGRO, CN, KZ_SYSTEM, MACHINES, MemoryPost
 from tests.support.lots.lot import number
 
 OPENED = "sealed_field_opened"
@@ -14,7 +13,7 @@ OPENED = "sealed_field_opened"
 
 class Export:
     def __init__(self, sealed=(*PARTIES, "value")):
-        self.post = Border(10)
+        self.post = MemoryPost(10)
         self.sealed = sealed
         self.ucr = sealed_export(self.post, sealed)
 

@@ -5,8 +5,7 @@ import pytest
 from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, KZ
+from tests.support.harnesses.memory_post import CN, KZ, MemoryPost
 from tests.support.lots.chinese_lot import ChineseLot
 from tests.support.lots.lot import Lot, number
 
@@ -14,7 +13,7 @@ TAKEN = "declaration_number_taken"
 
 
 def sharing(count):
-    post = Border(10)
+    post = MemoryPost(10)
     lots = [Lot(0, 30, post) for _ in range(count)]
     for lot in lots:
         lot.do("declare", 1, shared=True)
@@ -33,7 +32,7 @@ def test_a_number_is_shared_only_on_request_and_by_at_most_twenty():
 
 
 def test_an_exports_own_number_is_never_shared():
-    post = Border(10)
+    post = MemoryPost(10)
     payload = {"number": post.declaration(post.declare()).number, "shared": True}
     assert post.say("declaration.declare_import", KZ, ChineseLot(post=post).ucr, payload) == TAKEN
 

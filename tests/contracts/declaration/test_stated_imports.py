@@ -4,13 +4,12 @@ import pytest
 
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
 from comity._contracts.proofs.assessment.import_status import import_status
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
+from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, MemoryPost, grams
 from tests.support.lots.lot import Lot
 
 
 def lot_of(trucks=1, tonnes=None):
-    return Lot(trucks, tonnes, Border(10))
+    return Lot(trucks, tonnes, MemoryPost(10))
 
 
 def figures(tonnes=30, **more):

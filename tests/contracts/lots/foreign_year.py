@@ -8,8 +8,7 @@ from comity._contracts.queries.figures.trade import trade_share
 from tests.contracts.declaration.sealing_support import SECRETS, content_with, sealed_export
 from tests.contracts.lots.foreign_program import ForeignProgram
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ_SYSTEM, MACHINES, T
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ_SYSTEM, MACHINES, MemoryPost, T
 from tests.support.lots.checks import EVENTS, verdict
 
 LOAD_G = 30 * T
@@ -57,7 +56,7 @@ class NationalImport:
 
 class ForeignYear:
     def __init__(self, seed, version):
-        self.post = Border(10 if version >= 6 else 9)
+        self.post = MemoryPost(10 if version >= 6 else 9)
         self.rng = random.Random(seed)
         self.importer = ForeignProgram(self.submit, CN_SYSTEM, version)
         self.exporter = ForeignProgram(self.submit, KZ_SYSTEM, version)

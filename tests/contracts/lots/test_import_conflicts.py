@@ -7,8 +7,7 @@ import pytest
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotDueError
 from comity._api.connect.routine.decision import RoutineJudge
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, KZ, MACHINES, grams
+from tests.support.harnesses.memory_post import CN, KZ, MACHINES, MemoryPost, grams
 from tests.support.lots.lot import Lot, number
 
 TASK = "amend_import or note"
@@ -92,7 +91,7 @@ def test_an_excess_in_total_is_attributed_to_the_released_imports_only():
 
 
 def test_amending_confirmed_figures_raises_the_task_again():
-    lot = Lot(1, post=Border(10))
+    lot = Lot(1, post=MemoryPost(10))
     confirmation = {"kind": "remark", "note": f"{number(1)} is right"}
     lot.declare(1, tonnes=30, hs="100390")
     lot.declare(2)

@@ -3,8 +3,7 @@
 import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import DAY
+from tests.support.harnesses.memory_post import DAY, MemoryPost
 from tests.support.lots.checks import routine_obstacle, verdict
 from tests.support.lots.lot import Lot
 from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
@@ -13,13 +12,13 @@ from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
 @pytest.mark.parametrize("story", STORIES)
 def test_each_truck_gets_the_verdict_of_its_story(story, monkeypatch):
     monkeypatch.setattr(*FEW_LOADS_KEPT)
-    post = Border(9, phytosanitary="10")
+    post = MemoryPost(9, phytosanitary="10")
     for step, (trucks, expected) in enumerate(story(post)):
         assert [verdict(post, mrn) for mrn in trucks] == expected.split(), step
 
 
 def test_a_refusal_that_version_4_has_dropped_never_becomes_a_yes():
-    lot = Lot(post=Border(8))
+    lot = Lot(post=MemoryPost(8))
     lot.declare(0, "cancel")
     for serial in range(1, MAX_IMPORTS + 1):
         lot.declare(serial)
@@ -32,7 +31,7 @@ def test_a_refusal_that_version_4_has_dropped_never_becomes_a_yes():
 
 
 def test_a_truck_within_the_lots_tolerance_is_not_covered_by_the_others():
-    post = Border(9)
+    post = MemoryPost(9)
     post.govern("goods_tolerances", "84:100")
     lot = Lot(11, 305, post)
     lot.declare(1, "cancel")
@@ -41,7 +40,7 @@ def test_a_truck_within_the_lots_tolerance_is_not_covered_by_the_others():
 
 
 def test_the_queue_asks_for_trucks_only_after_bad_news_and_the_activation():
-    lot = Lot(post=Border(8))
+    lot = Lot(post=MemoryPost(8))
     lot.declare(1, "release")
     lot.declare(2, "cancel")
     assert lot.post.clear(lot.ucr) == "accepted"
@@ -62,7 +61,7 @@ def test_only_an_examination_of_its_own_import_stops_a_routine_start():
 
 
 def test_a_stale_plan_of_a_national_system_is_not_started_routinely():
-    post = Border(9)
+    post = MemoryPost(9)
     mrn = post.trip(post.declare(), "planned")
     post.wait(400 * DAY)
     post.on(mrn, "sealed")

@@ -8,9 +8,8 @@ import pytest
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents import allocation
 from comity._contracts.official_documents.coverage import DeclaredGoods, Direction, GoodsLine
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import AGRO, T
+from tests.support.harnesses.memory_post import AGRO, MemoryPost, T
 from tests.support.releases.history import RELEASES, git_output
 
 MRN = "26KZ000000000001J9"
@@ -31,7 +30,7 @@ def released():
 @pytest.fixture(scope="module")
 def certified():
     """A border with six certificates, whose lines overlap, and some of which state no mass."""
-    border, rng = Border(NEWEST_ESCORT, phytosanitary="all"), random.Random(1)
+    border, rng = MemoryPost(NEWEST_ESCORT, phytosanitary="all"), random.Random(1)
     for number in range(6):
         masses = ({"mass_g": 8 * T}, {"mass_g": 20 * T}, {})
         goods = [{"hs": line, **rng.choice(masses)} for line in rng.sample(LINES, rng.randint(1, 4))]

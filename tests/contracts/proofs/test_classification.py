@@ -14,7 +14,7 @@ from comity._contracts.escort.rules import amendments
 from comity._contracts.escort.summary.table import DECISIONS, FLAGS, TOPICS, classified
 from comity._contracts.official_documents import record as documents
 from comity._contracts.proofs.assessment.result import Assessment
-from tests.support.harnesses.memory_post import KZ, WHY, Post
+from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost
 
 # What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where
 # `end`, `note` and `read` are looked up as their special cases.
@@ -55,7 +55,7 @@ def constants(module, first):
 
 
 def amended_particulars():
-    post, names, particulars = Post(5), set(), amendments._particulars
+    post, names, particulars = MemoryPost(5), set(), amendments._particulars
     mrn = post.trip(post.declare(), "started")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(amendments, "_particulars", lambda draft: names.update(found := particulars(draft)) or found)

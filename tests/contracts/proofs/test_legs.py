@@ -18,12 +18,12 @@ from comity._contracts.proofs.journey.legs import (
 from comity._ledger import cbor
 from tests.support.contracts import corridor as c
 from tests.support.contracts.yard import confirm_weighing, entry, gone, remove
-from tests.support.harnesses.memory_post import CN, FAR, KZ, WHY, Post, T, bolt
+from tests.support.harnesses.memory_post import CN, FAR, KZ, WHY, MemoryPost, T, bolt
 from tests.support.harnesses.signed_chain import POLICY
 
 
 def trip(until, escort=6, **more):
-    post = Post(escort)
+    post = MemoryPost(escort)
     return post, post.trip(post.declare(), until, **more)
 
 
@@ -62,14 +62,14 @@ def test_a_loss_before_the_border_is_deducted_once():
 
 @pytest.mark.parametrize("escort", [5, 6])
 def test_a_loss_abroad_is_divided_between_the_declarations(escort):
-    post = Post(escort)
+    post = MemoryPost(escort)
     mrn = post.trip([post.declare(15), post.declare(15)], "handed_over")
     confirm_weighing(post, mrn, 41, FAR)
     assert tonnes(post, mrn)[1:] == [[15, 15], [13, 13]]
 
 
 def test_goods_that_were_taken_off_are_no_loss_and_no_part_of_the_leg(genuine):
-    post = Post(6)
+    post = MemoryPost(6)
     ucrs = [post.declare(15), post.declare(15)]
     mrn = post.trip(ucrs, "at_border")
     post.do("incident", KZ, mrn, {"code": "customs_hold"})
@@ -81,7 +81,7 @@ def test_goods_that_were_taken_off_are_no_loss_and_no_part_of_the_leg(genuine):
 
 
 def test_goods_that_were_unloaded_earlier_are_no_loss():
-    post = Post(6)
+    post = MemoryPost(6)
     mrn = post.trip([post.declare(15), post.declare(15)], "arrived")
     post.do("unload", CN, mrn, post.weighed(mrn, 45, as_declared=True, declarations=[c.UCR], new_seals=[bolt("CN1")]))
     post.do("read", FAR, mrn, {"mass_g": 30 * T})
@@ -111,7 +111,7 @@ def test_goods_are_forwarded_until_a_ruling_says_otherwise():
 
 
 def test_a_declaration_without_a_truck_has_no_movements():
-    post = Post(6)
+    post = MemoryPost(6)
     assert declared_goods(post.declaration(post.declare())).movements == ()
 
 

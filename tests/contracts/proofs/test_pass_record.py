@@ -20,7 +20,7 @@ from tests.support.harnesses.memory_post import (
     KZ,
     KZ_SYSTEM,
     STEPPE,
-    Post,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -32,7 +32,7 @@ MISREAD = "KZ/778A8C18"
 
 
 def truck(until="at_border", escort=NEWEST_ESCORT, **plan):
-    post = Post(escort)
+    post = MemoryPost(escort)
     return post, post.trip(post.declare(), until, containers=[box(1)], seals=[bolt("HS1000")], **PLATES | plan)
 
 
@@ -106,7 +106,7 @@ def test_an_estimate_counts_as_weighed():
     [({}, None), ({"container_tares": [{"container": box(1), "type": "22G1", "tare_g": 2 * T}]}, 0)],
 )
 def test_an_empty_truck_has_a_mass_to_compare_only_if_its_containers_are_known(plan, goods_g):
-    post = Post(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn, payload = post.plan([], [box(1)], empty=True, partner="cn-gacc", **plan)
     post.do("plan", KZ_SYSTEM, mrn, payload)
     post.do("start", KZ_SYSTEM, mrn)
@@ -190,7 +190,7 @@ def test_a_change_of_the_vehicle_counts_for_the_side_whose_officer_accepted_it()
 
 
 def test_an_unread_seal_does_not_mark_a_container_of_the_same_number():
-    post = Post(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn = post.trip(post.declare(), "at_border", containers=[box(1)], seals=[bolt(box(1))], **PLATES)
     post.do("offer", GATE, mrn, reading("offer", seals=[]))
     post.do("read", FAR, mrn, reading("accept", seals=None, containers=[]))

@@ -4,7 +4,7 @@ import pytest
 
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
-from tests.support.contracts.freight import WHEAT
+from tests.support.contracts.documents import WHEAT
 from tests.support.harnesses.indexed_post import ChainedBorder
 from tests.support.harnesses.memory_post import KZ, MACHINES, WHY
 from tests.support.harnesses.signed_chain import POLICY

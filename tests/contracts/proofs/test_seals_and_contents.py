@@ -9,12 +9,12 @@ from comity._contracts.proofs.crossing_history import HistoryEvent
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger import cbor
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, WHY, Post, T, bolt, intact
+from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, WHY, MemoryPost, T, bolt, intact
 from tests.support.harnesses.signed_chain import RealLedger
 from tests.support.proofs.certificate import Parts
 
 
-class RecordingPost(Post):
+class RecordingPost(MemoryPost):
     def __init__(self, escort):
         super().__init__(escort)
         self.events = []

@@ -146,7 +146,7 @@ def test_possession_passes_in_epcis_only_when_the_record_says_so(archive):
 
 
 def test_a_flood_of_statements_gives_an_abridged_certificate_with_the_same_history(tmp_path, monkeypatch):
-    post = ChainedPost()
+    post = ChainedPost(4)
     mrn = post.trip(post.declare(), "handed_over")
     post.book.block([post.book.sign("escort.seen", FAR, mrn, {"note": str(number)}) for number in range(40)])
     post.book.export(tmp_path / "archive")
@@ -169,7 +169,7 @@ def test_movements_of_both_versions_get_certificates_after_the_changeover(tmp_pa
 
 
 def test_only_the_second_form_of_pass_names_trusted_traders():
-    post = ChainedPost()
+    post = ChainedPost(4)
     ucr = post.declare()
     mrn = post.trip(ucr, "started")
 

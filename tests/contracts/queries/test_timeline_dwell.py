@@ -30,7 +30,7 @@ def executed(post, size):
 
 
 def test_an_ordinary_crossing_has_the_same_times_as_under_version_3():
-    posts = ChainedPost(escort=3), ChainedPost()
+    posts = ChainedPost(escort=3), ChainedPost(4)
     for post in posts:
         post.trip(post.declare(), "discharged", truck=T1, manned=None)
         post.trip(post.declare(), "discharged")

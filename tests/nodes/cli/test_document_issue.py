@@ -9,15 +9,14 @@ from comity._api.client.http import RejectedStatement
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.statement import parse_statement
 from tests.support.commands import run_command
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, bolt
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, MemoryPost, bolt
 
 
 class BorderClient:
     """Stands in for a gateway's client, and executes what is submitted."""
 
     def __init__(self):
-        self.post, self.document_version, self.payloads = Border(), 2, []
+        self.post, self.document_version, self.payloads = MemoryPost(5), 2, []
         self.mrn = self.post.trip(self.post.declare(), "at_border")
 
     def status(self):

@@ -12,9 +12,8 @@ from comity._nodes.cli.enrol_request import key_digits
 from comity._nodes.cli.statements.groups import declaration, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.corridor_files import pilot_with
-from tests.support.contracts.freight import Border
 from tests.support.harnesses.memory_commands import gateway as gateway
-from tests.support.harnesses.memory_post import CN, GATE, KZ, SILK, STEPPE
+from tests.support.harnesses.memory_post import CN, GATE, KZ, SILK, STEPPE, MemoryPost
 
 PARTIES = f"--vehicle kz/123abc02 --manned --no-containers --carrier {STEPPE} --receiver {SILK}"
 BASIS = "--legal-basis '\"Pilot, second phase\",4,2025-07-01' --reason-code checked"
@@ -41,7 +40,7 @@ def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
 
 
 def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
-    gateway.ledger = Border()
+    gateway.ledger = MemoryPost(5)
     mrn = gateway.ledger.trip(gateway.ledger.declare(30), "offered", seals=[{"id": "HS1", "class": "H"}])
     state, finding, advice = gateway.run(
         CN, f"movement accept {mrn} --seal HS1,intact --mass-kg 36000"

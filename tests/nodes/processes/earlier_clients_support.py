@@ -7,10 +7,9 @@ from types import SimpleNamespace
 
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
-from tests.nodes.processes.half_shipped_lot_support import PostOnNetwork
 from tests.nodes.processes.open_alarm_support import lanes_of
 from tests.support.contracts.notes import FINDINGS, MISTAKE
-from tests.support.harnesses.memory_post import CN, FAR, KZ, Post, bolt, present
+from tests.support.harnesses.memory_post import CN, FAR, KZ, TripScript, bolt, present
 from tests.support.releases.readers import READER, released_reader
 from tests.support.waiting import PATIENCE_S
 
@@ -19,18 +18,15 @@ SEAL = "HS8110001"
 COLLEAGUE = "kz-kgd/colleague"
 
 
-class EarlierClients(Post):
+class EarlierClients(TripScript):
     """Sends with the earlier SDK. `current` is the same post with today's, for the events that are new."""
 
-    recognise = PostOnNetwork.recognise
-
     def __init__(self, current, submit, lane, folder):
+        super().__init__(current.numbers)
         self._current = current
         self._submit = submit
         self._lane = lane
         self._folder = folder
-        self._numbers = current._numbers
-        self._steps = {}
 
     def _key_file(self, who):
         key = self._current.keys[who]

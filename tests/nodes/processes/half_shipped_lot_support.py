@@ -6,7 +6,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity.client import connect
 from comity.verify import verify
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, Post, grams, present
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, MACHINES, WHY, TripScript, grams, present
 from tests.support.harnesses.signed_chain import registrar_of
 from tests.support.lots.lot import Lot
 
@@ -14,14 +14,13 @@ AGENCY = "kz/agency/plants"
 CERTIFICATE = "phytosanitary/KZ/1"
 
 
-class PostOnNetwork(Post):
-    """Sends the statements of `Post` to a gateway, which raises if it rejects one."""
+class PostOnNetwork(TripScript):
+    """Sends the statements of `TripScript` to a gateway, which raises if it rejects one."""
 
     def __init__(self, network, url):
+        super().__init__(itertools.count(700_001))
         self._url = url
         self._trust = network.authorities[0].policy.with_suffix(".trust")
-        self._numbers = itertools.count(700_001)
-        self._steps = {}
         self.keys = {
             f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
         }
@@ -61,9 +60,6 @@ class PostOnNetwork(Post):
     def used_g(self):
         with self._connect(KZ) as connection:
             return connection.document(CERTIFICATE).get().used
-
-    def recognise(self, ucr):
-        self.do("declaration.recognise", CN, ucr, c.decision(1, number=c.make_cn_number(int(ucr[-6:]))))
 
     def verdict(self, mrn):
         with self._connect(KZ) as connection:

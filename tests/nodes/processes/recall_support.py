@@ -1,6 +1,5 @@
 """A border on real processes with production settings, whose participants use the SDK."""
 
-import itertools
 from contextlib import ExitStack, asynccontextmanager
 
 from comity._ledger.algorithms import PrivateKey
@@ -8,16 +7,15 @@ from comity._nodes.setup.provisioning.rehearsal_network import document_statemen
 from comity.client import connect
 from tests.nodes.cast_support import Cast
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import Post, present
+from tests.support.harnesses.memory_post import TripScript, present
 from tests.support.harnesses.validator_processes import gateway_of, running
 
 
-class LiveBorder(Post):
-    """`Post` supplies the ordinary steps of a trip. `deputies` says who signs an event instead of the usual signer."""
+class LiveBorder(TripScript):
+    """Sends trips to a real network. `deputies` says who signs an event instead of the usual signer."""
 
     def __init__(self, processes, urls, stack):
-        self._numbers = itertools.count(1)
-        self._steps = {}
+        super().__init__()
         self._connections = {}
         self._stack = stack
         self.urls = urls
@@ -50,9 +48,6 @@ class LiveBorder(Post):
         return result.state
 
     do = say
-
-    def recognise(self, ucr):
-        self.do("declaration.recognise", "cn-gacc/officer", ucr, c.decision(number=c.make_cn_number(int(ucr[-6:]))))
 
 
 @asynccontextmanager

@@ -34,7 +34,7 @@ class WheatPost(ChainedPost):
         self.do("registry.enrol", KZ_REGISTRAR, name, {"key": key, "roles": [role], **more})
 
     def paper(self, kind, number=None, **fields):
-        number = number or f"N{next(self._numbers):05}"
+        number = number or f"N{next(self.numbers):05}"
         name = f"{kind}/KZ/{number}"
         self.do("document.issue", AGENCY, name, {"number": number, "partner": "cn-gacc", **fields})
         self.do("document.recognise", CN, name)
@@ -52,7 +52,7 @@ class WheatPost(ChainedPost):
         return sealed | {"envelope_sha256": bytes(32)}
 
     def export(self, declarant=AGRO, **content):
-        number = next(self._numbers)
+        number = next(self.numbers)
         ucr = c.make_ucr(number)
         lodged = {"home": "kz-kgd", "partner": "cn-gacc", "content": self.wheat(**content)}
         self.do("declaration.lodge", declarant, ucr, lodged)

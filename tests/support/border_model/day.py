@@ -14,9 +14,10 @@ from types import MappingProxyType
 from tests.support.border_model.world import Certificate, Consignment, Truck, World
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import second_answers
-from tests.support.contracts.freight import CITES, PLANTS, WHEAT, Border
+from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.harnesses.memory_post import (
     AGRO,
+    CITES,
     CN,
     CN_SYSTEM,
     FAR,
@@ -26,6 +27,7 @@ from tests.support.harnesses.memory_post import (
     KZ_SYSTEM,
     MINUTE,
     WHY,
+    MemoryPost,
     T,
     bolt,
     intact,
@@ -48,37 +50,39 @@ def by_status(account):
     return sum((Counter({(each["ucr"], each["status"]): each["mass_g"]}) for each in account), Counter())
 
 
-def fork(post):
-    other = copy.copy(post)
-    other.state, other.signers, other._steps = c.DictState(post.state.records), [], {}
-    return other
-
-
 @cache
 def _morning(escort, requires_inspection, certified):
-    post = Border(escort, phytosanitary="10", **({"inspection": "all"} if requires_inspection else {}))
+    post = MemoryPost(escort, phytosanitary="10", **({"inspection": "all"} if requires_inspection else {}))
+    return post, declare_goods(post, requires_inspection, certified)
+
+
+def declare_goods(post, requires_inspection, certified):
+    """Prepare a post for the day, and return the model of its goods."""
     for scale in SECOND.values():
         post.enrol(scale, "terminal")
     last_day, expires_ms = _last_day(post.now_ms, 1)
     name = post.certificate(certified, valid_until=last_day)
     goods = {post.wheat(70): (70, 1), post.wheat(60): (60, 1), post.declare(60, **CITES): (60, 0)}
     consignments = {ucr: Consignment(tonnes, share, share) for ucr, (tonnes, share) in goods.items()}
-    return post, World(consignments, [Certificate(name, certified, [*goods], expires_ms)], requires_inspection)
+    return World(consignments, [Certificate(name, certified, [*goods], expires_ms)], requires_inspection)
 
 
 class Day:
     def __init__(self, escort, seed):
         self.escort, self.random = escort, random.Random(seed)
         self.careless = CARELESS[seed % len(CARELESS)]
-        scarcity = 0.7 if self.careless == "clerk" else 0.3
-        post, world = _morning(escort, self.chance(0.3), SCARCE if self.chance(scarcity) else AMPLE)
-        self.post, self.world = fork(post), copy.deepcopy(world)
-        self.post._numbers = self.numbers = itertools.count(100)
+        self.post, self.world = self.morning()
+        self.post.numbers = self.numbers = itertools.count(100)
         self.offline, self.backlog = set(), []
         self.misreadings = set()  # ids of statements
         self.acknowledged = set()  # trucks that a gate let through without objection, once it has uploaded that
         self.log = [f"seed {seed}, careless: {self.careless}"]
         self.broken = []
+
+    def morning(self):
+        scarcity = 0.7 if self.careless == "clerk" else 0.3
+        post, world = _morning(self.escort, self.chance(0.3), SCARCE if self.chance(scarcity) else AMPLE)
+        return post.fork(), copy.deepcopy(world)
 
     def chance(self, probability, careless=None):
         return careless in (None, self.careless) and self.random.random() < probability

@@ -10,14 +10,13 @@ from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._contracts.corridors.in_force import pilot_corridor
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import GATE, KZ_SYSTEM, STEPPE, bolt, grams
+from tests.support.harnesses.memory_post import GATE, KZ_SYSTEM, STEPPE, MemoryPost, bolt, grams
 
 SEEDS, WHEAT = "120600", "100199"
 PLATE = "CN/新G12345"
 
 
-class Post(Border):
+class Post(MemoryPost):
     """The contracts with a real clerk, which is given each changed record as its follower would."""
 
     def __init__(self, store, restarts):

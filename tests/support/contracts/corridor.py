@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, Self
 
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort.record import Movement, load_movement
@@ -192,9 +192,44 @@ def _enrolled(records: Mapping[str, bytes]) -> dict[str, bytes]:
     return ledger.state.records
 
 
+class BaseLedger:
+    """Shortcuts for anything that has `state`, `now_ms`, `height`, `detail` and `send`."""
+
+    def must(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any] | None = None) -> None:
+        outcome = self.send(kind, iss, sub, payload or {})
+        if outcome is not Outcome.ACCEPTED:
+            raise AssertionError(f"{kind} by {iss}: {outcome.fact} ({self.detail})")
+
+    def under(self, contract: str, version: int) -> Self:
+        """From here on under this version of a contract, as after a proposal of both authorities."""
+        self.state.records[f"contract/{contract}"] = encode([version])
+        return self
+
+    def copy(self) -> Ledger:
+        return Ledger(DictState(self.state.records), self.now_ms, self.height)
+
+    def declaration(self, ucr: str) -> Declaration:
+        record = load_declaration(WorkingSet(self.state), ucr)
+        if record is None:
+            raise AssertionError(f"no declaration {ucr}")
+        return record
+
+    def movement(self, mrn: str) -> Movement:
+        record = load_movement(WorkingSet(self.state), mrn)
+        if record is None:
+            raise AssertionError(f"no movement {mrn}")
+        return record
+
+    def participant(self, name: str) -> Participant:
+        record = load_participant(WorkingSet(self.state), name)
+        if record is None:
+            raise AssertionError(f"no participant {name}")
+        return record
+
+
 @dataclass
-class Ledger:
-    """A test ledger that puts each statement in its own block, unless `block` is used."""
+class Ledger(BaseLedger):
+    """The real contracts over a dict, with fake signatures. Each statement gets its own block."""
 
     state: DictState
     now_ms: int
@@ -239,11 +274,6 @@ class Ledger:
         self.now_ms += 1000
         return outcome
 
-    def must(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any] | None = None) -> None:
-        outcome = self.send(kind, iss, sub, payload or {})
-        if outcome is not Outcome.ACCEPTED:
-            raise AssertionError(f"{kind} by {iss}: {outcome.fact} ({self.detail})")
-
     def pass_time(self, seconds: int) -> int:
         """An empty block that much later; how many deadlines fired."""
         self.now_ms += seconds * 1000
@@ -252,32 +282,6 @@ class Ledger:
         self.state.write(execution.changes)
         self.height += execution.fired > 0
         return execution.fired
-
-    def under(self, contract: str, version: int) -> Ledger:
-        """From here on under this version of a contract, as after a proposal of both authorities."""
-        self.state.records[f"contract/{contract}"] = encode([version])
-        return self
-
-    def copy(self) -> Ledger:
-        return Ledger(DictState(self.state.records), self.now_ms, self.height)
-
-    def declaration(self, ucr: str) -> Declaration:
-        record = load_declaration(WorkingSet(self.state), ucr)
-        if record is None:
-            raise AssertionError(f"no declaration {ucr}")
-        return record
-
-    def movement(self, mrn: str) -> Movement:
-        record = load_movement(WorkingSet(self.state), mrn)
-        if record is None:
-            raise AssertionError(f"no movement {mrn}")
-        return record
-
-    def participant(self, name: str) -> Participant:
-        record = load_participant(WorkingSet(self.state), name)
-        if record is None:
-            raise AssertionError(f"no participant {name}")
-        return record
 
 
 UCR = make_ucr(1)

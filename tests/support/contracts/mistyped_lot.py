@@ -5,7 +5,18 @@ The steps are `(kind, signer, subject, payload)`, for the corridor's participant
 
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, Post, T
+from tests.support.harnesses.memory_post import (
+    AGRO,
+    CN,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    KZ_REGISTRAR,
+    KZ_SYSTEM,
+    MemoryPost,
+    T,
+)
 
 SERIAL_NUMBER = "202611170000000017"
 UCR, MRN, IMPORT = c.make_ucr(1), c.make_mrn(1), c.make_cn_number(77)
@@ -73,7 +84,7 @@ MISTYPED_AMENDMENT = [
 
 def post_after(*steps):
     """Return a ledger in memory that has accepted these steps."""
-    post = Post(ESCORT_WITH_MISTYPED_MASSES)
+    post = MemoryPost(ESCORT_WITH_MISTYPED_MASSES)
     for kind, signer, subject, payload in steps:
         assert post.send(kind, signer, subject, payload, key=key_of(signer)).accepted, (kind, post.detail)
     return post

@@ -1,6 +1,6 @@
 """What the tests of version 6 share. Masses are in tonnes, and a truck weighs 15."""
 
-from tests.support.contracts.freight import WHEAT
+from tests.support.contracts.documents import WHEAT
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, T, grams
 
 SEED, CLOTHES = "120600", "610910"

@@ -2,75 +2,37 @@
 
 from __future__ import annotations
 
-import itertools
 from functools import cache
 from types import SimpleNamespace
 
 from comity._contracts.catalogue import default_versions
-from comity._contracts.escort.views import movement_view
-from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.ids import document_id
-from comity._nodes.validator.indexes.log_index import LogIndex
-from tests.support.contracts.today import versions_with
-from tests.support.harnesses.memory_post import (
-    CN,
-    CN_REGISTRAR,
-    FAR,
-    KZ,
-    KZ_REGISTRAR,
-    T1,
-    WHY,
-    Post,
-)
-from tests.support.harnesses.signed_chain import BLOCK_MS, RealLedger, check_signature
+from tests.support.contracts import chained_ledger
+from tests.support.contracts.chained_ledger import ChainedLedger, IndexedChain, founding_versions
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, FAR, KZ, KZ_REGISTRAR, T1, WHY, MemoryPost, forwarded
+from tests.support.harnesses.signed_chain import BLOCK_MS, genesis_with
 
 HOUR_MS = 3_600_000
 
 
-class IndexedLedger(RealLedger):
-    index = None
+class ChainedPost(MemoryPost):
+    """Each statement must be accepted, and gets a block of its own. Blocks are 61 seconds apart."""
 
-    def block(self, statements, *, step_ms=BLOCK_MS):
-        if self.index is None:
-            self.index = LogIndex(self.chain._store, self.chain)
-            while self.index.catch_up():
-                pass
-        self.time_ms += step_ms
-        execution = BlockExecution(self.chain.state, self.time_ms, self.chain.height + 1)
-        execution.begin()
-        accepted = list(statements)
-        for statement in accepted:
-            outcome = execution.execute(statement, check_signature)
-            assert outcome is Outcome.ACCEPTED, (statement.kind, outcome.fact, execution.detail)
-        changes = execution.changes
-        extra = self.index.additions(accepted, self.time_ms, changes)
-        self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", accepted, changes, lambda _: extra)
-        self.index.added(len(accepted))
+    recogniser = CN
+    last = forwarded("ledger.last_statement")
 
+    def __init__(self, escort=NEWEST_ESCORT):
+        self.book = IndexedChain(genesis_with(founding_versions(escort)))
+        self.book.enrol_cast()
+        super().__init__(ledger=ChainedLedger(self.book, delay_ms=BLOCK_MS))
 
-class ChainedPost(Post):
-    """A `Post` whose statements are signed, and each put in a block of its own, 61 seconds apart."""
-
-    def __init__(self, escort=4):
-        versions = versions_with(escort)
-        self.book = IndexedLedger(
-            contracts={name: min(versions[name], most) for name, most in default_versions().items()}
-        )
-        self.detail, self.last = None, None
-        self._numbers, self._keys, self._steps = itertools.count(1), {}, {}
-
-    state = property(lambda self: self.book.chain.state)
-    height = property(lambda self: self.book.chain.height)
-    now_ms = property(lambda self: self.book.time_ms)
-
-    def send(self, kind, who, subject, payload, **_):
-        self.last = self.book.sign(kind, who, subject, payload)
-        self.book.block([self.last])
-        return Outcome.ACCEPTED
-
-    def view(self, mrn):
-        return movement_view(self.movement(mrn))
+    def send(self, kind, who, subject, payload, *, age_s=0, **options):
+        # A statement is signed a second after the last block.
+        outcome = super().send(kind, who, subject, payload, age_s=age_s - 1, **options)
+        assert outcome is Outcome.ACCEPTED, (kind, outcome.fact, self.detail)
+        return outcome
 
     def upgrade(self):
         """Move to version 4 by governance."""
@@ -124,4 +86,4 @@ def eventful_day(escort=4):
 def use_released_contracts(monkeypatch):
     """Make each new chain begin without the contracts that release 0.6.0 and earlier ones cannot read."""
     released = {name: each for name, each in default_versions().items() if name not in ("equipment", "weather")}
-    monkeypatch.setattr(f"{__name__}.default_versions", lambda: released | {"escort": 7, "registry": 4, "trip": 2})
+    monkeypatch.setattr(chained_ledger, "default_versions", lambda: released | {"escort": 7, "registry": 4, "trip": 2})

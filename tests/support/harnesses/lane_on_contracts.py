@@ -25,7 +25,7 @@ from comity._contracts.proofs.pass_facts import pass_facts
 from comity._contracts.queries.governed_settings import contracts_view
 from comity._contracts.queries.mentions import mentions
 from tests.support.contracts import customs
-from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import MemoryPost
 from tests.support.harnesses.scripted_lane import JPEG, Barrier
 from tests.support.lanes.trucks import CAMERAS, camera_text
 from tests.support.ledger.corridor import ORIGIN
@@ -46,16 +46,21 @@ _view = lru_cache(512)(lambda raw: movement_view(_decoded(raw)))
 _viewers = lru_cache(512)(lambda raw: named_by_movement(_decoded(raw)))
 
 
-class Ledger(Border):
+class Ledger(MemoryPost):
     """The contracts, with the index of identifiers that validators keep."""
 
-    def __init__(self, escort=None):
-        super().__init__(escort or newest_versions()["escort"])
-        self.mentions, self.is_down, self._decoded = defaultdict(dict), False, {}
+    statement_ms = 10  # how far each statement advances the clock
+
+    def __init__(self, escort=None, **options):
+        self.mentions = defaultdict(dict)
+        self.is_down = False
+        self._decoded = {}
+        super().__init__(escort or newest_versions()["escort"], **options)
 
     def send(self, kind, who, subject, payload, **more):
-        now_ms, outcome = self.now_ms, super().send(kind, who, subject, payload, **more)
-        self.now_ms = now_ms + 10
+        now_ms = self.now_ms
+        outcome = super().send(kind, who, subject, payload, **more)
+        self.now_ms = now_ms + self.statement_ms
         if outcome is Outcome.ACCEPTED and kind.startswith("escort."):
             for each in (*mentions(kind, subject, payload), OPEN):
                 self.mentions[each][subject] = None

@@ -15,7 +15,7 @@ from comity._api.gateway.server.http import create_app
 from comity._api.gateway.upstream.submit_results import Accepted
 from comity._ledger.statement import parse_statement, sign_statement
 from tests.support.contracts.tales import key_of
-from tests.support.harnesses.indexed_post import ChainedBorder, _LocalPool
+from tests.support.harnesses.indexed_post import ChainedBorder, LocalPool
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
 from tests.support.harnesses.served_gateway import bearer
 from tests.support.ledger.corridor import ORIGIN
@@ -28,7 +28,7 @@ class LocalPost:
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
         config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
         self.gateway = portal.call(
-            lambda: Gateway(config, _LocalPool(self.border, endpoints), wall_clock=lambda: self.border.now_ms / 1000)
+            lambda: Gateway(config, LocalPool(self.border, endpoints), wall_clock=lambda: self.border.now_ms / 1000)
         )
         self.gateway.pool.streams.submit = self._execute
         self._http = httpx.AsyncClient(

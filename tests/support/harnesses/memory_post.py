@@ -2,15 +2,27 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 import itertools
+import operator
 
 from comity._contracts.escort.record import decode_movement, movement_key
 from comity._contracts.escort.views import movement_view
 from comity._contracts.kernel.deadlines import next_deadline_ms
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.parameters import encode_parameter, parameter_key
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.ids import document_id
+from comity._contracts.official_documents.record import load_document
+from comity._contracts.proofs.crossing_pass import objections
+from comity._contracts.proofs.pass_facts import pass_facts
+from comity._contracts.queries.work import work_of
 from tests.support.contracts import corridor as c
-from tests.support.contracts.today import versions_with
+from tests.support.contracts import documents as docs
+from tests.support.contracts import today
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.today import NEWEST_ESCORT, versions_with
 
 KZ, CN, KZ_SYSTEM, CN_SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system", "cn-gacc/system"
 KZ_REGISTRAR, CN_REGISTRAR = "kz-kgd/registrar", "cn-gacc/registrar"
@@ -20,6 +32,7 @@ T1, T2 = "kz/truck/t-001", "kz/truck/t-002"
 T, MINUTE, HOUR, DAY = 1_000_000, 60, 3600, 86_400
 WHY = {"reason_code": "checked"}
 MACHINES = "843351"  # goods without a tolerance of their own
+CITES = {"documents": [{"kind": "01207", "number": "1", "certificate": "phytosanitary"}]}
 box = c.make_container
 
 
@@ -49,52 +62,26 @@ def view_of(raw):
     return movement_view(decode_movement(raw))
 
 
-class Post(c.Ledger):
-    def __init__(self, escort=4, **parameters):
-        begun = c.Ledger.of_corridor(**parameters)
-        super().__init__(begun.state, c.NUMBERS_MS)
-        for name, version in versions_with(escort).items():
-            self.under(name, version)
-        self._numbers = itertools.count(1)
-        self._keys = {}
+class TripScript:
+    """The statements of ordinary declarations and trips. A subclass sends them, with its `say` and `do`."""
+
+    def __init__(self, numbers=None):
+        self.numbers = numbers or itertools.count(1)  # for UCRs, MRNs and vehicles
         self._steps = {}
 
-    def say(self, event, who, subject, payload=None, *, age_s=0):
-        """Send a statement. Return the movement's state if it is accepted, otherwise why it is not."""
-        kind = event if "." in event else f"escort.{event}"
-        outcome = self.send(kind, who, subject, present(payload or {}), age_s=age_s, key=self._keys.get(who))
-        if outcome is not Outcome.ACCEPTED:
-            return outcome.fact
-        return "accepted" if "." in event else self.movement(subject).state
+    def recognise(self, ucr):
+        self.do("declaration.recognise", CN, ucr, c.decision(number=c.make_cn_number(int(ucr[-6:]))))
 
-    def do(self, event, who, subject, payload=None, *, age_s=0):
-        """Send a statement that must be accepted."""
-        before = self.height
-        result = self.say(event, who, subject, payload, age_s=age_s)
-        assert self.height > before, (event, who, result, self.detail)
-        assert result not in REJECTIONS, (event, who, result, self.detail)
-        return result
-
-    def wait(self, seconds):
-        """Let time pass, with each time limit at its own time."""
-        until_ms = self.now_ms + seconds * 1000
-        while (due_ms := next_deadline_ms(self.state)) is not None and due_ms < until_ms:
-            self.now_ms = max(self.now_ms, due_ms)
-            self.pass_time(0)
-        self.now_ms = until_ms
-
-    def enrol(self, name, *roles):
-        self._keys[name] = c.key_of(name)
-        registrar = CN_REGISTRAR if name.startswith("cn") else KZ_REGISTRAR
-        self.do("registry.enrol", registrar, name, {"key": self._keys[name].cose_key, "roles": list(roles)})
-        return name
+    def explanation(self, mrn):
+        """Return what helps to understand why a step has failed."""
+        return mrn
 
     def content(self, tonnes, containers=(), hs=MACHINES, item=None, **more):
         goods = [{"hs": hs, "description": "goods", "mass_g": grams(tonnes), **(item or {})}]
         return present({**c.content(gross_mass_g=grams(tonnes), goods=goods, containers=list(containers)), **more})
 
     def declare(self, tonnes=30, containers=(), recognised=True, **more):
-        number = next(self._numbers)
+        number = next(self.numbers)
         ucr, content = c.make_ucr(number), self.content(tonnes, containers, **more)
         self.do("declaration.lodge", AGRO, ucr, {"home": "kz-kgd", "partner": "cn-gacc", "content": content})
         self.do("declaration.register", KZ_SYSTEM, ucr)
@@ -104,17 +91,9 @@ class Post(c.Ledger):
             self.recognise(ucr)
         return ucr
 
-    def recognise(self, ucr):
-        decision = c.decision(self.declaration(ucr).version, number=c.make_cn_number(int(ucr[-6:])))
-        self.do("declaration.recognise", CN, ucr, decision)
-
-    def correct(self, ucr, tonnes, **more):
-        self.do("declaration.correct", KZ, ucr, {"content": self.content(tonnes, **more), "reason": "weighed"})
-        self.recognise(ucr)
-
     def plan(self, ucrs, containers=(), **changes):
         """Return a new MRN and a plan. The vehicle is one of its own, with a driver and no computer."""
-        number = next(self._numbers)
+        number = next(self.numbers)
         vehicle = {"truck": None, "manned": True, "vehicle": f"fleet/V-{number}"}
         declarations = [ucrs] if isinstance(ucrs, str) else list(ucrs)
         plan = c.plan(**{"declarations": declarations, "containers": list(containers), **vehicle, **changes})
@@ -146,9 +125,106 @@ class Post(c.Ledger):
         """Continue along the ordinary way. Every step must lead to its usual state."""
         while True:
             state, event, who, payload = self._steps[mrn].pop(0)
-            assert self.say(event, who, mrn, payload) == state, (event, self.detail, self.open(mrn))
+            assert self.say(event, who, mrn, payload) == state, (event, self.explanation(mrn))
             if state == until:
                 return mrn
+
+
+def forwarded(path):
+    """Return a property that reads and writes an attribute of an attribute, such as `ledger.state`."""
+    owner, name = path.split(".")
+    return property(operator.attrgetter(path), lambda self, value: setattr(getattr(self, owner), name, value))
+
+
+class MemoryPost(TripScript, c.BaseLedger):
+    """Sends statements to a ledger, and reads its records.
+
+    The default ledger is in memory, and has agencies. `required` names the documents that both sides require on it,
+    such as `phytosanitary="all"`.
+    """
+
+    recogniser = CN_SYSTEM
+    state = forwarded("ledger.state")
+    now_ms = forwarded("ledger.now_ms")
+    height = forwarded("ledger.height")
+    detail = forwarded("ledger.detail")
+    last_statement = forwarded("ledger.last_statement")
+    last_changes = forwarded("ledger.last_changes")
+
+    def __init__(self, escort=NEWEST_ESCORT, *, ledger=None, **required):
+        super().__init__()
+        self.ledger = ledger or docs.border(escort)
+        self.signers = []
+        self._keys = {}
+        if required:
+            self.require(**required)
+
+    @classmethod
+    def founded_with(cls, escort, **parameters):
+        """Return a post whose genesis has these parameters. It has no agencies."""
+        ledger = today.ledger(**parameters)
+        for name, version in versions_with(escort).items():
+            ledger.under(name, version)
+        return cls(ledger=ledger)
+
+    def fork(self):
+        """Return a copy whose statements leave this post unchanged. Its ledger must be in memory."""
+        other = copy.copy(self)
+        other.ledger = copy.copy(self.ledger)
+        other.state = c.DictState(self.state.records)
+        other.signers = []
+        other._steps = {mrn: list(steps) for mrn, steps in self._steps.items()}
+        return other
+
+    def send(self, kind, who, subject, payload, **options):
+        outcome = self.ledger.send(kind, who, subject, payload, **options)
+        if outcome is Outcome.ACCEPTED:
+            self.signers.append(who)
+        return outcome
+
+    def pass_time(self, seconds):
+        return self.ledger.pass_time(seconds)
+
+    def explanation(self, mrn):
+        return self.detail, self.open(mrn)
+
+    def say(self, event, who, subject, payload=None, *, age_s=0):
+        """Send a statement. Return the movement's state if it is accepted, otherwise why it is not."""
+        kind = event if "." in event else f"escort.{event}"
+        outcome = self.send(kind, who, subject, present(payload or {}), age_s=age_s, key=self._keys.get(who))
+        if outcome is not Outcome.ACCEPTED:
+            return outcome.fact
+        return "accepted" if "." in event else self.movement(subject).state
+
+    def do(self, event, who, subject, payload=None, *, age_s=0):
+        """Send a statement that must be accepted."""
+        before = self.height
+        result = self.say(event, who, subject, payload, age_s=age_s)
+        assert self.height > before, (event, who, result, self.detail)
+        assert result not in REJECTIONS, (event, who, result, self.detail)
+        return result
+
+    def wait(self, seconds):
+        """Let time pass, with each time limit at its own time."""
+        until_ms = self.now_ms + seconds * 1000
+        while (due_ms := next_deadline_ms(self.state)) is not None and due_ms < until_ms:
+            self.now_ms = max(self.now_ms, due_ms)
+            self.pass_time(0)
+        self.now_ms = until_ms
+
+    def enrol(self, name, *roles):
+        self._keys[name] = c.key_of(name)
+        registrar = CN_REGISTRAR if name.startswith("cn") else KZ_REGISTRAR
+        self.do("registry.enrol", registrar, name, {"key": self._keys[name].cose_key, "roles": list(roles)})
+        return name
+
+    def recognise(self, ucr):
+        decision = c.decision(self.declaration(ucr).version, number=c.make_cn_number(int(ucr[-6:])))
+        self.do("declaration.recognise", self.recogniser, ucr, decision)
+
+    def correct(self, ucr, tonnes, **more):
+        self.do("declaration.correct", KZ, ucr, {"content": self.content(tonnes, **more), "reason": "weighed"})
+        self.recognise(ucr)
 
     def weighed(self, mrn, tonnes, **more):
         """A reading of this mass, and of the seals in force as intact."""
@@ -190,3 +266,82 @@ class Post(c.Ledger):
 
     def story(self, mrn):
         return [step["what"] for step in self.view(mrn)["steps"] if not step["void"]]
+
+    def officer_signatures(self):
+        return sum(who in (KZ, CN) for who in self.signers)
+
+    def govern(self, name, value):
+        self.state.records[parameter_key(name)] = encode_parameter(value)
+
+    def account(self, mrn):
+        return [(each["status"], each["container"], each["mass_g"] / T) for each in self.view(mrn)["account"]]
+
+    def not_lost(self, mrn):
+        """The account without the confirmed losses, which only version 6 lists."""
+        return [each for each in self.account(mrn) if each[0] != "lost"]
+
+    def objections(self, mrn):
+        facts = pass_facts(self.state.get, mrn, origin="x", size=1, root=bytes(32), as_of_s=self.now_ms // 1000)
+        return objections(facts)
+
+    def issue(self, kind, number, who, **fields):
+        """Kazakhstan issues a document, and China recognises it."""
+        name = document_id(kind, "KZ", number)
+        self.do("document.issue", who, name, {"number": number, "partner": "cn-gacc", **fields})
+        self.do("document.recognise", CN_SYSTEM, name)
+        return name
+
+    def used(self, document):
+        return load_document(WorkingSet(self.state), document).used / T
+
+    def offer_and_accept(self, mrn, tonnes=45):
+        """Both gates sign what they see. Return whether China has taken the goods over."""
+        self.say("offer", GATE, mrn, self.weighed(mrn, tonnes))
+        self.say("accept", FAR, mrn, self.weighed(mrn, tonnes))
+        return self.movement(mrn).custody.authority == "cn-gacc"
+
+    def unload(self, mrn, tonnes=45):
+        self.say("arrive", FAR, mrn)
+        return self.say("unload", CN_SYSTEM, mrn, self.weighed(mrn, tonnes, as_declared=True))
+
+    def try_to_rule(self, mrn, result, **terms):
+        payload = {"result": result, "happened_ms": self.now_ms, **terms, **WHY}
+        return [self.say("rule", officer, mrn, payload) for officer in (KZ, CN)][-1]
+
+    def goes_as_far_as(self, state, ucr, **trip):
+        """Return whether a further truck gets this far along the ordinary way."""
+        try:
+            self.trip(ucr, state, **trip)
+        except AssertionError:
+            return False
+        return True
+
+    def breaches(self, mrn):
+        return [each["kind"] for each in self.view(mrn)["breaches"]]
+
+    def certificate(self, tonnes, number="1", **fields):
+        """A plant health certificate for wheat."""
+        usual = {"holders": [AGRO], "goods": [{"hs": "1001"}], "mass_g": grams(tonnes)}
+        return self.issue("phytosanitary", number, PLANTS, **{**usual, **fields})
+
+    def wheat(self, tonnes, hs=WHEAT):
+        return self.declare(tonnes, hs=hs, **CITES)
+
+    def inspect(self, mrn, number, method, result, **more):
+        return self.issue(
+            "inspection", number, KZ_SYSTEM, mrn=mrn, inspection={"method": method, "result": result, **more}
+        )
+
+    def amend_declaration(self, ucr, content):
+        """The declarant asks, and Kazakhstan's system agrees. China is not asked."""
+        self.say("declaration.request_amendment", AGRO, ucr, {"content": content, "reason": "typing error"})
+        return self.say("declaration.accept_amendment", KZ_SYSTEM, ucr)
+
+    def tasks(self, contract, record):
+        return work_of(contract, record, WorkingSet(self.state)).tasks
+
+    def require(self, **rules):
+        self.ledger.require(**rules)
+
+    def end_requirement(self, kind, rule):
+        self.ledger.enact(docs.requirement(kind, **{"from": rule}))

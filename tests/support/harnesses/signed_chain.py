@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
+from functools import cache
 from hashlib import sha256
 from typing import Any
 
@@ -50,45 +51,67 @@ def registrar_of(name: str) -> str:
     return f"{'kz-kgd' if name.startswith('kz') else 'cn-gacc'}/registrar"
 
 
+@cache
+def signing_key(name):
+    return corridor_registrar(name) if name.endswith("/registrar") else tales.key_of(name)
+
+
+def genesis_with(contracts, **parameters):
+    return replace(genesis(), parameters=parameters, contracts=dict(contracts))
+
+
 class RealLedger:
     """The production chain, contracts and signatures, in memory."""
 
-    def __init__(self, escort: int = 1, contracts: Mapping[str, int] | None = None, *, is_empty: bool = False) -> None:
-        """`contracts`: the versions of all of them, if not the first ones. An empty ledger enrols nobody."""
-        self.chain = Chain.open(MemoryStore())
-        versions = dict(contracts or {**genesis().contracts, "escort": escort})
-        self.genesis = replace(genesis(), parameters={}, contracts=versions)
+    def __init__(self, escort=1, contracts=None, *, is_empty=False, first=None, store=None):
+        """`contracts` has every contract's version, and `first` replaces the genesis. An empty chain enrols nobody."""
+        self.chain = Chain.open(MemoryStore() if store is None else store)
+        self.genesis = first or genesis_with(contracts or {**genesis().contracts, "escort": escort})
         self.chain.initialise(self.genesis, genesis_state(self.genesis))
         self.time_ms = START_MS
         self._count = 0
-        if is_empty:
-            return
+        if not is_empty:
+            self.enrol_cast()
+
+    def enrol_cast(self) -> None:
         enrolments = [
             self.sign("registry.enrol", registrar_of(name), name, {"key": c.KEYS[name].cose_key, "roles": list(roles)})
             for name, (_, roles) in c.CAST.items()
         ]
         self.block(enrolments)
 
-    def sign(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any]) -> Statement:
+    def sign(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any], age_s: int = -1) -> Statement:
+        """Sign a statement, by default a second after the last block."""
         self._count += 1
-        key = corridor_registrar(iss) if iss.endswith("/registrar") else tales.key_of(iss)
         cti = sha256(b"%d" % self._count).digest()[:16]
-        members: dict[str | int, Any] = dict(payload.items())
+        iat_s = self.time_ms // 1000 - age_s
         return sign_statement(
-            key, kind=kind, iss=iss, sub=sub, iat_s=self.time_ms // 1000 + 1, cti=cti, payload=members
+            signing_key(iss), kind=kind, iss=iss, sub=sub, iat_s=iat_s, cti=cti, payload=dict(payload)
         )
 
-    def block(self, statements: Iterable[Statement], *, step_ms: int = BLOCK_MS) -> None:
+    def block(self, statements: Iterable[Statement], *, step_ms: int = BLOCK_MS) -> BlockExecution:
+        """Append a block, all of whose statements must be accepted."""
         self.time_ms += step_ms
-        execution = BlockExecution(self.chain.state, self.time_ms, self.chain.height + 1)
-        execution.begin()
-        accepted = []
-        for statement in statements:
+        execution = self.begin()
+        accepted = list(statements)
+        for statement in accepted:
             outcome = execution.execute(statement, check_signature)
             if outcome is not Outcome.ACCEPTED:
                 raise AssertionError((statement.kind, outcome.fact, execution.detail))
-            accepted.append(statement)
-        self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", accepted, execution.changes)
+        self.append(execution, accepted)
+        return execution
+
+    def begin(self) -> BlockExecution:
+        execution = BlockExecution(self.state, self.time_ms, self.chain.height + 1)
+        execution.begin()
+        return execution
+
+    def append(self, execution: BlockExecution, statements: list[Statement]) -> None:
+        self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", statements, execution.changes)
+
+    @property
+    def state(self):
+        return self.chain.state
 
     def send(self, *steps: Step) -> RealLedger:
         """Each step in a block of its own."""

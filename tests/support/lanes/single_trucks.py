@@ -3,7 +3,8 @@
 import asyncio
 
 from comity._api.bridge.lane.core.events import OfficersOrder
-from tests.support.contracts.freight import EMPTY, WHEAT
+from tests.support.contracts.documents import WHEAT
+from tests.support.contracts.freight import EMPTY
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, grams
 
 PLATE, TRAILER = "KZ/778ABC18", "KZ/41KLM16"

@@ -5,8 +5,7 @@ from comity._api.connect.errors import NotRoutineError
 from comity._api.connect.routine.decision import RoutineJudge
 from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.escort.summary.remark import verdict_of
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import T
+from tests.support.harnesses.memory_post import MemoryPost, T
 from tests.support.lots.careless_buyers import CarelessYear
 from tests.support.lots.year import Year
 
@@ -131,20 +130,20 @@ def play(year, *, activation=None, after_event=lambda: None):
 def play_seed(seed):
     """Odd seeds begin under the contracts of 0.8.0, and activate the new ones on the way."""
     if seed % 2 == 0:
-        return play(Year(Border(9, phytosanitary="10"), seed, has_new_versions=True))
-    year = Year(Border(8, phytosanitary="10"), seed, has_new_versions=False)
+        return play(Year(MemoryPost(9, phytosanitary="10"), seed, has_new_versions=True))
+    year = Year(MemoryPost(8, phytosanitary="10"), seed, has_new_versions=False)
     return play(year, activation=seed % EVENTS)
 
 
 def play_one_export(seed):
     """Play only trucks and imports, because a whole year seldom refuses, assigns, reuses and releases one number."""
-    year = Year(Border(9, phytosanitary="10"), seed, has_new_versions=True)
+    year = Year(MemoryPost(9, phytosanitary="10"), seed, has_new_versions=True)
     year.weights = IMPORT_WEIGHTS
     return play(year)
 
 
 def play_careless_buyers(seed):
-    year = CarelessYear(Border(9, phytosanitary="10"), seed)
+    year = CarelessYear(MemoryPost(9, phytosanitary="10"), seed)
     year.weights = IMPORT_WEIGHTS | {"retype_import": 2, "store_goods": 1, "declare_destruction": 1}
     if seed % 2:  # many small exports, because a single truck has rules of its own
         year.weights |= {"declare_export": 3}
@@ -152,6 +151,6 @@ def play_careless_buyers(seed):
 
 
 def play_without_activation(seed):
-    year = Year(Border(8, phytosanitary="10"), seed, has_new_versions=False)
+    year = Year(MemoryPost(8, phytosanitary="10"), seed, has_new_versions=False)
     year.replaces_declarations = True
     return play(year)

@@ -2,8 +2,19 @@
 
 from comity._nodes.demo.farm_goods.brokers_file import HOME_USE, brokers_file
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, MILL, SILK, STEPPE, bolt, grams
+from tests.support.harnesses.memory_post import (
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    KZ_SYSTEM,
+    MILL,
+    SILK,
+    STEPPE,
+    MemoryPost,
+    bolt,
+    grams,
+)
 from tests.support.lots.checks import verdict
 
 TOMATOES = "0702000000"
@@ -16,7 +27,7 @@ def kazakh_number(serial):
 
 class ChineseLot:
     def __init__(self, trucks=1, *, post=None, serial=1, containers=(), is_shipped=True):
-        self.post = post or Border(9)
+        self.post = post or MemoryPost(9)
         self.ucr = f"CN-TOMATOES-{serial}"
         self.number = f"940520260{serial:09}"
         self.plates = [f"新G{serial}{each:04}" for each in range(trucks)]

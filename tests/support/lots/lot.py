@@ -2,8 +2,7 @@
 
 from comity._contracts.declaration.views import declaration_view
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, MACHINES, grams
+from tests.support.harnesses.memory_post import CN, MACHINES, MemoryPost, grams
 from tests.support.lots.checks import verdict
 
 
@@ -13,7 +12,7 @@ def number(serial):
 
 class Lot:
     def __init__(self, trucks=2, tonnes=None, post=None):
-        self.post = post or Border(9)
+        self.post = post or MemoryPost(9)
         self.ucr = self.post.declare(tonnes or 30 * trucks)
         self.trucks = [self.post.trip(self.ucr, "discharged") for _ in range(trucks)]
 

@@ -5,7 +5,7 @@ from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import BEEF, PLANTS
+from tests.support.contracts.documents import BEEF, PLANTS
 from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, MACHINES, T
 from tests.support.lots.lot import Lot
 

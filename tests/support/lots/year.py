@@ -8,7 +8,8 @@ import random
 
 from comity._contracts.official_documents.ids import document_id
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import BEEF, PLANTS, WHEAT, shares
+from tests.support.contracts.documents import BEEF, PLANTS, WHEAT
+from tests.support.contracts.freight import shares
 from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, MACHINES, T
 from tests.support.lots.import_events import REASON, ImportEvents
 from tests.support.lots.world import Export, Paper, Truck

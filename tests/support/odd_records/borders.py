@@ -9,9 +9,8 @@ from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import sign_statement
 from comity._ledger.tlog.checkpoint import Checkpoint
 from tests.support.contracts import corridor as c
-from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, _key
-from tests.support.harnesses.signed_chain import COSIGNERS, RealLedger
+from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.signed_chain import COSIGNERS, RealLedger, signing_key
 from tests.support.ledger.corridor import ORIGIN, cosigned
 from tests.support.odd_records import histories as h
 from tests.support.odd_records.variations import substituted
@@ -20,17 +19,13 @@ from tests.support.odd_records.variations import substituted
 _SILENCES_S = (86_400, 20 * 86_400, 400 * 86_400)
 
 
-class ProvingBorder(ChainedBorder):
-    """A chained border that sends the steps of a history, and proves its state at its own time."""
+class HistoryPlayer:
+    """Sends the steps of a history to the `take` of a ledger."""
 
-    size, status_proof = RealLedger.size, RealLedger.status_proof
-
-    def __init__(self, escort=NEWEST_ESCORT):
+    def __init__(self, *arguments):
         self._previous_payload = {}
-        super().__init__(escort)
-
-    def note(self):
-        return cosigned(Checkpoint(ORIGIN, self.chain.size, self.chain.root), *COSIGNERS, time_s=self.now_ms // 1000)
+        self._serials = itertools.count(1)
+        super().__init__(*arguments)
 
     def subjects(self, contract):
         return [key.partition("/")[2] for key in self.state.records if key.startswith(f"{contract}/")]
@@ -43,26 +38,24 @@ class ProvingBorder(ChainedBorder):
         fields = {"kind": step.kind, "iss": step.signer, "sub": step.subject, "iat_s": self.now_ms // 1000 - step.age_s}
         cti = next(self._serials).to_bytes(16, "big")
         try:
-            statement = sign_statement(_key(step.signer), **fields, cti=cti, payload=self._previous_payload)
+            statement = sign_statement(signing_key(step.signer), **fields, cti=cti, payload=self._previous_payload)
         except (Malformed, Misuse):
             return None
         return self.take(statement)
 
-    def take(self, statement):
-        def execute(execution):
-            return execution.execute(statement, lambda *_: None)
-
-        self.last_statement = statement
-        execution, outcome, _ = execute_block(self.state, self.now_ms, self.height, execute)
-        self.detail = execution.detail
-        if outcome is Outcome.ACCEPTED or execution.fired:
-            self._append(execution, [statement] if outcome is Outcome.ACCEPTED else [])
-        self.now_ms += 1000
-        return outcome
-
     def let_deadlines_pass(self):
         for seconds in _SILENCES_S:
             self.pass_time(seconds)
+
+
+class ProvingBorder(HistoryPlayer, ChainedBorder):
+    """A post on a chain, which proves its state at its own time."""
+
+    size = RealLedger.size
+    status_proof = RealLedger.status_proof
+
+    def note(self):
+        return cosigned(Checkpoint(ORIGIN, self.chain.size, self.chain.root), *COSIGNERS, time_s=self.now_ms // 1000)
 
 
 @cache
@@ -70,16 +63,23 @@ def _first_border():
     return ProvingBorder()
 
 
-class UnchainedBorder(ProvingBorder):
+class UnchainedBorder(HistoryPlayer, c.Ledger):
     """Has only the state, and so tells much faster which steps the contracts accept."""
 
     def __init__(self):
         first = _first_border()
-        c.Ledger.__init__(self, c.DictState(first.state.records), first.now_ms, first.height)
+        super().__init__(c.DictState(first.state.records), first.now_ms, first.height)
         self.last_statement = first.last_statement
-        self._serials = itertools.count(1)
-        self._previous_payload = {}
 
-    def _append(self, execution, statements):
-        self.state.write(execution.changes)
-        self.height += 1
+    def take(self, statement):
+        def execute(execution):
+            return execution.execute(statement, lambda *_: None)
+
+        self.last_statement = statement
+        execution, outcome, changes = execute_block(self.state, self.now_ms, self.height, execute)
+        self.detail = execution.detail
+        if outcome is Outcome.ACCEPTED or execution.fired:
+            self.state.write(changes)
+            self.height += 1
+        self.now_ms += 1000
+        return outcome

@@ -10,12 +10,9 @@ from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.catalogue import default_versions
 from comity._contracts.declaration.citations import CITATION_KIND
 from comity._contracts.declaration.goods_list import fold_if_large
-from comity._contracts.execute import genesis_state
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.archive.export import export_archive
-from comity._ledger.chain.chain import Chain
-from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
@@ -67,10 +64,10 @@ class CorridorLedger(RealLedger):
         self._logs = {side: NoteSigner(seed(f"{founder} {self.origin} {side} log")) for side in (home, partner)}
         parameters = {"posts": " ".join(sorted(f"{side}/POST" for side in self._signers)), **governed}
         authorities = tuple(map(self._authority, (home, partner)))
-        self.genesis = Genesis(self.origin, START_MS, authorities, parameters, default_versions())
-        self.chain = Chain.open(MemoryStore())
-        self.chain.initialise(self.genesis, genesis_state(self.genesis))
-        self.time_ms, self._count, self._numbers = START_MS + (30 + day) * DAY_MS, 0, itertools.count(1)
+        first = Genesis(self.origin, START_MS, authorities, parameters, default_versions())
+        super().__init__(first=first, is_empty=True)
+        self.time_ms = START_MS + (30 + day) * DAY_MS
+        self._numbers = itertools.count(1)
         self.block(self._enrolment(side, role) for side in (home, partner) for role in ROLES)
 
     def _authority(self, side):

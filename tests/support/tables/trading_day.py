@@ -1,15 +1,11 @@
 """A random day at two pairs of posts, with the model of its goods, and the example queries on its tables."""
 
-import itertools
-import random
 from collections import Counter
 from datetime import UTC, datetime, timedelta
 
 from tests.support.border_model.checks import end_truthfully
-from tests.support.border_model.day import AMPLE, CARELESS, SECOND, Day, _last_day
-from tests.support.border_model.world import Certificate, Consignment, World
+from tests.support.border_model.day import AMPLE, Day, declare_goods
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import CITES
 from tests.support.harnesses.indexed_post import (
     BAKETU,
     BAKHTY,
@@ -35,23 +31,19 @@ class TwoPosts(ChainedBorder):
 class TradingDay(Day):
     """A random day at two pairs of posts, with importers, and one declaration in transit."""
 
-    def __init__(self, seed):
-        self.escort, self.random, self.careless = 5, random.Random(seed), CARELESS[seed % len(CARELESS)]
-        post = self.post = TwoPosts(phytosanitary="10")
-        post.random, post.routes = self.random, {}
-        for scale in SECOND.values():
-            post.enrol(scale, "terminal")
-        last_day, expires_ms = _last_day(post.now_ms, 1)
-        name = post.certificate(AMPLE, valid_until=last_day)
-        goods = {post.wheat(70): (70, 1), post.wheat(60): (60, 1), post.declare(60, **CITES): (60, 0)}
-        consignments = {ucr: Consignment(tonnes, share, share) for ucr, (tonnes, share) in goods.items()}
-        self.world = World(consignments, [Certificate(name, AMPLE, [*goods], expires_ms)], False)
-        post.declare(11, destination="MN")
-        self.declare_without_net_mass()
-        post._numbers = self.numbers = itertools.count(100)
-        self.offline, self.backlog, self.misreadings, self.acknowledged = set(), [], set(), set()
-        self.log, self.broken, self._views = [], [], {}
+    def __init__(self, seed, post_version=5):
+        self._post_version = post_version  # the actors always send what version 5 knows
+        super().__init__(5, seed)
         self.imports = {}  # by number: UCR, heading and tonnes
+
+    def morning(self):
+        self.post = TwoPosts(self._post_version, phytosanitary="10")
+        self.post.random = self.random
+        self.post.routes = {}
+        world = declare_goods(self.post, requires_inspection=False, certified=AMPLE)
+        self.post.declare(11, destination="MN")
+        self.declare_without_net_mass()
+        return self.post, world
 
     def declare_without_net_mass(self):
         """This export and its import must not show in the mirror's comparison."""

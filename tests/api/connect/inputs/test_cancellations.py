@@ -5,9 +5,8 @@ from itertools import permutations
 import pytest
 
 from tests.api.connect.inputs.office_support import open_office
-from tests.support.contracts.freight import Border
 from tests.support.formats.decmessage import NUMBER, example, receipt
-from tests.support.harnesses.memory_post import CN_SYSTEM
+from tests.support.harnesses.memory_post import CN_SYSTEM, MemoryPost
 from tests.support.lots.lot import Lot
 from tests.support.lots.returns import return_file
 
@@ -33,7 +32,7 @@ def test_a_return_refuses_the_only_truck_in_any_order_of_arrival(tmp_path, monke
 
 @pytest.mark.parametrize(("trucks", "version", "tasks"), [(2, 5, ["assign_import"]), (1, 4, [])])
 def test_a_return_names_no_truck_in_a_lot_or_before_the_activation(tmp_path, monkeypatch, trucks, version, tasks):
-    lot = Lot(trucks, post=Border(9 if version == 5 else 8))
+    lot = Lot(trucks, post=MemoryPost(9 if version == 5 else 8))
     lot.declare(1, "release", tonnes=30 * trucks)
     with open_office(tmp_path, monkeypatch, version, CN_SYSTEM, world=lot.post) as office:
         for file in (return_file(lot.ucr), SAVED, receipt("P")):

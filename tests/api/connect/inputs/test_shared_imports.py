@@ -3,9 +3,8 @@
 import pytest
 
 from tests.api.connect.inputs.office_support import open_office
-from tests.support.contracts.freight import Border
 from tests.support.formats.decmessage import NUMBER, example, receipt
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, MemoryPost
 from tests.support.lots.lot import Lot
 from tests.support.lots.returns import return_file
 
@@ -20,7 +19,7 @@ def states(lots):
 
 @pytest.fixture
 def lots():
-    post = Border(10)
+    post = MemoryPost(10)
     return [Lot(1, post=post) for _ in range(3)]
 
 

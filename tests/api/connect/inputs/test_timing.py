@@ -8,8 +8,8 @@ from comity._contracts.official_documents.ids import document_id
 from tests.api.connect.inputs.office_support import open_office
 from tests.support.contracts import corridor as c
 from tests.support.contracts import today
-from tests.support.contracts.freight import PLANTS, WHEAT, Border
-from tests.support.harnesses.memory_post import AGRO, KZ_SYSTEM
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.harnesses.memory_post import AGRO, KZ_SYSTEM, MemoryPost
 
 STEPS = {event: (who, payload) for event, who, payload in c.DECLARATION_STEPS}
 ORDER = list(STEPS)
@@ -57,7 +57,7 @@ def test_the_release_of_an_import_waits_for_its_number():
 
 
 def test_a_release_waits_until_its_certificate_is_issued(tmp_path, monkeypatch):
-    post = Border(9, phytosanitary="10")
+    post = MemoryPost(9, phytosanitary="10")
     content = post.content(30, hs=WHEAT, documents=[{"kind": "phytosanitary", "number": "PH-1"}])
     post.do("declaration.lodge", AGRO, c.UCR, {"home": "kz-kgd", "partner": "cn-gacc", "content": content})
     post.do("declaration.register", KZ_SYSTEM, c.UCR)

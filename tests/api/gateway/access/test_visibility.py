@@ -12,17 +12,18 @@ from comity._contracts.registry.succession import successor_key
 from comity._ledger.cbor import encode
 from tests.api.gateway.access.state_support import reader_of
 from tests.support.contracts.corridor import make_mrn
-from tests.support.contracts.freight import AGV, PLANTS, VETS, Border
+from tests.support.contracts.documents import PLANTS, VETS
+from tests.support.contracts.freight import AGV
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, SILK, STEPPE, T1
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, SILK, STEPPE, T1, MemoryPost
 
 ABSENT = make_mrn(999)
 
 
 @pytest.fixture
 def post():
-    return Border(NEWEST_ESCORT)
+    return MemoryPost(NEWEST_ESCORT)
 
 
 @pytest.fixture

@@ -6,8 +6,7 @@ from comity._contracts.declaration.additions import MAX_IMPORTS_KEPT
 from comity._contracts.declaration.record import decode_declaration
 from comity._contracts.declaration.v5 import imports
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, KZ, WHY
+from tests.support.harnesses.memory_post import CN, KZ, WHY, MemoryPost
 from tests.support.lots.lot import Lot, number
 
 
@@ -44,7 +43,7 @@ def test_a_refusal_is_stored_as_a_new_state_and_shown_as_cancelled():
 
 
 def test_a_record_that_uses_nothing_new_keeps_its_form():
-    lot = Lot(post=Border(8))
+    lot = Lot(post=MemoryPost(8))
     lot.declare(1, "cancel")
     lot.declare(2, tonnes=30)
     before = lot.post.state.get(f"declaration/{lot.ucr}")
@@ -138,7 +137,7 @@ def test_named_trucks_and_figures_are_limited(monkeypatch):
 
 
 def test_two_exports_under_one_import_cross_with_one_number():
-    post = Border(9)
+    post = MemoryPost(9)
     first = post.declare(20)
     second = post.declare(10, recognised=False)
     taken = c.decision(number=post.declaration(first).recognition.number)

@@ -14,9 +14,8 @@ from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.summary.records_support import AFTER, UCR, finding, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, declare_weather, lane
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import FAR, GATE, HOUR, KZ, T, box
+from tests.support.harnesses.memory_post import FAR, GATE, HOUR, KZ, MemoryPost, T, box
 
 SIGNED_MS = AFTER + 5000
 THIS_STATEMENT = b"\3" * 32
@@ -31,7 +30,7 @@ BOX, OTHER_BOX = box(1), box(2)
 @cache
 def customs_post():
     """Return a post with the crossing's declaration, customs lanes, and 300 kg of snow on Kazakhstan's scales."""
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     post.declare()
     post.declare()
     lane(post, GATE, "weigh_in", "load", "seal", "offer")

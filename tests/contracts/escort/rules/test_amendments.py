@@ -20,9 +20,8 @@ from tests.contracts.escort.rules.drafts_support import (
     two_lots,
 )
 from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, FAR, GATE, SILK, STEPPE, T1, T2, WHY, T, bolt
+from tests.support.harnesses.memory_post import CN, FAR, GATE, SILK, STEPPE, T1, T2, WHY, MemoryPost, T, bolt
 
 
 def amended(record, **terms):
@@ -142,7 +141,7 @@ def test_goods_that_are_returned_at_home_do_not_explain_a_loss_abroad():
 
 
 def test_one_side_cannot_shift_what_crossed_before_it_has_weighed_it():
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     ucrs = [post.declare(), post.declare()]
     mrn = post.trip(ucrs, "offered")
     post.do("accept", FAR, mrn, {"seals": post.weighed(mrn, 45)["seals"], "not_weighed": "no scale"})

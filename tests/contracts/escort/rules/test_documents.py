@@ -24,15 +24,15 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, OTHER_UCR, UCR, crossing, finding, note
-from tests.support.contracts.freight import WHEAT, Border
+from tests.support.contracts.documents import WHEAT
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import T
+from tests.support.harnesses.memory_post import MemoryPost, T
 
 
 @cache
 def wheat_post():
     """Return a post with a certificate for 60 t, a truck that has taken 30 t across, and a later one at home."""
-    post = Border(NEWEST_ESCORT, phytosanitary="10")
+    post = MemoryPost(NEWEST_ESCORT, phytosanitary="10")
     certificate = post.certificate(60)
     ucr = post.wheat(60)
     crossed = post.movement(post.trip(ucr, "handed_over"))

@@ -2,14 +2,13 @@
 
 import pytest
 
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import KZ, WHY, T
+from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost, T
 
 
 @pytest.fixture
 def post():
-    return Border(NEWEST_ESCORT, phytosanitary="10")
+    return MemoryPost(NEWEST_ESCORT, phytosanitary="10")
 
 
 def listed(count):

@@ -4,14 +4,13 @@ import pytest
 
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.parameters import read_parameters
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, WHY, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, WHY, MemoryPost, T
 
 
 @pytest.fixture
 def post():
-    return Border(NEWEST_ESCORT)
+    return MemoryPost(NEWEST_ESCORT)
 
 
 def hours_left(post, mrn):

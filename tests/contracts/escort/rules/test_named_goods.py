@@ -24,8 +24,7 @@ from tests.contracts.escort.rules.drafts_support import (
 )
 from tests.contracts.escort.summary.records_support import UCR, movement
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import MACHINES, T
+from tests.support.harnesses.memory_post import MACHINES, MemoryPost, T
 
 TOBACCO = "2402"
 FIRST, SECOND = f"{MACHINES}01", f"{MACHINES}02"  # both are declared goods
@@ -190,7 +189,7 @@ def test_goods_that_have_crossed_come_before_those_of_a_truck_at_home(codes, nam
 
 @pytest.mark.parametrize(("version", "tonnes", "breaches"), [(8, 20, ["excess"]), (9, 20, []), (9, 32, ["excess"])])
 def test_named_goods_that_are_still_at_home_make_no_breach_of_a_crossing(version, tonnes, breaches):
-    post = Border(version)
+    post = MemoryPost(version)
     codes = (MACHINES, "720449")
     ucr = post.declare(30, goods=[{"hs": code, "description": "goods", "mass_g": 15 * T} for code in codes])
 
@@ -205,7 +204,7 @@ def test_named_goods_that_are_still_at_home_make_no_breach_of_a_crossing(version
 
 
 def test_a_crossing_takes_its_named_goods_from_the_truck_at_home():
-    post = Border(9)
+    post = MemoryPost(9)
     codes = (MACHINES, "720449")
     ucr = post.declare(60, goods=[{"hs": code, "description": "goods", "mass_g": 30 * T} for code in codes])
     load = {"shares": [{"ucr": ucr, "hs": MACHINES, "mass_g": 15 * T}]}

@@ -28,9 +28,8 @@ from tests.contracts.escort.rules.drafts_support import (
     with_plan,
 )
 from tests.contracts.escort.summary.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, T1, T2, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, T1, T2, MemoryPost, T
 
 WEIGHED_OUT = {"mass_g": 35 * T, "tare_g": 15 * T, **passage("weigh_out")}
 ONE = 1_000_000
@@ -205,7 +204,7 @@ def test_a_position_that_arrives_after_the_trucks_part_counts_as_late():
 
 
 def test_an_amount_that_no_record_could_hold_is_refused():
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn = post.trip(post.declare(), "planned")
     assert post.say("read", GATE, mrn, {"quantities": [{"unit": "LTR", "amount": "9" * 14}]}) != "planned"
     assert post.say("read", GATE, mrn, {"quantities": [{"unit": "LTR", "amount": "9" * 9}]}) == "planned"

@@ -4,12 +4,12 @@ import pytest
 
 from tests.support.contracts.customs import in_order
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, WHY, Post, T
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, WHY, MemoryPost, T
 
 
 @pytest.fixture
 def post():
-    return Post(NEWEST_ESCORT)
+    return MemoryPost(NEWEST_ESCORT)
 
 
 def release(post, mrn, signer=CN_SYSTEM, **changes):

@@ -8,9 +8,8 @@ from comity._contracts.escort.record import IncidentReport
 from comity._contracts.escort.timeline import Amendment, Breach, Finding, Proposal, Reading, Ruling, Step, Supplement
 from comity._contracts.kernel.notes import Note
 from tests.support.contracts.corridor import NUMBERS_MS, make_ucr
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import DAY, GATE, KZ, T
+from tests.support.harnesses.memory_post import DAY, GATE, KZ, MemoryPost, T
 
 HOME, ABROAD = "kz-kgd", "cn-gacc"
 UCR, OTHER_UCR = make_ucr(1), make_ucr(99)
@@ -22,7 +21,7 @@ STATEMENT, OTHER_STATEMENT = b"\1" * 32, b"\2" * 32
 @cache
 def crossing():
     """Return the post after the crossing, which callers must not change, and the movement in each of its states."""
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn = post.trip(post.declare(), None)
     states = ("planned", "loaded", "started", "at_border", "handed_over", "discharged")
     return post, {state: post.movement(post.on(mrn, state)) for state in states}

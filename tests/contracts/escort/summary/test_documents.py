@@ -21,14 +21,13 @@ from tests.contracts.escort.summary.records_support import (
     note,
 )
 from tests.support.contracts.corridor import make_mrn
-from tests.support.contracts.freight import Border
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import KZ, MILL, T
+from tests.support.harnesses.memory_post import KZ, MILL, MemoryPost, T
 
 
 @pytest.fixture(scope="module")
 def issued():
-    post = Border(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     mrn = post.trip(post.declare(), "started")
     documents = {
         "certificate": post.certificate(30),

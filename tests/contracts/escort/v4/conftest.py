@@ -1,7 +1,7 @@
 import pytest
 
 from tests.contracts.escort.versions_support import first_and_newest
-from tests.support.harnesses.memory_post import Post
+from tests.support.harnesses.memory_post import MemoryPost
 
 
 @pytest.fixture(params=first_and_newest(4))
@@ -12,4 +12,4 @@ def escort(request):
 
 @pytest.fixture
 def p(escort):
-    return Post(escort)
+    return MemoryPost(escort)

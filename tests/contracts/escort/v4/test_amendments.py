@@ -20,7 +20,7 @@ from tests.support.harnesses.memory_post import (
     T1,
     T2,
     WHY,
-    Post,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -158,7 +158,7 @@ def test_a_convoy_of_forty_crosses_and_leaves_nothing_reserved(p):
 
 
 def test_a_rerouted_truck_reaches_the_border_again(escort):
-    p = Post(escort, posts="CNBKT KZ/BAKHTY KZDOS CNALS")
+    p = MemoryPost.founded_with(escort, posts="CNBKT KZ/BAKHTY KZDOS CNALS")
     m = p.trip(p.declare(), "at_border")
     assert (
         p.say("reroute", KZ_SYSTEM, m, {"exit_post": "KZDOS", "entry_post": "CNALS", "limit_s": DAY, **WHY})

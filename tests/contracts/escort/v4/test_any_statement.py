@@ -16,8 +16,9 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.state.statemap import MAX_STATE_VALUE_BYTES
 from tests.contracts.escort.versions_support import only_newest_version
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import CITES, PLANTS, WHEAT, Border
+from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.harnesses.memory_post import (
+    CITES,
     CN,
     DAY,
     FAR,
@@ -30,7 +31,7 @@ from tests.support.harnesses.memory_post import (
     T1,
     T2,
     WHY,
-    Post,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -206,7 +207,7 @@ def check_write_offs(post, mrns, ucrs, certificate, escort):
 def wander(seed, taken, escort):
     dice, schemas = random.Random(seed), CONTRACTS["escort", escort].schemas
     began = dice.choice((3, 5, escort, escort) if escort >= 6 else (3, escort))
-    post = Border(began, phytosanitary="10")
+    post = MemoryPost(began, phytosanitary="10")
     certificate = post.certificate(900)
     ucrs = [post.declare(200, [box(1), box(2)], hs=WHEAT, **CITES) for _ in range(2)]
     mrns = [
@@ -264,7 +265,7 @@ def test_the_counts_hold_in_many_more_sequences(escort, first_seed):
 
 @pytest.mark.parametrize("state", STATES[:-1])
 def test_a_movement_that_is_under_way_at_the_changeover_is_finished_under_version_4(state):
-    post = Post(3)
+    post = MemoryPost(3)
     ucr = post.declare(30, [box(1)])
     mrn = post.trip(ucr, state, truck=T1, containers=[box(1)])
     post.under("escort", 4)
@@ -274,7 +275,7 @@ def test_a_movement_that_is_under_way_at_the_changeover_is_finished_under_versio
 
 
 def test_a_weighing_under_version_3_is_compared_with_one_under_version_4():
-    post = Post(3)
+    post = MemoryPost(3)
     ucr = post.declare()
     mrn = post.trip(ucr, "offered")
     post.do("accept_with_differences", FAR, mrn, post.weighed(mrn, 35))
@@ -287,7 +288,7 @@ def test_a_weighing_under_version_3_is_compared_with_one_under_version_4():
 
 
 def test_a_time_limit_of_version_3_passes_under_version_4():
-    post = Post(3)
+    post = MemoryPost(3)
     mrn = post.trip(post.declare(), "started")
     post.under("escort", 4)
     post.wait(2 * HOUR)
@@ -297,14 +298,14 @@ def test_a_time_limit_of_version_3_passes_under_version_4():
 
 
 def test_an_amount_that_no_record_can_hold_is_rejected():
-    post = Post()
+    post = MemoryPost(4)
     mrn = post.trip(post.declare(), "started")
     huge = {"quantities": [{"unit": "LTR", "amount": "9" * 13}]}
     assert post.say("read", GATE, mrn, huge) == "payload_identifier_invalid"
 
 
 def test_a_record_that_is_filled_with_the_longest_texts_can_still_be_ended(escort):
-    post = Post(escort)
+    post = MemoryPost(escort)
     mrn = post.trip(post.declare(), "started")
     for n in range(70):
         text = f"{n:03}" + "𠀀" * 497

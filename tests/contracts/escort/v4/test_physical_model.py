@@ -6,7 +6,6 @@ trucks cross on paper while their reports arrive late, twice and out of order. O
 
 from __future__ import annotations
 
-import copy
 from dataclasses import dataclass, field
 
 import pytest
@@ -16,7 +15,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import second_answers
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, Post, T, bolt, intact
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, MemoryPost, T, bolt, intact
 
 TARE_G = 15 * T
 DECLARED = (90, 40)
@@ -48,7 +47,7 @@ class CrossingMachine(RuleBasedStateMachine):
 
     def __init__(self):
         super().__init__()
-        self.post = Post(self.version)
+        self.post = MemoryPost(self.version)
         self.ucrs = [self.post.declare(tonnes) for tonnes in DECLARED]
         self.trucks = []
         self.suspended = set()
@@ -240,8 +239,7 @@ class CrossingMachine(RuleBasedStateMachine):
 
     def _truthful_end(self, views):
         """On a copy of the ledger, the officers end every movement as it really stands."""
-        post = copy.copy(self.post)
-        post.state = c.DictState(self.post.state.records)
+        post = self.post.fork()
         for truck in sorted(self.trucks, key=lambda each: each.crossed_ms or post.now_ms):
             if post.movement(truck.mrn).state == "discharged":
                 continue

@@ -6,7 +6,20 @@ import pytest
 
 from tests.contracts.escort.versions_support import before_version_6
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, Post, T, bolt, box, grams, intact
+from tests.support.harnesses.memory_post import (
+    CN,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    WHY,
+    MemoryPost,
+    T,
+    bolt,
+    box,
+    grams,
+    intact,
+)
 
 WHEAT, COAL, DIESEL = "100199", "270112", "271019"
 
@@ -34,7 +47,7 @@ def test_rain_on_coal_is_within_the_tolerance_of_coal_but_not_of_machines(p):
 
 
 def test_the_tolerances_are_governed(escort):
-    p = Post(escort, goods_tolerances="27:30 2701:0")
+    p = MemoryPost.founded_with(escort, goods_tolerances="27:30 2701:0")
     m = p.trip(p.declare(29, hs=COAL), "at_border", mass=44)
     assert p.say("offer", GATE, m, p.weighed(m, 43.4)) == "held"
     m = p.trip(p.declare(29, hs=DIESEL), "at_border", mass=44)

@@ -8,13 +8,29 @@ from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
 from tests.contracts.escort.versions_support import before_version_7, only_version_5
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import AGV, CITES, EMPTY, PLANTS, ROADS, WHEAT, Border, ask
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, STEPPE, T1, WHY, T, bolt, box, grams
+from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
+from tests.support.contracts.freight import AGV, EMPTY, ask
+from tests.support.harnesses.memory_post import (
+    CITES,
+    CN,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    STEPPE,
+    T1,
+    WHY,
+    MemoryPost,
+    T,
+    bolt,
+    box,
+    grams,
+)
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 # The account.
@@ -52,8 +68,8 @@ def test_goods_are_in_no_container_that_has_left_the_movement(p):
     assert {each[1] for each in p.account(m)} == {None}
 
 
-def test_a_late_acceptance_reserves_the_goods_and_the_permit_of_a_truck_that_has_not_started():
-    p = Border(road_permit="all")
+def test_a_late_acceptance_reserves_the_goods_and_the_permit_of_a_truck_that_has_not_started(escort):
+    p = MemoryPost(escort, road_permit="all")
     permit, m = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1), p.trip(p.declare(), "sealed")
     p.wait(HOUR)
     p.do("accept", FAR, m, p.weighed(m, 45), age_s=HOUR // 2)
@@ -173,7 +189,7 @@ def test_lifting_breaches_judges_the_crossing_again_and_is_a_step_only_if_there_
 
 @pytest.mark.parametrize(("version", "obstacles"), [(4, 0), (5, 1)])
 def test_queries_answer_as_the_version_in_force_decides(version, obstacles):
-    p = Border(version, phytosanitary="10")
+    p = MemoryPost(version, phytosanitary="10")
     certificate, u = p.certificate(30), p.wheat(30)
     m = p.trip(u, "at_border")
     p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
@@ -182,14 +198,14 @@ def test_queries_answer_as_the_version_in_force_decides(version, obstacles):
     assert sum(len(each.shortfalls) for each in ask(required_documents, p, m)) == obstacles
 
 
-def test_a_line_without_a_mass_is_limited_by_the_total_only():
-    p = Border(phytosanitary="10 12")
+def test_a_line_without_a_mass_is_limited_by_the_total_only(escort):
+    p = MemoryPost(escort, phytosanitary="10 12")
     p.certificate(60, goods=[{"hs": "1001"}, {"hs": "1206", "mass_g": T}])
     assert p.goes_as_far_as("discharged", p.wheat(30))
 
 
-def test_an_inspection_that_is_withdrawn_does_not_count():
-    p = Border(inspection="all")
+def test_an_inspection_that_is_withdrawn_does_not_count(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(), "at_border")
     p.do("document.withdraw", KZ, p.inspect(m, "A", "scan", "conforms"), {"reason": "wrong truck"})
     assert not p.offer_and_accept(m)
@@ -215,16 +231,16 @@ def test_a_declaration_with_a_shorter_code_keeps_to_the_mass_of_its_line(p):
     assert [p.goes_as_far_as("started", u) for u in (first, second)] == [True, False]
 
 
-def test_a_road_permit_that_is_withdrawn_after_the_trip_needs_no_acknowledgement():
-    p = Border(road_permit="all")
+def test_a_road_permit_that_is_withdrawn_after_the_trip_needs_no_acknowledgement(escort):
+    p = MemoryPost(escort, road_permit="all")
     permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     p.trip(p.declare(), "discharged")
     p.do("document.withdraw", ROADS, permit, {"reason": "fraud"})
     assert p.tasks("document", load_document(WorkingSet(p.state), permit)) == ()
 
 
-def test_an_empty_truck_uses_its_permit_from_the_start():
-    p = Border(road_permit="all")
+def test_an_empty_truck_uses_its_permit_from_the_start(escort):
+    p = MemoryPost(escort, road_permit="all")
     permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     m, plan = p.plan([], tare_g=15 * T, **EMPTY)
     p.do("plan", KZ, m, plan)
@@ -241,7 +257,7 @@ def test_an_adverse_inspection_may_name_an_earlier_load_but_no_later_one(p, late
 
 
 def test_an_adverse_inspection_from_before_the_changeover_does_not_count_once_it_is_withdrawn():
-    p = Border(4)
+    p = MemoryPost(4)
     p.under("document", 2)
     m = p.trip(p.declare(), "at_border")
     scan = p.inspect(m, "A", "scan", "differs")
@@ -360,8 +376,8 @@ def test_a_ruling_that_goods_came_back_states_the_mass_that_came_back(p):
     assert p.account(m) == [("crossed", None, 10), ("returned", None, 20)]
 
 
-def test_a_truck_counts_its_own_goods_once_as_room_on_a_line():
-    p = Border(phytosanitary="10 12")
+def test_a_truck_counts_its_own_goods_once_as_room_on_a_line(escort):
+    p = MemoryPost(escort, phytosanitary="10 12")
     p.certificate(90, goods=[{"hs": "1001", "mass_g": 60 * T}, {"hs": "1206", "mass_g": 30 * T}])
     first, second = p.wheat(30, hs="120600"), p.wheat(30, hs="120600")
     p.trip(first, "started", mass=30)

@@ -5,16 +5,12 @@ import pytest
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
 from tests.support.contracts import tales
-from tests.support.contracts.documents import requirement
-from tests.support.contracts.freight import (
-    CITES,
-    PLANTS,
-    WHEAT,
-    crossing_certificate,
-)
+from tests.support.contracts.documents import PLANTS, WHEAT, requirement
+from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import (
     AGRO,
+    CITES,
     CN,
     CN_REGISTRAR,
     FAR,

@@ -2,16 +2,13 @@
 
 import pytest
 
-from tests.support.contracts.freight import (
-    CITES,
-    PLANTS,
-    WHEAT,
-    Border,
-    under,
-)
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.freight import under
 from tests.support.harnesses.memory_post import (
+    CITES,
     GATE,
     KZ,
+    MemoryPost,
     T,
     bolt,
 )
@@ -23,7 +20,7 @@ MIXES = [(escort, declaration, document) for escort in (4, 5) for declaration in
 @pytest.mark.parametrize("began", [3, 4])
 @pytest.mark.parametrize("state", STATES)
 def test_a_truck_finishes_under_the_new_versions_and_is_counted_once(began, state):
-    p = Border(began, phytosanitary="10")
+    p = MemoryPost(began, phytosanitary="10")
     certificate, u = p.certificate(30), p.wheat(30)
     m = p.trip(u, state)
     under(p).on(m, "discharged")
@@ -36,8 +33,8 @@ def test_a_truck_finishes_under_the_new_versions_and_is_counted_once(began, stat
 
 
 @pytest.mark.parametrize("versions", MIXES)
-def test_every_mix_carries_an_amended_consignment_and_escort_5_stops_an_escape(versions):
-    p = under(Border(phytosanitary="10"), *versions)
+def test_every_mix_carries_an_amended_consignment_and_escort_5_stops_an_escape(escort, versions):
+    p = under(MemoryPost(escort, phytosanitary="10"), *versions)
     certificate, lawful, escaping = p.certificate(60), p.wheat(30), p.wheat(30)
     first, second = p.trip(lawful, "at_border"), p.trip(escaping, "at_border")
     p.correct(lawful, 30, hs=WHEAT, **CITES)
@@ -48,7 +45,7 @@ def test_every_mix_carries_an_amended_consignment_and_escort_5_stops_an_escape(v
 
 
 def test_an_amendment_from_before_the_changeover_must_be_recognised_before_the_goods_cross():
-    p = Border(4, phytosanitary="10")
+    p = MemoryPost(4, phytosanitary="10")
     certificate, u = p.certificate(30), p.wheat(30)
     m = p.trip(u, "at_border")
     p.amend_declaration(u, p.content(30, hs=WHEAT, item={"mass_g": T}, **CITES))
@@ -61,8 +58,8 @@ def test_an_amendment_from_before_the_changeover_must_be_recognised_before_the_g
 
 
 @pytest.mark.parametrize("state", ["at_border", "arrived"])
-def test_an_adverse_inspection_under_document_1_is_taken_up_at_the_next_step(state):
-    p = under(Border(), document=1)
+def test_an_adverse_inspection_under_document_1_is_taken_up_at_the_next_step(escort, state):
+    p = under(MemoryPost(escort), document=1)
     m = p.trip(p.declare(), state)
     p.inspect(m, "A", "scan", "differs")
     p.offer_and_accept(m) if state == "at_border" else p.unload(m)
@@ -71,7 +68,7 @@ def test_an_adverse_inspection_under_document_1_is_taken_up_at_the_next_step(sta
 
 @pytest.mark.parametrize("opened", [False, True])
 def test_an_inspection_from_before_the_changeover_counts_unless_a_seal_was_opened_since(opened):
-    p = Border(4, inspection="all")
+    p = MemoryPost(4, inspection="all")
     m = p.trip(p.declare(), "at_border", seals=[bolt("S1")])
     p.inspect(m, "A", "scan", "conforms")
     if opened:
@@ -81,13 +78,13 @@ def test_an_inspection_from_before_the_changeover_counts_unless_a_seal_was_opene
 
 
 def test_a_certificate_from_before_the_changeover_keeps_its_meaning():
-    p = Border(4, phytosanitary="10")
+    p = MemoryPost(4, phytosanitary="10")
     p.certificate(30, goods=[{"hs": "1001", "mass_g": T}, {"description": "barley"}])
     assert under(p).goes_as_far_as("discharged", p.wheat(30, hs="100390"))
 
 
 def test_a_false_breach_of_version_4_can_be_lifted():
-    p = Border(4)
+    p = MemoryPost(4)
     u = p.wheat(30)
     m = p.trip(u, "discharged")
     p.require(phytosanitary="10")

@@ -6,18 +6,9 @@ from comity._contracts.escort.rules import queries
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
 from tests.contracts.escort.versions_support import only_version_5
-from tests.support.contracts.freight import (
-    CITES,
-    PLANTS,
-    UNWEIGHED,
-    WHEAT,
-    Border,
-    a_moment,
-    mixed_load,
-    shares,
-    unweighed,
-)
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, T, box
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.freight import UNWEIGHED, a_moment, mixed_load, shares, unweighed
+from tests.support.harnesses.memory_post import CITES, CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, MemoryPost, T, box
 
 ONE_LINE = {"mass_g": 200 * T, "goods": [{"hs": "1001", "mass_g": 60 * T}]}
 
@@ -31,8 +22,8 @@ def statuses(p, truck):
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 # Removals.
@@ -105,8 +96,8 @@ def test_what_came_back_is_in_the_account_once_a_removal_is_taken_back(p, back, 
     assert statuses(p, truck) == account
 
 
-def test_ruled_shares_include_the_ruled_removals_and_set_the_next_weighing():
-    p, _, wheat, machines, truck = mixed_load()
+def test_ruled_shares_include_the_ruled_removals_and_set_the_next_weighing(escort):
+    p, _, wheat, machines, truck = mixed_load(escort)
     p.do("amend", CN, truck, {"removed": [gone(wheat, 15)], **WHY})
     crossed = shares({wheat: 10, machines: 20})
     assert p.try_to_rule(truck, "handed_over", shares=crossed) == "goods_not_aboard"
@@ -115,16 +106,16 @@ def test_ruled_shares_include_the_ruled_removals_and_set_the_next_weighing():
     assert (statuses(p, truck), p.open(truck)) == ([("crossed", 10), ("crossed", 5), ("crossed", 15)], [])
 
 
-def test_a_ruling_changes_the_fate_of_goods_and_not_what_crossed():
-    p, certificate, wheat, _, truck = mixed_load()
+def test_a_ruling_changes_the_fate_of_goods_and_not_what_crossed(escort):
+    p, certificate, wheat, _, truck = mixed_load(escort)
     p.do("amend", CN, truck, {"removed": [gone(wheat, 15)], **WHY})
     p.rule(truck, "handed_over", goods_g=30 * T, removed=[gone(wheat, 15, "delivered", abroad=True)])
     assert (statuses(p, truck), p.used(certificate)) == ([("crossed", 15), ("crossed", 5), ("crossed", 10)], 20)
 
 
 @only_version_5
-def test_ruled_removals_must_fit_the_movement():
-    p, _, wheat, _, truck = mixed_load()
+def test_ruled_removals_must_fit_the_movement(escort):
+    p, _, wheat, _, truck = mixed_load(escort)
     at_home, mass = p.trip(own := p.declare(), "at_border"), {"goods_g": 30 * T}
     for mrn, result, removal, terms in (
         (truck, "delivered", gone(wheat, 5, abroad=True), {}),
@@ -138,8 +129,8 @@ def test_ruled_removals_must_fit_the_movement():
         assert p.try_to_rule(mrn, result, removed=[removal], **terms) == "goods_not_aboard", (removal, terms)
 
 
-def test_a_ruling_cannot_find_goods_missing_that_it_has_delivered():
-    p, _, wheat, _, truck = mixed_load()
+def test_a_ruling_cannot_find_goods_missing_that_it_has_delivered(escort):
+    p, _, wheat, _, truck = mixed_load(escort)
     p.do("unload", CN_SYSTEM, truck, p.weighed(truck, 45, as_declared=False, note="no wheat"))
     p.do("discrepancy", CN, truck, {"findings": ["no wheat"], "by_declaration": [{"ucr": wheat, "missing": True}]})
     removed = [gone(wheat, 5, "delivered", abroad=True)]
@@ -290,8 +281,8 @@ def test_a_truck_that_had_started_keeps_its_part_when_its_crossing_is_ruled(p):
 
 
 @only_version_5
-def test_a_displaced_truck_keeps_its_other_documents():
-    p = Border(phytosanitary="10 12")
+def test_a_displaced_truck_keeps_its_other_documents(escort):
+    p = MemoryPost(escort, phytosanitary="10 12")
     p.certificate(30)
     p.certificate(20, "2", goods=[{"hs": "1206"}])
     seeds, more = (p.declare(20, hs="120600", documents=[{**CITES["documents"][0], "number": "2"}]) for _ in "12")
@@ -412,8 +403,8 @@ def test_a_first_weighing_of_goods_that_never_crossed_counts_after_their_return(
     assert statuses(p, truck) == [("returned", 24)]
 
 
-def test_a_suspended_document_that_is_not_required_is_not_written_off():
-    p = Border()
+def test_a_suspended_document_that_is_not_required_is_not_written_off(escort):
+    p = MemoryPost(escort)
     wheat = p.wheat(30)
     certificate, _ = p.certificate(30), p.certificate(30, "2", ucr=wheat, goods=[{"hs": "1206"}])
     p.do("document.suspend", PLANTS, certificate, {"reason": "doubt"})

@@ -8,13 +8,14 @@ from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.versions_support import only_version_5
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import CITES, EMPTY, PLANTS, ROADS, UNWEIGHED, WHEAT, Border, ask, under
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, T, bolt
+from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
+from tests.support.contracts.freight import EMPTY, UNWEIGHED, ask, under
+from tests.support.harnesses.memory_post import CITES, CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, MemoryPost, T, bolt
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 def wheat_line(tonnes):
@@ -58,8 +59,8 @@ def test_goods_that_had_no_certificate_use_one_that_covers_a_part(p):
 
 
 @pytest.mark.parametrize("is_empty", [False, True])
-def test_a_truck_gives_back_a_permit_that_another_has_replaced(is_empty):
-    p = Border(road_permit="all")
+def test_a_truck_gives_back_a_permit_that_another_has_replaced(escort, is_empty):
+    p = MemoryPost(escort, road_permit="all")
     first = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     if is_empty:
         m, plan = p.plan([], tare_g=15 * T, **EMPTY)
@@ -105,8 +106,8 @@ def test_what_a_truck_has_of_one_certificate_is_no_room_on_another(p):
     assert not p.offer_and_accept(m, 55)
 
 
-def test_what_a_truck_has_of_one_line_is_no_room_on_another():
-    p = Border(phytosanitary="10 12")
+def test_what_a_truck_has_of_one_line_is_no_room_on_another(escort):
+    p = MemoryPost(escort, phytosanitary="10 12")
     p.certificate(90, goods=[*wheat_line(20), {"hs": "1206", "mass_g": 20 * T}])
     wheat, seeds = p.wheat(20), p.wheat(20, hs="120600")
     p.trip(p.wheat(10, hs="120600"), "started", mass=25)
@@ -130,7 +131,7 @@ def test_goods_that_crossed_keep_their_part_of_a_line_that_others_overdraw(p):
 
 
 def test_a_truck_from_version_3_uses_its_line_from_its_next_statement():
-    p = Border(3, phytosanitary="10").under("document", 2)
+    p = MemoryPost(3, phytosanitary="10").under("document", 2)
     p.certificate(90, goods=wheat_line(30))
     first, second = p.wheat(30), p.wheat(30)
     m = p.trip(first, "started")
@@ -139,7 +140,7 @@ def test_a_truck_from_version_3_uses_its_line_from_its_next_statement():
 
 
 def test_escort_4_knows_no_lines_and_its_crossing_is_cleared_as_it_was_planned():
-    p = Border(4, phytosanitary="10").under("document", 2)
+    p = MemoryPost(4, phytosanitary="10").under("document", 2)
     p.certificate(30, goods=wheat_line(1))
     u = p.wheat(30)
     p.correct(u, 30, hs=WHEAT, **CITES)
@@ -188,8 +189,8 @@ def test_a_misread_gain_makes_no_breach_of_an_amendment_after_the_crossing(p):
 
 
 @only_version_5
-def test_a_gain_raises_no_finding_about_the_documents_of_the_trip():
-    p = Border(inspection="all")
+def test_a_gain_raises_no_finding_about_the_documents_of_the_trip(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(60), "at_border")
     p.rule(m, "handed_over")
     p.do("read", FAR, m, {"mass_g": 45 * T + 50_000})
@@ -199,8 +200,8 @@ def test_a_gain_raises_no_finding_about_the_documents_of_the_trip():
 # Inspections.
 
 
-def test_a_truck_that_was_ruled_back_to_the_border_needs_its_documents_now():
-    p = Border(phytosanitary="10")
+def test_a_truck_that_was_ruled_back_to_the_border_needs_its_documents_now(escort):
+    p = MemoryPost(escort, phytosanitary="10")
     certificate = p.certificate(30)
     m = p.trip(p.wheat(30), "handed_over")
     p.wait(HOUR)
@@ -211,8 +212,8 @@ def test_a_truck_that_was_ruled_back_to_the_border_needs_its_documents_now():
     assert [bool(each.shortfalls) for each in ask(required_documents, p, m)] == [True]
 
 
-def test_an_inspection_under_document_1_counts_for_the_load_before_it():
-    p = under(Border(inspection="all"), document=1)
+def test_an_inspection_under_document_1_counts_for_the_load_before_it(escort):
+    p = under(MemoryPost(escort, inspection="all"), document=1)
     m = p.trip(p.declare(), "at_border")
     p.inspect(m, "A", "scan", "conforms")
     p.do("amend", KZ, m, {"add_seals": [bolt("FURTHER")], **WHY})
@@ -223,7 +224,7 @@ def test_an_inspection_under_document_1_counts_for_the_load_before_it():
 
 @pytest.mark.parametrize("incident", [{"code": "customs_hold"}, {"code": "seal_broken", "seal": "S1"}])
 def test_only_an_incident_with_a_seal_outdates_an_inspection_under_escort_4(incident):
-    p = Border(4, inspection="all").under("document", 2)
+    p = MemoryPost(4, inspection="all").under("document", 2)
     m = p.trip(p.declare(), "at_border", seals=[bolt("S1")])
     p.inspect(m, "A", "scan", "conforms")
     p.do("incident", KZ, m, incident)
@@ -231,8 +232,8 @@ def test_only_an_incident_with_a_seal_outdates_an_inspection_under_escort_4(inci
     assert under(p).offer_and_accept(m) == ("seal" not in incident)
 
 
-def test_a_second_loading_of_the_same_mass_outdates_an_inspection():
-    p = Border(inspection="all")
+def test_a_second_loading_of_the_same_mass_outdates_an_inspection(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(), "at_border")
     p.inspect(m, "A", "scan", "conforms")
     p.do("load", GATE, m, {"containers": [], "mass_g": 45 * T})
@@ -274,7 +275,7 @@ def test_a_truck_that_has_not_started_is_not_asked_whether_it_may_cross(p):
 
 
 def test_an_amendment_from_before_the_changeover_crosses_where_no_document_is_required():
-    p = Border(4)
+    p = MemoryPost(4)
     u = p.declare()
     m = p.trip(u, "at_border")
     p.amend_declaration(u, p.content(31))
@@ -313,7 +314,7 @@ def test_a_cleared_declaration_stays_cleared_if_its_new_version_has_its_document
 
 
 def test_an_amendment_under_escort_4_leaves_a_declaration_cleared_and_so_does_its_recognition():
-    p = Border(4, phytosanitary="10").under("declaration", 4)
+    p = MemoryPost(4, phytosanitary="10").under("declaration", 4)
     u = p.declare(30)
     p.trip(u, "discharged")
     p.clear(u)
@@ -323,8 +324,8 @@ def test_an_amendment_under_escort_4_leaves_a_declaration_cleared_and_so_does_it
 
 
 @pytest.mark.parametrize("on_evidence", [False, True])
-def test_a_later_requirement_does_not_prevent_a_clearance(on_evidence):
-    p = Border()
+def test_a_later_requirement_does_not_prevent_a_clearance(escort, on_evidence):
+    p = MemoryPost(escort)
     u = p.wheat(30)
     if not on_evidence:
         p.trip(u, "discharged", mass=35)

@@ -6,14 +6,9 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    CITES,
-    PLANTS,
-    ROADS,
-    WHEAT,
-    Border,
-)
+from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
 from tests.support.harnesses.memory_post import (
+    CITES,
     CN,
     FAR,
     GATE,
@@ -21,6 +16,7 @@ from tests.support.harnesses.memory_post import (
     KZ,
     STEPPE,
     WHY,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -28,8 +24,8 @@ from tests.support.harnesses.memory_post import (
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 def half_net(p):
@@ -69,8 +65,8 @@ def test_goods_that_are_amended_to_wheat_on_the_road_need_a_certificate_at_once(
     assert (p.objections(m), p.offer_and_accept(m), p.used(certificate)) == ([], True, 30)
 
 
-def test_each_line_covers_its_own_mass_through_returns_and_a_replacement():
-    p = Border(phytosanitary="10 12")
+def test_each_line_covers_its_own_mass_through_returns_and_a_replacement(escort):
+    p = MemoryPost(escort, phytosanitary="10 12")
     goods = [{"hs": "1001", "mass_g": 60 * T}, {"hs": "1206", "mass_g": 30 * T}]
     certificate = p.certificate(90, goods=goods)
     first, second = p.wheat(30, hs="120600"), p.wheat(30, hs="120600")
@@ -83,8 +79,8 @@ def test_each_line_covers_its_own_mass_through_returns_and_a_replacement():
 
 
 @pytest.mark.parametrize("how", ["incident", "ruling"])
-def test_a_load_that_is_destroyed_at_home_keeps_its_certificate_but_not_its_road_permit(how):
-    p = Border(phytosanitary="10", road_permit="all")
+def test_a_load_that_is_destroyed_at_home_keeps_its_certificate_but_not_its_road_permit(escort, how):
+    p = MemoryPost(escort, phytosanitary="10", road_permit="all")
     certificate, permit = p.certificate(30), p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     u = p.wheat(30)
     m = p.trip(u, "started")
@@ -151,8 +147,8 @@ def test_the_partner_acknowledges_a_withdrawal_after_the_discharge_once(p):
     assert p.tasks("document", load_document(WorkingSet(p.state), certificate)) == ()
 
 
-def test_an_inspection_is_of_the_load_that_it_names_or_that_there_was_when_it_was_signed():
-    p = Border(inspection="all")
+def test_an_inspection_is_of_the_load_that_it_names_or_that_there_was_when_it_was_signed(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(), "at_border")
     seen = p.view(m)["load_number"]
     p.wait(HOUR)
@@ -180,8 +176,8 @@ def test_an_adverse_result_after_the_discharge_reaches_an_officer_and_leaves_the
     assert (p.answer(KZ, m), p.open(m)) == ("discharged", [])
 
 
-def test_a_truck_whose_goods_all_came_back_has_used_its_permit_for_them():
-    p = Border(road_permit="10")
+def test_a_truck_whose_goods_all_came_back_has_used_its_permit_for_them(escort):
+    p = MemoryPost(escort, road_permit="10")
     permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=2, goods=[{"hs": "10"}])
     m = p.trip(p.wheat(30), "arrived")
     p.do("send_back", CN, m, WHY)
@@ -196,15 +192,15 @@ def test_a_control_after_the_discharge_is_answered_and_cannot_be_undone(p):
     assert (p.open(m), p.answer(CN, m), p.open(m)) == (["inspection"], "discharged", [])
 
 
-def inspected():
-    p = Border(inspection="all")
+def inspected(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(60), "at_border", seals=[bolt("S1")])
     p.inspect(m, "A", "scan", "conforms")
     return p, m
 
 
-def test_two_officers_who_settle_a_dispute_about_a_gain_do_not_pass_it_on_the_old_inspection():
-    p, m = inspected()
+def test_two_officers_who_settle_a_dispute_about_a_gain_do_not_pass_it_on_the_old_inspection(escort):
+    p, m = inspected(escort)
     p.on(m, "offered")
     assert p.say("accept", FAR, m, p.weighed(m, 65)) == "disputed"
     answers = [p.say("resolve", officer, m, {"decision": "handed_over", **WHY}) for officer in (KZ, CN)]
@@ -212,15 +208,15 @@ def test_two_officers_who_settle_a_dispute_about_a_gain_do_not_pass_it_on_the_ol
 
 
 @pytest.mark.parametrize(("tonnes", "breaches"), [(30.04, []), (50, ["document"])])
-def test_a_ruled_mass_that_was_not_inspected_is_a_breach(tonnes, breaches):
-    p, m = inspected()
+def test_a_ruled_mass_that_was_not_inspected_is_a_breach(escort, tonnes, breaches):
+    p, m = inspected(escort)
     p.rule(m, "handed_over", goods_g=round(tonnes * T))
     assert p.breaches(m) == breaches
 
 
 @pytest.mark.parametrize(("result", "goods_t"), [("returned", 20), ("handed_over", 30)])
-def test_goods_that_left_the_truck_abroad_do_not_outdate_the_inspection_of_what_crossed(result, goods_t):
-    p = Border(inspection="all")
+def test_goods_that_left_the_truck_abroad_do_not_outdate_the_inspection_of_what_crossed(escort, result, goods_t):
+    p = MemoryPost(escort, inspection="all")
     ucr = p.declare(60)
     m = p.trip(ucr, "at_border")
     p.inspect(m, "A", "scan", "conforms")
@@ -232,8 +228,10 @@ def test_goods_that_left_the_truck_abroad_do_not_outdate_the_inspection_of_what_
 
 
 @pytest.mark.parametrize(("found_after_s", "breaches"), [(0, ["document"]), (HOUR, [])])
-def test_a_seal_outdates_an_inspection_only_if_it_was_found_broken_by_the_ruled_crossing(found_after_s, breaches):
-    p, m = inspected()
+def test_a_seal_outdates_an_inspection_only_if_it_was_found_broken_by_the_ruled_crossing(
+    escort, found_after_s, breaches
+):
+    p, m = inspected(escort)
     crossed_ms = p.now_ms
     p.wait(found_after_s)
     p.do("read", FAR, m, {"seals": [{"id": "S1", "state": "broken"}]})

@@ -15,9 +15,11 @@ from comity._contracts.proofs.crossing_pass import objections
 from comity._contracts.proofs.pass_facts import pass_facts
 from comity._contracts.queries.trade import trade_of
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import AGV, BEEF, CITES, PLANTS, WHEAT, Border, crossing_certificate
+from tests.support.contracts.documents import BEEF, PLANTS, WHEAT
+from tests.support.contracts.freight import AGV, crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.memory_post import (
+    CITES,
     CN,
     CN_SYSTEM,
     DAY,
@@ -29,6 +31,7 @@ from tests.support.harnesses.memory_post import (
     MINUTE,
     STEPPE,
     WHY,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -49,7 +52,7 @@ def case(function):
 
 @case
 def an_amendment_on_the_road_escapes_a_withdrawn_certificate(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     truck = p.trip(ucr, "at_border")
     p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
@@ -68,7 +71,7 @@ def an_amendment_on_the_road_escapes_a_withdrawn_certificate(escort):
 
 @case
 def an_amended_net_mass_lets_one_certificate_cover_three_trucks(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, exported = p.certificate(35), 0
     for _ in range(3):
         try:
@@ -90,7 +93,7 @@ def an_amended_net_mass_lets_one_certificate_cover_three_trucks(escort):
 
 @case
 def goods_that_turn_out_to_be_beef_are_cleared_without_documents(escort):
-    p = Border(escort, veterinary="02", producer="02")
+    p = MemoryPost(escort, veterinary="02", producer="02")
     ucr = p.declare(30)
     p.trip(ucr, "discharged")
     p.amend_declaration(ucr, p.content(30, hs=BEEF))
@@ -109,12 +112,12 @@ def goods_that_turn_out_to_be_beef_are_cleared_without_documents(escort):
 
 @case
 def a_scan_that_finds_undeclared_goods_stops_nothing(escort):
-    p = Border(escort, inspection="all")
+    p = MemoryPost(escort, inspection="all")
     truck = p.trip(p.declare(), "at_border")
     p.inspect(truck, "A", "weighing", "conforms")
     p.inspect(truck, "B", "scan", "differs", findings=[{"code": "undeclared_goods"}])
     crossed = p.offer_and_accept(truck)
-    q = Border(escort)
+    q = MemoryPost(escort)
     other = q.trip(q.declare(), "at_border")
     q.do("control", GATE, other, {"control": "scan", "result": "findings", "note": "hidden compartment"})
     other_crossed = q.offer_and_accept(other)
@@ -147,7 +150,7 @@ def a_clean_scan_still_counts_after_the_load_has_changed(escort):
         (topped_up, "at_border", 25, []),
         (broken_open, "at_border", 45, [bolt("OLD")]),
     ):
-        p = Border(escort, inspection="all")
+        p = MemoryPost(escort, inspection="all")
         truck = p.trip(p.declare(), state, mass=mass, seals=seals)
         p.inspect(truck, "A", "scan", "conforms")
         change(p, truck)
@@ -165,7 +168,7 @@ def a_clean_scan_still_counts_after_the_load_has_changed(escort):
 @case
 def a_lawful_crossing_on_paper_is_ruled_a_breach(escort):
     found = {}
-    p = Border(escort)  # The load still stands in the yard, and the truck is on its next trip.
+    p = MemoryPost(escort)  # The load still stands in the yard, and the truck is on its next trip.
     ucr, then_ms = p.declare(60), p.now_ms + 60_000
     p.wait(3 * HOUR)
     p.trip(ucr, "started", **AGV)
@@ -175,7 +178,7 @@ def a_lawful_crossing_on_paper_is_ruled_a_breach(escort):
     p.try_to_rule(truck, "delivered", goods_g=30 * T)  # a second ruling does not mend it
     found["truck on its next trip"] = p.breaches(truck), p.exported(ucr)
 
-    p = Border(escort)  # A day later the authorities begin to require a certificate. Then a time is corrected.
+    p = MemoryPost(escort)  # A day later the authorities begin to require a certificate. Then a time is corrected.
     ucr = p.wheat(30)
     truck = p.trip(ucr, "discharged")
     record = p.movement(truck)
@@ -184,7 +187,7 @@ def a_lawful_crossing_on_paper_is_ruled_a_breach(escort):
     p.try_to_rule(truck, "delivered", handed_over_ms=record.custody.since_ms - 500, happened_ms=record.since_ms)
     found["requirement agreed later"] = p.breaches(truck), p.exported(ucr)
 
-    p = Border(escort, phytosanitary="10")  # The agency reissues the certificate the day after the crossing.
+    p = MemoryPost(escort, phytosanitary="10")  # The agency reissues the certificate the day after the crossing.
     certificate, ucr = p.certificate(30), p.wheat(30)
     truck, then_ms = p.trip(ucr, "started"), p.now_ms
     p.wait(DAY)
@@ -200,7 +203,7 @@ def a_lawful_crossing_on_paper_is_ruled_a_breach(escort):
 
 @case
 def a_declaration_whose_goods_crossed_in_breach_can_be_invalidated(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     ucr = p.declare(30)
     p.rule(p.trip(ucr, "started"), "delivered", breach="uncontrolled")
     outcome = p.say("declaration.invalidate", KZ_SYSTEM, ucr, {"reason": "not needed"})
@@ -214,7 +217,7 @@ def a_declaration_whose_goods_crossed_in_breach_can_be_invalidated(escort):
 
 @case
 def a_backdated_ruling_escapes_a_withdrawal_against_the_gates_own_readings(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     truck, before_ms = p.trip(ucr, "at_border"), p.now_ms
     p.wait(HOUR)
@@ -239,7 +242,7 @@ def a_backdated_ruling_escapes_a_withdrawal_against_the_gates_own_readings(escor
 def a_mass_that_is_raised_after_the_handover_overdraws_a_certificate_unnoticed(escort):
     found = {}
     for way in ("ruling", "one officer"):
-        p = Border(escort, phytosanitary="10")
+        p = MemoryPost(escort, phytosanitary="10")
         certificate, first, second = p.certificate(60), p.wheat(40), p.wheat(40)
         p.trip(first, "discharged", mass=55)
         truck = p.trip(second, "handed_over", mass=35)  # 20 t, which is all that is left
@@ -259,14 +262,14 @@ def a_mass_that_is_raised_after_the_handover_overdraws_a_certificate_unnoticed(e
 
 @case
 def tonnes_that_came_back_or_never_crossed_stay_written_off(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, ucr = p.certificate(40), p.wheat(40)
     truck = p.trip(ucr, "arrived", mass=60, tare=20, containers=[box(1), box(2)])
     p.do("amend", CN, truck, {"containers": [box(2)], "mass_g": grams(37.5), "tare_g": grams(17.5), **WHY})
     p.do("send_back", CN_SYSTEM, truck, WHY)
     p.do("take_back", GATE, truck, p.weighed(truck, 37.5))
     found = {"one of two boxes came back": (p.exported(ucr), p.used(certificate))}
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     p.rule(p.trip(ucr, "discharged"), "delivered", goods_g=20 * T)
     found["ruled to be 20 t, not 30"] = p.exported(ucr), p.used(certificate)
@@ -284,7 +287,7 @@ def a_certificate_for_wheat_covers_sunflower_seed(escort):
         ("59 t of wheat and 1 t of seed", [{"hs": "1001", "mass_g": 59 * T}, {"hs": "1206", "mass_g": T}]),
         ("wheat, and pallets without a code", [{"hs": "1001"}, {"description": "wooden pallets"}]),
     ):
-        p = Border(escort, phytosanitary="10 12")
+        p = MemoryPost(escort, phytosanitary="10 12")
         try:
             p.certificate(60, goods=goods)
             crossed[way] = p.goes_as_far_as("discharged", p.wheat(30, hs="120600"))
@@ -299,7 +302,7 @@ def a_certificate_for_wheat_covers_sunflower_seed(escort):
 
 @case
 def a_withdrawal_after_the_discharge_reaches_nobody(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     truck = p.trip(ucr, "discharged")
     p.do("document.withdraw", PLANTS, certificate, {"reason": "the laboratory found a quarantine pest"})
@@ -313,7 +316,7 @@ def a_withdrawal_after_the_discharge_reaches_nobody(escort):
 
 @case
 def a_pass_is_issued_although_the_certificate_is_withdrawn(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate = p.certificate(30)
     truck = p.trip(p.wheat(30), "offered")
     p.do("document.withdraw", PLANTS, certificate, {"reason": "pests"})
@@ -324,7 +327,7 @@ def a_pass_is_issued_although_the_certificate_is_withdrawn(escort):
 
 @case
 def documents_are_judged_when_an_offline_acceptance_arrives(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     certificate = p.certificate(30)
     truck = p.trip(p.wheat(30), "offered")
     p.do("document.suspend", PLANTS, certificate, {"reason": "doubt"})
@@ -340,7 +343,7 @@ def documents_are_judged_when_an_offline_acceptance_arrives(escort):
 
 @case
 def an_offline_acceptance_is_lost_after_the_truck_was_written_off_at_home(escort):
-    p = Border(escort, phytosanitary="10")
+    p = MemoryPost(escort, phytosanitary="10")
     p.certificate(30)
     ucr = p.wheat(30)
     truck = p.trip(ucr, "offered")
@@ -363,7 +366,7 @@ def an_offline_acceptance_is_lost_after_the_truck_was_written_off_at_home(escort
 
 @case
 def the_side_without_custody_reports_the_vehicle_as_gone(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     ucr, same = p.declare(60), {"seals": [bolt("S1")], **AGV}
     first = p.trip(ucr, "handed_over", **same)
     p.say("seen", GATE, first, {"vehicle_left": True})
@@ -373,12 +376,12 @@ def the_side_without_custody_reports_the_vehicle_as_gone(escort):
 
 @case
 def the_side_without_custody_confirms_its_own_reading(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     truck = p.trip(p.declare(), "handed_over", seals=[bolt("S1")])
     p.say("read", KZ, truck, {"seals": [{"id": "S1", "state": "broken"}]})
     p.answer(KZ, truck)
     seal = p.view(truck)["seals"][0]["state"]
-    p = Border(escort)
+    p = MemoryPost(escort)
     ucr = p.declare(30)
     truck = p.trip(ucr, "started")  # far from the border
     p.say("read", FAR, truck, {"mass_g": 20 * T})
@@ -394,7 +397,7 @@ def the_side_without_custody_confirms_its_own_reading(escort):
 
 @case
 def naming_a_trailer_lets_a_lower_tare_hide_a_loss(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     ucr = p.declare(30)
     truck = p.trip(ucr, "at_border")
     p.say("amend", KZ, truck, {"trailer": "KZ/11AA02", "tare_g": 5 * T, **WHY})
@@ -440,7 +443,7 @@ def adding_a_seal_rewrites_who_put_on_the_others(escort):
 
 @case
 def an_unmanned_trucks_computer_stays_on_a_load_that_it_has_left(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     truck = p.trip(p.declare(), "handed_over", **AGV)
     collected = {"vehicle": "CN/A12345", **WHY}
     said_manned = p.say("amend", CN, truck, {**collected, "manned": True})
@@ -461,7 +464,7 @@ def empty_containers_of_ordinary_weight_need_an_officer(escort):
         ("20 ft, type not sent", None, 2.2),
         ("40 ft high cube, type sent", ["45G1"] * 2, 3.8),
     ):
-        p, boxes = Border(escort), [box(1), box(2)]
+        p, boxes = MemoryPost(escort), [box(1), box(2)]
         empty = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None}
         truck, plan = p.plan([], boxes, tare_g=15 * T, **empty)
         p.do("plan", KZ_SYSTEM, truck, plan)
@@ -476,7 +479,7 @@ def empty_containers_of_ordinary_weight_need_an_officer(escort):
 
 @case
 def a_trip_request_is_marked_planned_by_a_plan_for_other_goods(escort):
-    p = Border(escort)
+    p = MemoryPost(escort)
     wanted, other = p.declare(), p.declare()
     p.do("trip.request", STEPPE, "REQ-1", {"departure": "kz-kgd", "vehicle": "KZ/111AAA02", "declarations": [wanted]})
     truck, plan = p.plan(other, request="REQ-1")

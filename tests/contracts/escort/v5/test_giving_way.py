@@ -3,13 +3,13 @@
 import pytest
 
 from tests.contracts.escort.versions_support import only_version_5
-from tests.support.contracts.freight import EMPTY, Border, a_moment, on_paper, shares, under
-from tests.support.harnesses.memory_post import KZ, WHY, T, grams
+from tests.support.contracts.freight import EMPTY, a_moment, on_paper, shares, under
+from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost, T, grams
 
 
 @pytest.fixture
-def p():
-    return Border()
+def p(escort):
+    return MemoryPost(escort)
 
 
 def crossed(p, truck, crossed_ms, tonnes=30):
@@ -126,7 +126,7 @@ def test_an_overloaded_truck_leaves_nothing_to_one_that_crossed_after_it(p):
 
 
 def test_a_truck_that_had_started_under_version_3_keeps_its_part():
-    p = Border(3)
+    p = MemoryPost(3)
     ucr = p.declare(45)
     started = p.trip(ucr, "at_border")
     first, crossed_ms = on_paper(under(p), ucr), a_moment(p)

@@ -9,7 +9,8 @@ from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.versions_support import before_version_7, only_version_5
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import AGV, EMPTY, PLANTS, UNWEIGHED, Border, under
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.freight import AGV, EMPTY, UNWEIGHED, under
 from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
@@ -23,6 +24,7 @@ from tests.support.harnesses.memory_post import (
     STEPPE,
     T1,
     WHY,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -33,8 +35,8 @@ BOXES = [box(1), box(2)]
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 def removal(ucr, tonnes, fate="destroyed", **more):
@@ -301,7 +303,7 @@ def test_a_later_reading_by_the_receiving_side_does_not_delay_its_late_acceptanc
 
 
 def test_a_late_acceptance_of_an_offer_from_version_3_is_recorded():
-    p = Border(3)
+    p = MemoryPost(3)
     m = p.trip(p.declare(), "offered")
     under(p).wait(2 * HOUR)
     assert (p.say("accept", FAR, m, p.weighed(m, 45), age_s=2 * HOUR - MINUTE), p.open(m)) == ("held", ["out_of_place"])
@@ -393,8 +395,8 @@ def test_too_great_a_mass_is_no_breach_once_the_goods_are_back_at_home(p):
     assert (p.view(m)["lots"][0]["mass_g"], p.breaches(m)) == (40 * T, [])
 
 
-def test_a_later_finding_does_not_excuse_a_seal_that_was_broken_at_the_crossing():
-    p = Border(inspection="all")
+def test_a_later_finding_does_not_excuse_a_seal_that_was_broken_at_the_crossing(escort):
+    p = MemoryPost(escort, inspection="all")
     m = p.trip(p.declare(), "at_border", seals=[bolt("S1")])
     p.inspect(m, "A", "scan", "conforms")
     p.do("read", FAR, m, {"seals": [{"id": "S1", "state": "broken"}]})

@@ -7,16 +7,28 @@ from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.versions_support import only_version_5
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    AGV,
-    Border,
+from tests.support.contracts.freight import AGV
+from tests.support.harnesses.memory_post import (
+    CN,
+    DAY,
+    FAR,
+    GATE,
+    KZ,
+    MINUTE,
+    STEPPE,
+    T1,
+    WHY,
+    MemoryPost,
+    T,
+    bolt,
+    box,
+    grams,
 )
-from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ, MINUTE, STEPPE, T1, WHY, T, bolt, box, grams
 
 
 @pytest.fixture
-def p():
-    return Border()
+def p(escort):
+    return MemoryPost(escort)
 
 
 @pytest.fixture

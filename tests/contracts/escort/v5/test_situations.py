@@ -4,10 +4,7 @@ import pytest
 
 from comity._contracts.escort.account import crossed_at_ms
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    AGV,
-    Border,
-)
+from tests.support.contracts.freight import AGV
 from tests.support.harnesses.memory_post import (
     CN,
     CN_SYSTEM,
@@ -22,6 +19,7 @@ from tests.support.harnesses.memory_post import (
     STEPPE,
     T1,
     WHY,
+    MemoryPost,
     T,
     bolt,
     box,
@@ -33,8 +31,8 @@ HOME_EMPTY = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_d
 NO_SCALE = {"not_weighed": "the lane has no scale", "mass_g": None}
 
 
-def test_a_shuttle_takes_other_empty_boxes_on_each_of_seven_trips():
-    p = Border()
+def test_a_shuttle_takes_other_empty_boxes_on_each_of_seven_trips(escort):
+    p = MemoryPost(escort)
     for trip in range(7):
         boxes = [box(2 * trip), box(2 * trip + 1)]
         m, plan = p.plan([], boxes, **HOME_EMPTY, **AGV)
@@ -47,8 +45,8 @@ def test_a_shuttle_takes_other_empty_boxes_on_each_of_seven_trips():
     assert p.officer_signatures() == 0
 
 
-def test_of_two_boxes_one_is_accepted_and_one_sent_back():
-    p = Border(phytosanitary="10")
+def test_of_two_boxes_one_is_accepted_and_one_sent_back(escort):
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, u = p.certificate(40), p.wheat(40)
     shares = [{"ucr": u, "container": box(n), "mass_g": tonnes * T} for n, tonnes in ((1, 22), (2, 18))]
     m = p.trip(u, "arrived", mass=60, tare=20, containers=[box(1), box(2)], load={"shares": shares})
@@ -63,8 +61,8 @@ def test_of_two_boxes_one_is_accepted_and_one_sent_back():
 
 
 @pytest.mark.parametrize("order", ["the offer lapsed", "the far gate uploads first"])
-def test_a_vehicle_without_a_key_crosses_a_lane_without_a_scale_while_the_link_is_down(order):
-    p = Border()
+def test_a_vehicle_without_a_key_crosses_a_lane_without_a_scale_while_the_link_is_down(escort, order):
+    p = MemoryPost(escort)
     u = p.declare(900)
     m = p.trip(u, "at_border", seals=[bolt("S1")], manned=False, load={**NO_SCALE, "estimate_g": 30 * T})
     read = {"seals": intact("S1"), **NO_SCALE}
@@ -82,8 +80,8 @@ def test_a_vehicle_without_a_key_crosses_a_lane_without_a_scale_while_the_link_i
     assert (p.exported(u), p.view(m)["manned"], p.officer_signatures()) == (30, False, 0)
 
 
-def test_a_load_passes_from_a_manned_truck_through_a_yard_to_an_unmanned_vehicle_and_a_third_truck():
-    p = Border()
+def test_a_load_passes_from_a_manned_truck_through_a_yard_to_an_unmanned_vehicle_and_a_third_truck(escort):
+    p = MemoryPost(escort)
     u, yard = p.declare(60), p.enrol("kz/terminal/yard", "terminal")
     m = p.trip(u, "started")
     p.do("amend", KZ, m, {"carrier": yard, **WHY})
@@ -99,15 +97,15 @@ def test_a_load_passes_from_a_manned_truck_through_a_yard_to_an_unmanned_vehicle
     assert (p.unload(m), p.officer_signatures()) == ("discharged", 3)
 
 
-def test_a_new_car_drives_itself_across_as_the_goods():
-    p = Border()
+def test_a_new_car_drives_itself_across_as_the_goods(escort):
+    p = MemoryPost(escort)
     u = p.declare(2, hs="870323")
     m = p.trip(u, "discharged", mass=2, tare=0, seals=[])
     assert (p.account(m), p.exported(u), p.officer_signatures()) == ([("crossed", None, 2)], 2, 0)
 
 
-def test_the_record_of_a_vehicle_that_overstays_says_since_when_it_has_been_abroad():
-    p = Border()
+def test_the_record_of_a_vehicle_that_overstays_says_since_when_it_has_been_abroad(escort):
+    p = MemoryPost(escort)
     m = p.trip(p.declare(), "handed_over", vehicle="KZ/123ABC16")
     entered_ms = p.movement(m).custody.since_ms
     p.on(m, "discharged")
@@ -117,8 +115,8 @@ def test_the_record_of_a_vehicle_that_overstays_says_since_when_it_has_been_abro
     assert (record.custody.authority, p.officer_signatures()) == ("cn-gacc", 0)
 
 
-def test_a_truck_waits_ten_days_for_its_slot():
-    p = Border()
+def test_a_truck_waits_ten_days_for_its_slot(escort):
+    p = MemoryPost(escort)
     p.govern("leg_limit_s", 14 * DAY)
     m = p.trip(p.declare(), "started", limit_to_border_s=11 * DAY)
     p.wait(10 * DAY)
@@ -126,8 +124,8 @@ def test_a_truck_waits_ten_days_for_its_slot():
     assert (p.view(m)["late_s"], p.officer_signatures()) == (0, 0)
 
 
-def test_a_truck_goes_home_when_the_daily_number_is_cut():
-    p = Border(phytosanitary="10")
+def test_a_truck_goes_home_when_the_daily_number_is_cut(escort):
+    p = MemoryPost(escort, phytosanitary="10")
     certificate, u = p.certificate(30), p.wheat(30)
     m = p.trip(u, "at_border")
     p.do("turn_back", KZ, m, {"reason_code": "quota"})
@@ -137,8 +135,8 @@ def test_a_truck_goes_home_when_the_daily_number_is_cut():
 
 
 @pytest.mark.parametrize("field", ["add_seals", "seals"])
-def test_another_operators_navigation_seal_is_added_after_the_handover(field):
-    p = Border()
+def test_another_operators_navigation_seal_is_added_after_the_handover(escort, field):
+    p = MemoryPost(escort)
     own, other = {**bolt("KZ1"), "device": "kz/eseal/e-1"}, {**bolt("NAV1"), "device": p.enrol("cn/eseal/n-1", "eseal")}
     m = p.trip(p.declare(), "handed_over", seals=[own])
     p.do("amend", CN, m, {field: [other] if field == "add_seals" else [bolt("KZ1"), other], **WHY})
@@ -149,8 +147,8 @@ def test_another_operators_navigation_seal_is_added_after_the_handover(field):
     assert p.officer_signatures() == 1
 
 
-def test_the_importer_declares_the_goods_in_five_declarations():
-    p = Border()
+def test_the_importer_declares_the_goods_in_five_declarations(escort):
+    p = MemoryPost(escort)
     u = p.declare()
     p.trip(u, "discharged")
     for number in range(901, 906):
@@ -158,8 +156,8 @@ def test_the_importer_declares_the_goods_in_five_declarations():
     assert (len(p.declaration(u).imports), p.exported(u), p.officer_signatures()) == (5, 30, 0)
 
 
-def test_a_remote_operator_reverses_the_vehicle_across_the_line_after_the_handover():
-    p = Border()
+def test_a_remote_operator_reverses_the_vehicle_across_the_line_after_the_handover(escort):
+    p = MemoryPost(escort)
     u = p.declare()
     m = p.trip(u, "handed_over", **AGV)
     assert p.say("seen", GATE, m) == "handed_over"  # a gate sees across the line
@@ -169,8 +167,8 @@ def test_a_remote_operator_reverses_the_vehicle_across_the_line_after_the_handov
     assert (p.account(m), p.exported(u), p.officer_signatures()) == ([("under_way", None, 30)], 0, 2)
 
 
-def test_trailers_are_swapped_at_the_line_and_half_the_fruit_is_destroyed():
-    p = Border(phytosanitary="08")
+def test_trailers_are_swapped_at_the_line_and_half_the_fruit_is_destroyed(escort):
+    p = MemoryPost(escort, phytosanitary="08")
     certificate, u = p.certificate(30, goods=[{"hs": "08"}]), p.wheat(30, hs="080810")
     fruit = p.trip(u, "at_border", vehicle="fleet/A", trailer="KZ/12ABC16")
     other = p.trip(p.declare(), "at_border", vehicle="fleet/B", trailer="KZ/13ABC16")

@@ -4,17 +4,14 @@ import pytest
 
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    AGV,
-    PLANTS,
-    Border,
-)
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, T
+from tests.support.contracts.documents import PLANTS
+from tests.support.contracts.freight import AGV
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, MemoryPost, T
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 @pytest.mark.parametrize(("read_since", "state"), [(False, "handed_over"), (True, "disputed")])

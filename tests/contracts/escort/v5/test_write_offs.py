@@ -2,8 +2,9 @@
 
 import pytest
 
-from tests.support.contracts.freight import CITES, PLANTS, ROADS, WHEAT, Border, a_moment, on_paper
-from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, STEPPE, WHY, T
+from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
+from tests.support.contracts.freight import a_moment, on_paper
+from tests.support.harnesses.memory_post import AGRO, CITES, CN, GATE, KZ, STEPPE, WHY, MemoryPost, T
 
 AMENDMENTS = {
     "gross mass": {"tonnes": 15, "hs": WHEAT, **CITES},
@@ -14,8 +15,8 @@ AMENDMENTS = {
 
 
 @pytest.fixture
-def p():
-    return Border(phytosanitary="10")
+def p(escort):
+    return MemoryPost(escort, phytosanitary="10")
 
 
 def amend(p, ucr, what):
@@ -32,8 +33,8 @@ def test_an_amendment_frees_nothing_that_has_crossed(p, what):
     assert (p.used(certificate), p.goes_as_far_as("started", other, mass=30)) == (30, False)
 
 
-def test_an_amendment_frees_no_goods_line_and_no_permit():
-    p = Border(phytosanitary="10", road_permit="10")
+def test_an_amendment_frees_no_goods_line_and_no_permit(escort):
+    p = MemoryPost(escort, phytosanitary="10", road_permit="10")
     p.certificate(90, goods=[{"hs": "1001", "mass_g": 30 * T}])
     permit = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=2, goods=[{"hs": "10"}])
     u, other = p.wheat(30), p.wheat(30)
@@ -131,8 +132,8 @@ def test_goods_that_need_no_certificate_use_one_that_no_other_goods_need(p):
     assert p.used(certificate) == 30
 
 
-def test_goods_that_need_no_permit_share_the_one_that_the_truck_uses():
-    p = Border(road_permit="10")
+def test_goods_that_need_no_permit_share_the_one_that_the_truck_uses(escort):
+    p = MemoryPost(escort, road_permit="10")
     general = p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     for_steel = p.issue("road_permit", "R2", ROADS, holders=[STEPPE], trips=1, goods=[{"hs": "72"}])
     p.trip(wheat_and_steel(p), "handed_over", mass=35)

@@ -1,7 +1,7 @@
 import pytest
 
 from tests.contracts.escort.versions_support import first_and_newest
-from tests.support.contracts.freight import Border
+from tests.support.harnesses.memory_post import MemoryPost
 
 
 @pytest.fixture(params=first_and_newest(6))
@@ -11,10 +11,10 @@ def escort(request):
 
 @pytest.fixture
 def p(escort):
-    return Border(escort)
+    return MemoryPost(escort)
 
 
 @pytest.fixture
 def farm(escort):
     """A border at which all goods need a plant health certificate."""
-    return Border(escort, phytosanitary="all")
+    return MemoryPost(escort, phytosanitary="all")

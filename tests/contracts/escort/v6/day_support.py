@@ -9,9 +9,9 @@ from collections import Counter
 
 from tests.contracts.escort.v6.yard import Truck
 from tests.support.contracts.customs import second_answers
-from tests.support.contracts.freight import PLANTS, WHEAT, Border
+from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.yard import CLOTHES, SEED, cites
-from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY, MemoryPost
 
 KG = 1000
 LOADS = ({WHEAT: 24_000}, {SEED: 20_000}, {WHEAT: 12_000, SEED: 12_000}, {WHEAT: 6_000, SEED: 18_000})
@@ -22,7 +22,7 @@ MOST_DRIFT, MOST_BURNT, LEAST_ABOARD = 100, 70, 12_000
 
 class Day:
     def __init__(self, escort, seed):
-        self.dice, self.post = random.Random(seed), Border(escort, phytosanitary="all")
+        self.dice, self.post = random.Random(seed), MemoryPost(escort, phytosanitary="all")
         self.log, self.broken = [f"escort {escort}, seed {seed}"], set()
         self.drift = {GATE: 0, FAR: 0}
         loads = [self.dice.choice(LOADS) for _ in range(TRUCKS)]

@@ -3,15 +3,8 @@
 import pytest
 
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    EMPTY,
-    UNWEIGHED,
-    WHEAT,
-    Border,
-    on_paper,
-    shares,
-    under,
-)
+from tests.support.contracts.documents import WHEAT
+from tests.support.contracts.freight import EMPTY, UNWEIGHED, on_paper, shares, under
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
@@ -25,7 +18,7 @@ from tests.support.contracts.yard import (
     remove,
     wheat_and_seed,
 )
-from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, WHY, T, bolt, grams
+from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, WHY, MemoryPost, T, bolt, grams
 
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 
@@ -186,7 +179,7 @@ def test_the_items_of_two_declarations_on_one_truck_stay_apart(farm):
 
 
 def test_the_first_truck_cannot_name_more_of_an_item_than_was_declared():
-    p = Border(6, phytosanitary="10")
+    p = MemoryPost(6, phytosanitary="10")
     _, _, ucr = wheat_and_seed(p)
     truck = p.trip(ucr, "planned")
     p.do(
@@ -196,7 +189,7 @@ def test_the_first_truck_cannot_name_more_of_an_item_than_was_declared():
 
 
 def test_an_excess_of_one_item_stops_no_truck_with_another():
-    p = Border(6, phytosanitary="10")
+    p = MemoryPost(6, phytosanitary="10")
     _, _, ucr = wheat_and_seed(p)
     p.rule(on_paper(p, ucr), "delivered", account=[entry(ucr, "crossed", 40, hs=SEED)])
     assert p.goes_as_far_as("started", ucr, mass=35, load={"shares": [of_item(ucr, WHEAT, 20)]})
@@ -304,7 +297,7 @@ def test_a_removal_that_is_taken_back_at_home_is_on_the_truck_again(p):
 
 
 def test_a_ruling_brings_a_closed_movement_of_version_5_into_the_account():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(p.declare(), "handed_over")
     confirm_weighing(p, truck, 42, FAR)
     p.deliver(truck, 42)
@@ -313,7 +306,7 @@ def test_a_ruling_brings_a_closed_movement_of_version_5_into_the_account():
 
 
 def test_a_slight_difference_abroad_under_version_5_is_no_loss():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(p.declare(), "handed_over")
     confirm_weighing(p, truck, 42, FAR)
     confirm_weighing(p, truck, 44.9, FAR)

@@ -7,10 +7,7 @@ from comity._contracts.escort.timeline import Removal, Supplement, _decode_suppl
 from comity._contracts.queries.allowed_actions import schema_name
 from comity._contracts.reference.json_schema import payload_schemas
 from comity._ledger.cbor import decode
-from tests.support.contracts.freight import (
-    Border,
-    under,
-)
+from tests.support.contracts.freight import under
 from tests.support.contracts.yard import (
     balance,
     confirm_weighing,
@@ -23,6 +20,7 @@ from tests.support.harnesses.memory_post import (
     GATE,
     KZ,
     WHY,
+    MemoryPost,
     T,
 )
 
@@ -33,14 +31,14 @@ STATES = ("planned", "loaded", "sealed", "started", "at_border", "offered", "han
 @pytest.mark.parametrize("began", [3, 4, 5])
 @pytest.mark.parametrize("state", STATES)
 def test_a_movement_is_finished_from_every_state(state, began, document):
-    p = Border(began, phytosanitary="10")
+    p = MemoryPost(began, phytosanitary="10")
     certificate, truck = p.certificate(30), p.trip(ucr := p.wheat(30), state)
     under(p, 6, document=document).on(truck, "discharged")
     assert (balance(p, truck), p.used(certificate), p.clear(ucr)) == ({"loaded": 30, "crossed": 30}, 30, "accepted")
 
 
 def test_an_agreeing_weighing_of_version_5_is_no_loss():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(p.declare(30), "at_border")
     p.do("offer", GATE, truck, p.weighed(truck, 44.8))
     under(p, 6, document=3).do("accept", FAR, truck, p.weighed(truck, 45.1))
@@ -48,7 +46,7 @@ def test_an_agreeing_weighing_of_version_5_is_no_loss():
 
 
 def test_a_loss_that_was_confirmed_abroad_enters_the_account_once():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(ucr := p.declare(30), "handed_over")
     confirm_weighing(p, truck, 42, FAR)
     remove(under(p, 6, document=3), truck, gone(ucr, 3, "seized"), by=CN)
@@ -57,7 +55,7 @@ def test_a_loss_that_was_confirmed_abroad_enters_the_account_once():
 
 
 def test_findings_of_version_5_are_answered_by_the_new_rules():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(p.declare(60), "at_border")
     p.do("offer", GATE, truck, p.weighed(truck, 44, tare_g=14 * T))
     assert p.open(truck) == ["tare", "mass"]
@@ -68,7 +66,7 @@ def test_findings_of_version_5_are_answered_by_the_new_rules():
 @pytest.mark.parametrize(("back", "exported"), [(44.5, 0), (35, 10)])
 @pytest.mark.parametrize("is_closed", [False, True])
 def test_a_return_keeps_its_count(back, exported, is_closed):
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(ucr := p.declare(30), "arrived")
     p.do("send_back", CN, truck, WHY)
     p.do("take_back", GATE, truck, p.weighed(truck, back))
@@ -81,7 +79,7 @@ def test_a_return_keeps_its_count(back, exported, is_closed):
 
 
 def test_a_ruling_that_one_side_signed_under_version_5_takes_effect():
-    p = Border(5)
+    p = MemoryPost(5)
     truck = p.trip(p.declare(30), "at_border")
     terms = {"result": "delivered", "happened_ms": p.now_ms, "goods_g": 28 * T, **WHY}
     p.do("rule", KZ, truck, terms)

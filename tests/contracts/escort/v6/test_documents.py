@@ -8,15 +8,8 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
 from comity._contracts.official_documents.views import document_view
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    EMPTY,
-    PLANTS,
-    WHEAT,
-    Border,
-    a_moment,
-    on_paper,
-    shares,
-)
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.freight import EMPTY, a_moment, on_paper, shares
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
@@ -33,6 +26,7 @@ from tests.support.harnesses.memory_post import (
     KZ,
     KZ_SYSTEM,
     WHY,
+    MemoryPost,
     T,
 )
 
@@ -111,7 +105,7 @@ def test_a_truck_of_wheat_uses_no_certificate_for_seed(farm):
 
 @pytest.mark.parametrize("names_it", [True, False])
 def test_naming_its_goods_lets_no_more_of_them_cross_than_was_declared(names_it):
-    p = Border(6, phytosanitary="10")
+    p = MemoryPost(6, phytosanitary="10")
     _, _, ucr = wheat_and_seed(p)
     seed = {"shares": [of_item(ucr, SEED, 30)]}
     first, second = p.trip(ucr, "started", load=seed), p.trip(ucr, "sealed", load=seed if names_it else None)

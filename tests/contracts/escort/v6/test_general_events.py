@@ -5,7 +5,6 @@ import pytest
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.escort.special_cases import ENDINGS, GENERAL_FORMS, specific_kind
 from comity._contracts.kernel.schema import PayloadError
-from tests.support.contracts.freight import Border
 from tests.support.contracts.yard import CLOTHES
 from tests.support.harnesses.memory_post import (
     CN,
@@ -18,6 +17,7 @@ from tests.support.harnesses.memory_post import (
     KZ_SYSTEM,
     STEPPE,
     WHY,
+    MemoryPost,
     T,
     box,
 )
@@ -31,7 +31,7 @@ FACTS = ("state", "flags", "account", "balance", "breaches", "legs", "exit_post"
 
 
 def situation(name):
-    p = Border(6)
+    p = MemoryPost(6)
     ucr = p.declare()
     reached = {"held": "started", "late": "started", "disputed": "offered", "unloaded": "arrived"}
     until = name if name in ON_THE_WAY else reached.get(name, "handed_over")
@@ -175,7 +175,7 @@ def test_a_reader_of_statements_treats_both_forms_alike(kind, payload, specific)
 
 
 def test_a_carrier_asks_for_a_trip_with_a_cyrillic_plate():
-    p, plate = Border(6), "MN/1234YБA"
+    p, plate = MemoryPost(6), "MN/1234YБA"
     request = {"departure": "kz-kgd", "vehicle": plate}
     p.do("trip.request", STEPPE, "R-1", request)
     truck = p.trip(p.declare(), "planned", vehicle=plate, request="R-1")
@@ -205,7 +205,7 @@ def test_only_the_report_of_customs_of_destination_is_a_discrepancy_and_no_readi
 
 
 def test_an_abandoned_plan_is_cancelled_and_a_truck_seen_abroad_still_needs_a_ruling():
-    p = Border(6)
+    p = MemoryPost(6)
     p.govern("silence_s", HOUR)
     planned, seen = p.trip(p.declare(), "planned"), p.trip(p.declare(), "started")
     p.do("read", FAR, seen, {"here": True})

@@ -5,13 +5,8 @@ import pytest
 from comity._contracts.escort.rules import mass
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts.customs import second_answers
-from tests.support.contracts.freight import (
-    EMPTY,
-    UNWEIGHED,
-    WHEAT,
-    shares,
-    unweighed,
-)
+from tests.support.contracts.documents import WHEAT
+from tests.support.contracts.freight import EMPTY, UNWEIGHED, shares, unweighed
 from tests.support.contracts.yard import (
     balance,
     cites,

@@ -2,9 +2,10 @@
 
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import ROADS, UNWEIGHED, WHEAT, Border, shares
+from tests.support.contracts.documents import ROADS, WHEAT
+from tests.support.contracts.freight import UNWEIGHED, shares
 from tests.support.contracts.yard import CLOTHES, balance, cites, entry, gone, of_item, remove
-from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, STEPPE, WHY, T, box
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, STEPPE, WHY, MemoryPost, T, box
 
 SHOES = "640399"
 
@@ -118,13 +119,13 @@ def test_the_balance_says_whether_it_rests_on_an_assumed_tare(p):
 
 
 def test_a_certificate_can_name_a_truck_of_an_earlier_escort_version():
-    p = Border(6).under("escort", 3)
+    p = MemoryPost(6).under("escort", 3)
     own, ucr = p.certificate(30, "A"), p.declare(30, hs=WHEAT, **cites("A"))
     assert p.say("document.present", KZ, own, {"mrn": p.trip(ucr, "planned")}) == "accepted"
 
 
 def test_a_truck_whose_own_road_permit_is_withdrawn_uses_its_carriers():
-    p = Border(6, road_permit="all")
+    p = MemoryPost(6, road_permit="all")
     p.issue("road_permit", "R1", ROADS, holders=[STEPPE], trips=1)
     truck = p.trip(p.declare(), "sealed")
     own = p.issue("road_permit", "R2", ROADS, mrn=truck, trips=1)

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.support.contracts.freight import WHEAT, shares
+from tests.support.contracts.documents import WHEAT
+from tests.support.contracts.freight import shares
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,

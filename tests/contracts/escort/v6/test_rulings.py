@@ -3,12 +3,8 @@
 import pytest
 
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import (
-    BEEF,
-    a_moment,
-    on_paper,
-    shares,
-)
+from tests.support.contracts.documents import BEEF
+from tests.support.contracts.freight import a_moment, on_paper, shares
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,

@@ -5,7 +5,8 @@ from collections import Counter
 
 import pytest
 
-from tests.support.contracts.freight import UNWEIGHED, WHEAT, Border, shares
+from tests.support.contracts.documents import WHEAT
+from tests.support.contracts.freight import UNWEIGHED, shares
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
@@ -16,7 +17,7 @@ from tests.support.contracts.yard import (
     of_item,
     remove,
 )
-from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY, T
+from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY, MemoryPost, T
 
 NOT_ABOARD = "goods_not_aboard"
 
@@ -43,7 +44,7 @@ def used(p, certificates):
 
 @pytest.mark.parametrize("seed", range(8))
 def test_each_item_is_written_off_as_counted(seed):
-    dice, p = random.Random(seed), Border(6, phytosanitary="all")
+    dice, p = random.Random(seed), MemoryPost(6, phytosanitary="all")
     _, certificates = two_declarations(p)
     aboard = Counter({item: dice.randint(8, 14) for item in certificates})
     truck, written_off = loaded(p, aboard), aboard.copy()

@@ -9,15 +9,12 @@ from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.plates import CYRILLIC_LETTERS, parse_any_vehicle
 from comity._ledger.parsing.codes import LOOK_ALIKES
 from tests.contracts.escort.versions_support import before_version_7
-from tests.support.contracts.freight import (
-    PLANTS,
-    Border,
-)
+from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.yard import (
     balance,
     confirm_weighing,
 )
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, bolt, box, intact
+from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, MemoryPost, bolt, box, intact
 
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 EQUIPMENT = {"containers": [box(1)], "seals": [bolt("A1")], "vehicle": PLATE, "trailer": "KZ/12ABC16"}
@@ -154,7 +151,7 @@ def test_a_plate_may_have_cyrillic_letters(p):
     ("escort", "plate"), [(5, "MN/1234YБA"), (6, "MN/1234УБА"), (6, "MN/1234б"), (6, "МН/1"), (6, "fleet/Б")]
 )
 def test_a_letter_that_looks_like_a_latin_one_has_one_spelling(escort, plate):
-    p = Border(escort)
+    p = MemoryPost(escort)
     assert p.say("plan", KZ, *p.plan(p.declare(), vehicle=plate)) == "payload_identifier_invalid"
 
 

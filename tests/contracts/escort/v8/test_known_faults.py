@@ -1,13 +1,13 @@
 """Faults of released rules, and the remedies that the reference gives for them."""
 
-from tests.support.contracts.freight import PLANTS, WHEAT, Border
-from tests.support.harnesses.memory_post import CN, FAR, KZ, MINUTE, WHY, T
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.harnesses.memory_post import CN, FAR, KZ, MINUTE, WHY, MemoryPost, T
 
 SHIRTS = "610910"
 
 
 def wheat_truck(state):
-    post = Border(8, phytosanitary="10")
+    post = MemoryPost(8, phytosanitary="10")
     certificate = post.certificate(100)
     ucr = post.wheat(60)
     return post, certificate, ucr, post.trip(ucr, state)

@@ -5,8 +5,8 @@ import pytest
 from comity._contracts.audit.movement_review import MovementReviewer
 from comity._ledger.audit.state import AuditState
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import PLANTS, Border
-from tests.support.harnesses.memory_post import CN
+from tests.support.contracts.documents import PLANTS
+from tests.support.harnesses.memory_post import CN, MemoryPost
 
 
 def listed(p, *statement):
@@ -22,7 +22,7 @@ def listed(p, *statement):
 
 @pytest.mark.parametrize("cause", ["import", "document"])
 def test_a_later_period_lists_the_truck_once(cause):
-    p = Border(8, phytosanitary="10")
+    p = MemoryPost(8, phytosanitary="10")
     certificate, ucr = p.certificate(30), p.wheat(30)
     mrn, _ = p.trip(ucr, "discharged"), p.trip(p.declare(), "discharged")
     number = c.make_cn_number(900)

@@ -5,15 +5,14 @@ import itertools
 import pytest
 
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, bolt
+from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, MemoryPost, bolt
 from tests.support.lots.checks import verdict
 
 HOLD = {"code": "customs_hold"}
 
 
 def held_by(*officers, escort=9, state="at_border"):
-    post = Border(escort)
+    post = MemoryPost(escort)
     mrn = post.trip(post.declare(), state)
     for officer in officers:
         post.do("incident", officer, mrn, HOLD)

@@ -2,14 +2,14 @@
 
 import pytest
 
-from tests.support.contracts.freight import PLANTS, WHEAT, Border
-from tests.support.harnesses.memory_post import GATE, MINUTE, T
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.harnesses.memory_post import GATE, MINUTE, MemoryPost, T
 
 SHIRTS = "610910"
 
 
 def wheat_truck(state, escort=9):
-    post = Border(escort, phytosanitary="10")
+    post = MemoryPost(escort, phytosanitary="10")
     certificate = post.certificate(100)
     ucr = post.wheat(60)
     return post, certificate, ucr, post.trip(ucr, state)

@@ -3,8 +3,8 @@
 import pytest
 
 from tests.support.contracts.corridor import decision
-from tests.support.contracts.freight import Border, shares
-from tests.support.harnesses.memory_post import CN, KZ, WHY, T, grams
+from tests.support.contracts.freight import shares
+from tests.support.harnesses.memory_post import CN, KZ, WHY, MemoryPost, T, grams
 from tests.support.lots.checks import verdict
 from tests.support.lots.lot import number
 
@@ -12,7 +12,7 @@ DATA_ERROR = {"reason_code": "data_error"}
 
 
 def misdeclared(state):
-    post = Border(9, phytosanitary="10")
+    post = MemoryPost(9, phytosanitary="10")
     certificate = post.certificate(30)
     wrong = post.wheat(30)
     return post, post.trip(wrong, state), wrong, certificate
@@ -36,7 +36,7 @@ def test_a_replacement_keeps_the_load_and_frees_the_wrong_declaration(state, mas
 
 
 def test_before_loading_a_declaration_leaves_for_any_reason():
-    post = Border(9)
+    post = MemoryPost(9)
     kept = post.declare()
     mrn = post.trip([kept, post.declare()], "planned")
     post.do("amend", KZ, mrn, {"declarations": [kept], **WHY})
@@ -51,7 +51,7 @@ def test_goods_that_were_really_exchanged_count_as_returned(terms):
 
 
 def test_loaded_goods_that_nothing_replaces_count_as_returned():
-    post = Border(9)
+    post = MemoryPost(9)
     kept = post.declare(20)
     mrn = post.trip([kept, post.declare(10)], "at_border")
     post.do("amend", KZ, mrn, {"declarations": [kept], **DATA_ERROR})
@@ -59,7 +59,7 @@ def test_loaded_goods_that_nothing_replaces_count_as_returned():
 
 
 def test_a_replacement_in_groupage_leaves_the_other_shares_alone():
-    post = Border(9)
+    post = MemoryPost(9)
     kept, wrong, right = (post.declare(300) for _ in range(3))
     mrn = post.trip([kept, wrong], "at_border", load={"shares": shares({kept: 22, wrong: 8})})
     post.do("amend", KZ, mrn, {"declarations": [kept, right], **DATA_ERROR})
@@ -110,7 +110,7 @@ def test_one_officer_cannot_replace_a_declaration_that_has_bad_news(news):
 
 
 def test_goods_that_were_taken_off_do_not_vanish_by_further_replacements():
-    post = Border(9)
+    post = MemoryPost(9)
     heavy = post.declare(20)
     light = post.declare(10)
     mrn = post.trip([heavy, light], "at_border")

@@ -5,21 +5,21 @@ from comity.contracts.declaration.goods_list import fold  # noqa: TID251
 
 from tests.support.contracts import corridor as c
 from tests.support.contracts import documents as docs
-from tests.support.contracts.freight import BEEF, PLANTS, VETS, Border
-from tests.support.harnesses.memory_post import CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt
+from tests.support.contracts.documents import BEEF, PLANTS, VETS
+from tests.support.harnesses.memory_post import CN_SYSTEM, FAR, GATE, KZ, KZ_SYSTEM, WHY, MemoryPost, T, bolt
 
 BOX = "CSQU3054383"
 
 
 def test_only_an_officer_records_that_goods_were_destroyed():
-    p = Border()
+    p = MemoryPost(5)
     ucr = p.declare(30)
     removed = {"removed": [{"ucr": ucr, "mass_g": 5 * T, "fate": "destroyed"}], **WHY}
     assert p.say("send_back", CN_SYSTEM, p.trip(ucr, "handed_over"), removed) == "officer_needed"
 
 
 def test_a_container_that_is_seen_leaving_twice_is_one_finding():
-    p = Border()
+    p = MemoryPost(5)
     mrn = p.trip(p.declare(30, containers=[BOX]), "handed_over", containers=[BOX])
     for _ in range(2):
         p.do("seen", GATE, mrn, {"containers": [BOX]})
@@ -27,7 +27,7 @@ def test_a_container_that_is_seen_leaving_twice_is_one_finding():
 
 
 def test_new_seals_need_a_known_device_and_room_on_the_movement():
-    p = Border()
+    p = MemoryPost(5)
     mrn = p.trip(p.declare(30), "started")
     unknown = {"add_seals": [{**bolt("E1"), "device": "kz/eseal/nobody"}], **WHY}
     assert p.say("amend", KZ, mrn, unknown) == "seal_device_unknown"
@@ -35,7 +35,7 @@ def test_new_seals_need_a_known_device_and_room_on_the_movement():
 
 
 def test_a_movement_is_compared_in_a_limited_number_of_units():
-    p = Border()
+    p = MemoryPost(5)
     mrn = p.trip(p.declare(30), "started")
     for letter in "ABC":
         p.do("read", GATE, mrn, {"quantities": [{"amount": "5", "unit": f"{letter}{n}"} for n in range(8)]})
@@ -43,7 +43,7 @@ def test_a_movement_is_compared_in_a_limited_number_of_units():
 
 
 def test_a_discrepancy_names_a_declaration_whose_goods_are_there():
-    p = Border()
+    p = MemoryPost(5)
     ucr = p.declare(30)
     mrn = p.trip(ucr, "arrived")
     p.do("unload", CN_SYSTEM, mrn, p.weighed(mrn, 45, as_declared=False))
@@ -53,7 +53,7 @@ def test_a_discrepancy_names_a_declaration_whose_goods_are_there():
 
 @pytest.mark.parametrize("plants", [("P1", "P2"), ("P1",)])
 def test_a_goods_list_names_several_producers(plants):
-    p = Border(producer="02")
+    p = MemoryPost(5, producer="02")
     for each in plants:
         p.issue("producer", each, VETS, goods=[{"hs": "02"}])
     goods = [docs.item(BEEF, 15, "P1"), docs.item(BEEF, 15, "P2")]
@@ -71,7 +71,7 @@ def test_a_goods_list_names_several_producers(plants):
 
 
 def test_a_certificate_is_replaced_a_limited_number_of_times():
-    p = Border(phytosanitary="10")
+    p = MemoryPost(5, phytosanitary="10")
     name = p.certificate(30)
     for number in range(2, 18):
         name = p.certificate(30, str(number), replaces=name)
@@ -82,7 +82,7 @@ def test_a_certificate_is_replaced_a_limited_number_of_times():
 
 @pytest.mark.parametrize("ends", ["suspend", "withdraw"])
 def test_a_certificate_ends_between_a_handover_and_its_late_report(ends):
-    p = Border(phytosanitary="10")
+    p = MemoryPost(5, phytosanitary="10")
     certificate = p.certificate(30)
     mrn = p.trip(p.wheat(30), "offered")
     p.wait(1_200)

@@ -14,8 +14,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, brokers_file
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
 from tests.support.commands import run_command
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, MemoryPost
 from tests.support.lots.chinese_lot import TOMATOES, ChineseLot, kazakh_number
 
 NUMBER = kazakh_number(1)
@@ -39,7 +38,7 @@ def lot_of(request, tmp_path, monkeypatch):
     run_command("keys", "new", "key")
 
     def connected(trucks):
-        lot = ChineseLot(trucks, post=Border(request.param))
+        lot = ChineseLot(trucks, post=MemoryPost(request.param))
         client = PostClient(lot.post)
         monkeypatch.setattr("comity._nodes.cli.declarations.inbound.open_client", lambda *_: nullcontext(client))
         return lot

@@ -11,8 +11,8 @@ import pytest
 from comity._nodes.cli.declarations import inbound, inbound_recorder
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run
 from tests.support.commands import run_command
-from tests.support.contracts.freight import Border
 from tests.support.formats.decmessage import EXAMPLES, NUMBER
+from tests.support.harnesses.memory_post import MemoryPost
 from tests.support.lots.lot import Lot, number
 from tests.support.lots.returns import return_file
 
@@ -27,7 +27,7 @@ def make_lot(tmp_path, monkeypatch):
     Path("return.xml").write_bytes(return_file())
 
     def make(trucks, escort=9):
-        lot = Lot(trucks, post=Border(escort))
+        lot = Lot(trucks, post=MemoryPost(escort))
         client = LedgerClient(lot.post)
         monkeypatch.setattr(inbound, "open_client", lambda *_: nullcontext(client))
         return lot

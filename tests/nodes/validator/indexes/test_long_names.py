@@ -12,8 +12,9 @@ from comity._nodes.validator.indexes import fragment_index, log_index, slices
 from comity._nodes.validator.intake.statement_cost import search_bytes
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, _key, gateway_of
+from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
 from tests.support.harnesses.memory_post import AGRO
+from tests.support.harnesses.signed_chain import signing_key
 
 # Each of these characters is folded into four.
 EXPANDING = "\N{SQUARE CORPORATION}"
@@ -31,7 +32,7 @@ def lodge_in_one_block(border, names):
         payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content(goods=goods, containers=[])}
         statements.append(
             sign_statement(
-                _key(AGRO),
+                signing_key(AGRO),
                 kind="declaration.lodge",
                 iss=AGRO,
                 sub=c.make_ucr(serial),
@@ -45,7 +46,7 @@ def lodge_in_one_block(border, names):
         return [execution.execute(statement, lambda *_: None) for statement in statements]
 
     execution, _, _ = execute_block(border.state, border.now_ms, border.height, execute_all)
-    border._append(execution, statements)
+    border.book.append(execution, statements)
     return statements
 
 

@@ -3,7 +3,6 @@
 import random
 from collections import Counter
 from contextlib import suppress
-from functools import partial
 
 import pytest
 
@@ -13,6 +12,8 @@ from comity._ledger.store.interface import MemoryStore, StoreUnavailable
 from comity._nodes.validator.indexes import state_lists
 from comity._nodes.validator.indexes.state_lists import DEPENDENCY, PREFIX, ROW, TRADE, RecordsDeferred, StateLists
 from comity._nodes.validator.intake import service
+from tests.support.contracts.chained_ledger import IndexedChain
+from tests.support.harnesses import indexed_post
 from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
 from tests.support.harnesses.memory_post import CN_SYSTEM, KZ_SYSTEM
 from tests.support.harnesses.signed_chain import DECLARED
@@ -47,9 +48,9 @@ def full_disk(*_, **__):
 def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkeypatch):
     chance, compared = random.Random(seed), Counter()
 
-    class Border(trading_day.TwoPosts):
-        def _append(self, execution, statements):
-            super()._append(execution, statements)
+    class CheckedChain(IndexedChain):
+        def append(self, execution, statements):
+            super().append(execution, statements)
             while chance.random() < 0.5:
                 self.list_some()
             self.compare(WORK, ((), (), ()), ROW + b"work\0", DEPENDENCY, TRADE + b"carried\0")
@@ -72,8 +73,8 @@ def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkey
                     assert not stored(self.store, prefix).items() ^ stored(expected, prefix).items()
                 compared[name] += 1
 
-    monkeypatch.setattr(trading_day, "TwoPosts", partial(Border, NEWEST if seed % 2 else 5))
-    day = trading_day.TradingDay(seed)
+    monkeypatch.setattr(indexed_post, "IndexedChain", CheckedChain)
+    day = trading_day.TradingDay(seed, NEWEST if seed % 2 else 5)
     for step in range(trading_day.STEPS):
         if step % 20 == 0:
             day.start_and_drive()

@@ -6,13 +6,12 @@ from comity._api.gateway.access.access import principal_of
 from comity._api.gateway.routes.records.own_work import QueueFilter
 from comity._contracts.kernel.parameters import read_parameters
 from tests.support.contracts.customs import colleague, dismissed_shortage
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ
+from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ, MemoryPost
 
 
 @pytest.fixture
 def p():
-    return Border(8)
+    return MemoryPost(8)
 
 
 def is_shown(p, mrn, who, lanes=(), connectors=(), **row):

@@ -20,7 +20,8 @@ from comity._nodes.cli.statements.recalls import _status_lines
 from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.validator.indexes import log_index
 from tests.support.contracts import corridor as c
-from tests.support.contracts.freight import AGV, PLANTS, WHEAT
+from tests.support.contracts.documents import PLANTS, WHEAT
+from tests.support.contracts.freight import AGV
 from tests.support.contracts.tales import key_of
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import ChainedBorder

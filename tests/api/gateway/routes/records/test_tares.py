@@ -13,8 +13,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.registered_tares import tare_after_exchange_g
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, colleague
-from tests.support.contracts.freight import Border
-from tests.support.harnesses.memory_post import CN, KZ
+from tests.support.harnesses.memory_post import CN, KZ, MemoryPost
 
 
 @pytest.mark.parametrize(
@@ -176,7 +175,7 @@ def test_a_second_vehicle_is_still_found_among_a_firms_own_numbers(headings, oth
 
 
 def test_each_officer_gets_the_step_that_the_ledger_takes():
-    p = Border(8)
+    p = MemoryPost(8)
     second = colleague(p)
     for who, cells, expected in (
         (KZ, "8100,E280", "register"),
@@ -204,7 +203,7 @@ def test_each_officer_gets_the_step_that_the_ledger_takes():
 
 @pytest.mark.parametrize(("containers", "tare", "expected_g"), [([], 15.1, 16_200_000), ([c.BOX], 18.9, 20_100_000)])
 def test_an_exchanged_truck_with_the_proposed_tare_passes_every_scale(containers, tare, expected_g):
-    p = Border(8)
+    p = MemoryPost(8)
     for plate, tare_kg in (("KZ/111ABC18", 8_000), ("KZ/11KLM18", 7_000), ("CN/新G12345", 9_200)):
         attest(p, plate, tare_kg)
     mrn = p.trip(
