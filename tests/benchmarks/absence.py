@@ -48,7 +48,13 @@ from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import bare_check_us
-from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Processes, wait_indexed, wait_ready
+from tests.support.harnesses.validator_processes import (
+    AUTHORITIES,
+    ORIGIN,
+    ValidatorProcesses,
+    wait_indexed,
+    wait_ready,
+)
 from tests.support.load.long_ledger import copy_ledger, make_long_ledger
 
 WAYS = ("increment", "whole")
@@ -144,7 +150,7 @@ sys.exit(run_validator(load_validator_config(sys.argv[1])))
 """
 
 
-def _start(processes: Processes, name: str, way: str) -> None:
+def _start(processes: ValidatorProcesses, name: str, way: str) -> None:
     if way == "increment":
         processes.start(name)
         return
@@ -154,7 +160,7 @@ def _start(processes: Processes, name: str, way: str) -> None:
         )
 
 
-async def _return(processes: Processes, name: str, way: str) -> dict[str, Any]:
+async def _return(processes: ValidatorProcesses, name: str, way: str) -> dict[str, Any]:
     """Start a validator that was away; how long until it has the new ledger and takes part again."""
     processes.log(name).write_bytes(b"")
     began = time.monotonic()
@@ -174,7 +180,7 @@ async def _return(processes: Processes, name: str, way: str) -> dict[str, Any]:
     raise RuntimeError(f"{name} did not come back: {processes.log(name).read_text()[-2000:]}")
 
 
-async def measure_network(processes: Processes, name: str, away: Path) -> dict[str, Any]:
+async def measure_network(processes: ValidatorProcesses, name: str, away: Path) -> dict[str, Any]:
     """``name`` comes back twice, each time with the ledger in the folder ``away``."""
     present = [each.name for each in processes.network.validators if each.name != name]
     data = load_validator_config(processes.validator(name).config).data
@@ -254,7 +260,7 @@ def measure(rounds: int, directory: Path, *, network: bool) -> dict[str, Any]:
         for each in others[:-1]:
             copy_ledger(made, data, each.name)
         os.sync()  # or the validators' syncs would wait for these copies
-        report["network"] = asyncio.run(measure_network(Processes(made), others[-1].name, away))
+        report["network"] = asyncio.run(measure_network(ValidatorProcesses(made), others[-1].name, away))
     report["load_average_after"] = os.getloadavg()
     return report
 

@@ -42,9 +42,9 @@ from tests.benchmarks.machine import describe_machine, percentiles
 from tests.support.harnesses.validator_processes import (
     AUTHORITIES,
     ORIGIN,
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     wait_indexed,
     wait_ready,
 )
@@ -163,7 +163,7 @@ def measure_start(config_path: Path, log_path: Path) -> dict[str, float]:
 # --- a network ------------------------------------------------------------------------------------------------------
 
 
-async def _send(client: Client, signer: Signer, latencies_ms: list[float], enough: asyncio.Event) -> None:
+async def _send(client: ValidatorClient, signer: Signer, latencies_ms: list[float], enough: asyncio.Event) -> None:
     while not enough.is_set():
         statement = signer.enrol()
         began = time.perf_counter()
@@ -173,11 +173,14 @@ async def _send(client: Client, signer: Signer, latencies_ms: list[float], enoug
         await asyncio.sleep(PAUSE_S)
 
 
-async def latencies(processes: Processes, until: Callable[[], Any]) -> dict[str, float]:
+async def latencies(processes: ValidatorProcesses, until: Callable[[], Any]) -> dict[str, float]:
     """Of statements that go to one validator of each authority until ``until`` returns."""
     latencies_ms: list[float] = []
     enough = asyncio.Event()
-    async with Client(processes.network, "kz-kgd-1") as ours, Client(processes.network, "cn-gacc-1") as theirs:
+    async with (
+        ValidatorClient(processes.network, "kz-kgd-1") as ours,
+        ValidatorClient(processes.network, "cn-gacc-1") as theirs,
+    ):
         tasks = [
             asyncio.create_task(_send(ours, Signer(processes.network, "kz-kgd"), latencies_ms, enough)),
             asyncio.create_task(_send(theirs, Signer(processes.network, "cn-gacc"), latencies_ms, enough)),
@@ -188,7 +191,7 @@ async def latencies(processes: Processes, until: Callable[[], Any]) -> dict[str,
     return {**percentiles(latencies_ms), "statements": len(latencies_ms)}
 
 
-async def measure_network(processes: Processes, newcomer: str, idle_s: float) -> dict[str, Any]:
+async def measure_network(processes: ValidatorProcesses, newcomer: str, idle_s: float) -> dict[str, Any]:
     names = [each.name for each in processes.network.validators if each.name != newcomer]
     processes.start(*names)
     complete: dict[str, Any] = {}
@@ -249,7 +252,7 @@ def run(entries: int, records: int, only: Sequence[str], directory: Path) -> dic
         progress("network")
         for each in others[:-1]:
             copy_ledger(network, data, each.name)
-        report["network"] = asyncio.run(measure_network(Processes(network), others[-1].name, IDLE_S))
+        report["network"] = asyncio.run(measure_network(ValidatorProcesses(network), others[-1].name, IDLE_S))
     return report
 
 

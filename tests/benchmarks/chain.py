@@ -18,7 +18,7 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.statement import Statement, verify_statement
 from comity._ledger.store.leveldb import LevelDBStore
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 
 def say(text: str) -> None:
@@ -27,7 +27,7 @@ def say(text: str) -> None:
     sys.stdout.flush()
 
 
-def append(world: World, statements: list[Statement]) -> tuple[float, float]:
+def append(world: ToyChain, statements: list[Statement]) -> tuple[float, float]:
     world.time_ms += 100
     changes = world.execute(statements)
     for statement in statements:
@@ -37,7 +37,7 @@ def append(world: World, statements: list[Statement]) -> tuple[float, float]:
     return time.perf_counter() - began, time.thread_time() - thread_began
 
 
-def appending(world: World, entries: int) -> None:
+def appending(world: ToyChain, entries: int) -> None:
     world.append(world.enrol("kz/truck/1"))
     number = 0
     clock_s = thread_s = 0.0
@@ -55,7 +55,7 @@ def appending(world: World, entries: int) -> None:
     say(f"blocks of 1: {thread * 1e6:.0f} us, {clock[250] * 1e6:.0f} us by the clock in the median, sync included")
 
 
-def auditing(world: World, directory: Path) -> None:
+def auditing(world: ToyChain, directory: Path) -> None:
     began = time.perf_counter()
     export_archive(world.chain, directory, world.policy(), world.note())
     say(f"export: {world.chain.size / (time.perf_counter() - began):.0f} entries/s")
@@ -77,7 +77,7 @@ def main() -> None:
     parser.add_argument("--entries", type=int, default=20_000)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
-        world = World(LevelDBStore(Path(directory, "db")))
+        world = ToyChain(LevelDBStore(Path(directory, "db")))
         appending(world, arguments.entries)
         auditing(world, Path(directory, "archive"))
         world.store.close()

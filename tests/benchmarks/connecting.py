@@ -23,7 +23,7 @@ from tests.api.connect import rabbitmq_support
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures
 from tests.support.connectors.receiver import SECRET, receiver
-from tests.support.harnesses.connector_network import KZ, World
+from tests.support.harnesses.connector_network import KZ, ConnectorNetwork
 from tests.support.load.unlimited import lift_limits
 from tests.support.load.workload import Workload
 from tests.support.ports import free_port
@@ -112,7 +112,7 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped too
     found = {}
     with tempfile.TemporaryDirectory() as name:
-        world = World(Path(name))
+        world = ConnectorNetwork(Path(name))
         lift_limits(world.network)
         with world.running(enrolled=False):
             messages = fill(world, arguments.statements)

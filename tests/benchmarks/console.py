@@ -32,7 +32,7 @@ from comity._api.client.http import ProblemError
 from comity._nodes.demo.authoring.story import positions_along
 from comity._nodes.demo.traffic import TrafficGenerator, Trip
 from tests.support.browser.console import Computers, browsing, go, settled
-from tests.support.harnesses.demo_network import KZ, Corridor
+from tests.support.harnesses.demo_network import KZ, RunningDemo
 
 TARGET_MS = 100
 AT_ONCE = 250
@@ -114,7 +114,7 @@ def _point(trip: Trip, number: int) -> Any:
     return positions_along(trip.route.points, POINTS)[number % (POINTS // 2)]
 
 
-async def _set_out(corridor: Corridor, trips: list[Trip]) -> None:
+async def _set_out(corridor: RunningDemo, trips: list[Trip]) -> None:
     """Put trucks on the road: first the first statement of each, in one request, then the second of each, and so on."""
     traffic, stories = corridor.running.traffic, []
     for trip in trips:
@@ -174,7 +174,7 @@ def _measure(page: Page, rounds: int, look_s: float, aim_ms: float) -> dict[str,
     return found
 
 
-def _until_in_the_queue_ms(page: Page, corridor: Corridor) -> float:
+def _until_in_the_queue_ms(page: Page, corridor: RunningDemo) -> float:
     trip = corridor.trip()
     corridor.on_the_road(trip)
     go(page, "#/decide")
@@ -209,7 +209,7 @@ def main() -> int:
     parser.add_argument("--history", type=int, default=2, help="Days of past traffic; at least 1, for the charts.")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="comity-console-") as folder, browsing() as browser:
-        corridor = Corridor(Path(folder) / "network", arguments.history, validators=2)
+        corridor = RunningDemo(Path(folder) / "network", arguments.history, validators=2)
         try:
             trips = [corridor.new_trip(country=("kz", "cn")[number % 2]) for number in range(arguments.movements)]
             for first in range(0, len(trips), AT_ONCE):

@@ -23,7 +23,7 @@ from comity._contracts.execute import BlockExecution
 from comity._ledger.statement import parse_statement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import versions_with
-from tests.support.harnesses.signed_chain import RealLedger, check_signature
+from tests.support.harnesses.signed_chain import SignedChain, check_signature
 
 POSITIONS = 8  # on each leg
 
@@ -86,7 +86,7 @@ def main(rounds=300, old=6, new=7):
     versions = (old, new)
     ledgers, took_us, sizes = {}, {version: defaultdict(list) for version in versions}, {}
     for version in versions:
-        ledgers[version] = RealLedger(contracts=versions_with(version))
+        ledgers[version] = SignedChain(contracts=versions_with(version))
         ledgers[version].time_ms = c.NUMBERS_MS
     for number in range(1, rounds + 1):
         for version in versions if number % 2 else versions[::-1]:

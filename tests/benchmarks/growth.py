@@ -63,7 +63,7 @@ def progress(text):
     sys.stderr.write(f"{time.strftime('%H:%M:%S')} {text}\n")
 
 
-class Post:
+class GrowingLedger:
     """A validator's ledger, the traffic that extends it, and what has been measured on it."""
 
     def __init__(self, network, folder, workload, now_ms, crossings):
@@ -85,7 +85,7 @@ class Post:
         self.executor.close()
         shutil.copytree(self.folder, folder)
         self.open()
-        return Post(self.network, folder, copy.deepcopy(self.workload), self.now_ms, self.crossings)
+        return GrowingLedger(self.network, folder, copy.deepcopy(self.workload), self.now_ms, self.crossings)
 
     @contextmanager
     def timed(self, name, times=1):
@@ -219,7 +219,7 @@ def build(folder, crossings):
     workload = Workload(network, 2 * -(-crossings // 48), seed=5)
     workload._signers = replace(workload._signers, iat_s=began_ms // 1000)
     (folder / "long").mkdir()
-    long = Post(network, folder / "long", workload, began_ms, crossings)
+    long = GrowingLedger(network, folder / "long", workload, began_ms, crossings)
     for wave in (*workload.enrolments(), *workload.to_their_places()):
         long.execute(wave)
     long.grow(DAY_MS + 2 * HOUR_MS)
@@ -239,7 +239,7 @@ def copies_of(kept, folder, crossings):
             post.executor.close()
         saved.write_bytes(pickle.dumps([(post.network, post.folder, post.workload, post.now_ms) for post in posts]))
     return [
-        Post(network, shutil.copytree(source, folder / source.name), workload, now_ms, crossings)
+        GrowingLedger(network, shutil.copytree(source, folder / source.name), workload, now_ms, crossings)
         for network, source, workload, now_ms in pickle.loads(saved.read_bytes())
     ]
 

@@ -21,7 +21,7 @@ from comity._nodes.demo.lanes import devices, trucks
 from tests.benchmarks import barrier
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
 from tests.support.browser.console import Computers, browsing
-from tests.support.harnesses.demo_network import Corridor
+from tests.support.harnesses.demo_network import RunningDemo
 
 LANES, SCREENS, POLL_S = 12, 5, 0.7
 # A bridge that reports only while a file exists.
@@ -78,7 +78,7 @@ async def measure(count, folder):
 def stop_to_screen_ms(count, folder):
     """Time a misread plate in a real browser, from the lane's decision to its marked characters and its photo."""
     times_ms = []
-    with closing(Corridor(folder)) as corridor, browsing() as browser:
+    with closing(RunningDemo(folder)) as corridor, browsing() as browser:
         page = Computers(browser).enter(corridor, link={"to": "lanes"})
         with entered(corridor, bakhty_lane(corridor, "Exit", 1)) as (lane,):
             for number in range(count):

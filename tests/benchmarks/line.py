@@ -27,7 +27,7 @@ from tests.benchmarks import baseline, cometbft
 from tests.benchmarks.machine import percentiles
 from tests.benchmarks.report import aligned
 from tests.support.harnesses.validator_processes import until
-from tests.support.load.linked_network import Ledger, running
+from tests.support.load.linked_network import LinkedNetwork, running
 from tests.support.load.paced import Latencies
 from tests.support.load.shape import Shape
 from tests.support.nodes.slow_link import SlowLink
@@ -127,7 +127,7 @@ def _small_in_overload(spec: LineSpec, results: Sequence[Latencies]) -> dict[str
     }
 
 
-async def _overload(ledger: Ledger, spec: LineSpec, seconds: int) -> dict[str, Any]:
+async def _overload(ledger: LinkedNetwork, spec: LineSpec, seconds: int) -> dict[str, Any]:
     per_s = min(spec.large_per_s, MAX_DECLARATIONS / seconds) / 2
     large = {side: await ledger.declarations(side, int(per_s * seconds)) for side in ledger.gateways}
     sending = asyncio.gather(
@@ -147,7 +147,7 @@ async def _overload(ledger: Ledger, spec: LineSpec, seconds: int) -> dict[str, A
     }
 
 
-async def _lost(ledger: Ledger) -> int:
+async def _lost(ledger: LinkedNetwork) -> int:
     """Return how many acknowledged statements are not in the ledger, after the line has had time to drain."""
 
     async def missing() -> set[str]:

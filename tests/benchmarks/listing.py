@@ -31,7 +31,7 @@ from comity._nodes.validator.indexes.state_lists import RecordsDeferred, StateLi
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.benchmarks.blocks import BLOCK_TIME_MS
 from tests.support.gateway.people import declaration, movement
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.load.block_executor import BlockExecutor
 from tests.support.load.processes import AUTHORITIES, ORIGIN
 from tests.support.load.workload import Workload
@@ -74,7 +74,7 @@ def state_of(records: int) -> dict[str, bytes]:
 
 def measure(records: int, folder: Path) -> dict[str, float]:
     """Milliseconds of processor time for each question; `a record listed` in microseconds."""
-    world = World()
+    world = MemoryValidators()
     store = Environment().open_store(folder / "ledger")
     chain = Chain.open(store)
     state = {**genesis_state(world.genesis), **state_of(records)}

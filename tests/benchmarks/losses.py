@@ -43,7 +43,7 @@ from tests.benchmarks.auditing import folder_bytes
 from tests.benchmarks.catching_up import progress
 from tests.benchmarks.machine import describe_machine
 from tests.benchmarks.signatures import bare_check_us
-from tests.support.harnesses.validator_processes import Client, Processes, until
+from tests.support.harnesses.validator_processes import ValidatorClient, ValidatorProcesses, until
 from tests.support.load.archives import LANES, make_archives
 from tests.support.load.long_ledger import copy_ledger
 from tests.support.paths import ROOT
@@ -96,9 +96,9 @@ def comity(*arguments: str | Path) -> Took:
     return timed(run_it)
 
 
-async def _takes_part(processes: Processes, name: str, size: int, limit_s: float) -> None:
+async def _takes_part(processes: ValidatorProcesses, name: str, size: int, limit_s: float) -> None:
     """Return once a validator that was started has everything. Raises RuntimeError if it has ended."""
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
 
         async def back() -> bool:
             if processes.running[name].poll() is not None:
@@ -109,13 +109,13 @@ async def _takes_part(processes: Processes, name: str, size: int, limit_s: float
         await until(back, timeout_s=limit_s, what=f"{name} with {size} entries")
 
 
-def _since(began: float, processes: Processes, name: str) -> Took:
+def _since(began: float, processes: ValidatorProcesses, name: str) -> Took:
     """The other validators' processor time is not counted."""
     times = psutil.Process(processes.running[name].pid).cpu_times()
     return Took(time.perf_counter() - began, times.user + times.system + times.children_user + times.children_system)
 
 
-async def _back(processes: Processes, name: str, size: int, limit_s: float) -> Took:
+async def _back(processes: ValidatorProcesses, name: str, size: int, limit_s: float) -> Took:
     """From the start of a validator until it takes part."""
     began = time.perf_counter()
     processes.start(name)
@@ -123,7 +123,7 @@ async def _back(processes: Processes, name: str, size: int, limit_s: float) -> T
     return _since(began, processes, name)
 
 
-async def _join(processes: Processes, name: str, size: int, limit_s: float) -> dict[str, Took]:
+async def _join(processes: ValidatorProcesses, name: str, size: int, limit_s: float) -> dict[str, Took]:
     """Start an empty validator, and time its first complete reply to each kind of reader."""
     began = time.perf_counter()
     took = {"new_validator": await _back(processes, name, size, limit_s)}
@@ -137,7 +137,7 @@ async def _join(processes: Processes, name: str, size: int, limit_s: float) -> d
 
     truck = {"kind": "vehicle", "identifier": "fleet/BKT-00000"}
     queue = ListedQuery(list="work", facets=[Facet(values=["kz-kgd"]), Facet(values=["customs.officer"]), Facet()])
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         await asyncio.gather(
             time_reader("lanes", client.stub.Find, FindQuery(**truck, recent=True)),
             time_reader("queues", client.stub.List, queue),
@@ -148,7 +148,7 @@ async def _join(processes: Processes, name: str, size: int, limit_s: float) -> d
 
 async def _on_the_network(network: Network, size: int, limit_s: float) -> dict[str, Took]:
     """The ways back that need the other validators."""
-    processes, data = Processes(network), load_validator_config(_config(network, LOST)).data
+    processes, data = ValidatorProcesses(network), load_validator_config(_config(network, LOST)).data
     others = [each.name for each in network.validators if each.name != LOST]
     took: dict[str, Took] = {}
     try:

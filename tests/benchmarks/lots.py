@@ -12,7 +12,7 @@ from pathlib import Path
 
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity.verify import Context, verify_file
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.lot import Lot
 from tests.support.lots.readers import readers_of
@@ -70,7 +70,7 @@ def main():
     parser.add_argument("--profile", action="store_true", help="also profile one further trip and its certificate")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder, closing(open_checksummed(Path(folder, "ledger"))) as store:
-        lot = Lot(0, 30 * (options.trucks + options.profile), ChainedBorder(9, store=store))
+        lot = Lot(0, 30 * (options.trucks + options.profile), IndexedPost(9, store=store))
         with readers_of(lot.post, Path(folder)) as readers:
             compare(lot, readers, options.trucks)
             if options.profile:

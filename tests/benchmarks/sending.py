@@ -56,7 +56,7 @@ async def drain(path):
 
 def backlog(folder, sizes, rounds):
     from comity._api.client.sender.queue import Queue
-    from tests.support.harnesses.fake_validator import signed_statement
+    from tests.support.gateway.fake_validator import signed_statement
 
     for size in sizes:
         queue = Queue(folder / f"{size}.outbox")
@@ -78,12 +78,12 @@ def backlog(folder, sizes, rounds):
 
 def streams(folder, positions, rounds):
     from tests.support.contracts import corridor as c
-    from tests.support.harnesses.connector_network import CN, KZ, TRADER, World
+    from tests.support.harnesses.connector_network import CN, KZ, TRADER, ConnectorNetwork
 
     (folder / "release").mkdir()
     check_out(RELEASE, folder / "release")
     found = {}
-    with World(folder).running() as world:
+    with ConnectorNetwork(folder).running() as world:
         mrn, target = world.trip(2, "start"), str(world.network.gateways[0].grpc_address)
         fix = next(payload["fix"] for _, event, _, payload in c.ESCORT_STEPS if event == "position")
         lodging = {"home": KZ, "partner": CN, "content": c.content()}

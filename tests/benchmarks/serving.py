@@ -40,7 +40,7 @@ from tests.benchmarks.signatures import bare_check_us
 from tests.support.harnesses.validator_processes import (
     AUTHORITIES,
     ORIGIN,
-    Processes,
+    ValidatorProcesses,
     start_gateway,
     until,
     wait_indexed,
@@ -205,7 +205,7 @@ async def measure_serving(directory: Path, entries: int, requests: int, connecti
         )
         return f"Authorization: Bearer {token}\r\nAccept-Encoding: identity\r\n"
 
-    processes = Processes(network)
+    processes = ValidatorProcesses(network)
     names = [each.name for each in network.validators[:-1]]
     gateway = next(each for each in network.gateways if each.authority == AUTHORITY)
     host, port = gateway.http_address.host, gateway.http_address.port

@@ -20,7 +20,7 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.repair import check
 from tests.nodes.stored import make
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 ROUNDS = 15
 RECORDS = 2000
@@ -72,7 +72,7 @@ def measure(directory: Path) -> dict[str, object]:
     records = sum(1 for _ in old.iterate(b"", b"\xff"))
     old.close()
     rewriting_us = _timed(lambda: open_checksummed(directory / "plain").close(), records)
-    make(directory / "data", World(), blocks=20, statements=200)
+    make(directory / "data", MemoryValidators(), blocks=20, statements=200)
     started = time.perf_counter()
     report = check(directory / "data")
     took_s = time.perf_counter() - started

@@ -9,14 +9,18 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.benchmarks.baseline import REPOSITORY, check_out
+from tests.benchmarks.baseline import check_out
+from tests.support.paths import ROOT
 
 RELEASE = "90a06966"
 # Runs in either tree, under the contract version that both have. Lists are measured without their cache.
 TURN = """
 import json, time
 from comity._api.gateway.records.trips import _board_row
-from tests.support.harnesses.memory_post import Post
+try:
+    from tests.support.harnesses.memory_post import MemoryPost as Post
+except ImportError:
+    from tests.contracts.escort.v4.post_support import Post
 
 post, states = Post(6), ("sealed", "started", "offered", "handed_over", "discharged")
 began = time.process_time()
@@ -38,7 +42,7 @@ def main():
     rounds = parser.parse_args().rounds
     with tempfile.TemporaryDirectory() as folder:
         check_out(RELEASE, Path(folder))
-        pairs = [(turn(REPOSITORY), turn(folder)) for _ in range(rounds)]
+        pairs = [(turn(ROOT), turn(folder)) for _ in range(rounds)]
     for name in ("list", "blocks"):
         ratio = statistics.median(now[name] / before[name] for now, before in pairs)
         spent_s = statistics.median(now[name] for now, _ in pairs)

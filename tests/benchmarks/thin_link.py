@@ -16,7 +16,7 @@ from pathlib import Path
 
 from comity.client import connect
 from tests.api.client.faults_support import photo_of
-from tests.support.harnesses.connector_network import KZ, World
+from tests.support.harnesses.connector_network import KZ, ConnectorNetwork
 
 TRUCK, POSITIONS, PACKET_BYTES = "kz/truck/t-001", 900, 1_400
 
@@ -75,7 +75,7 @@ def main():
     parser.add_argument("--rate", type=int, default=8_000, help="bytes a second")
     parser.add_argument("--photo-bytes", type=int, default=300_000)
     given = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder, World(Path(folder)).running() as world:
+    with tempfile.TemporaryDirectory() as folder, ConnectorNetwork(Path(folder)).running() as world:
         return measure(world, Path(folder) / "outbox", given.rate, given.photo_bytes)
 
 

@@ -22,7 +22,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from tests.benchmarks import cometbft
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.saturated import LoadFailed, drive_all
-from tests.support.harnesses.validator_processes import Client
+from tests.support.harnesses.validator_processes import ValidatorClient
 from tests.support.load import linked_network
 from tests.support.load.processes import AUTHORITIES, ORIGIN
 from tests.support.load.raw_http import HttpConnection
@@ -57,7 +57,7 @@ class Ours:
         """Have every validator list what the turns without readers have deferred, so that readers do not pay for it."""
         query = validator_pb2.TradeQuery(first_month="2000-01", last_month="2000-01")
         for validator in self.network.validators:
-            async with Client(self.network, validator.name) as client:
+            async with ValidatorClient(self.network, validator.name) as client:
                 while not (await client.stub.GetTrade(query)).complete:
                     pass
 

@@ -29,7 +29,7 @@ from tests.benchmarks import daily_costs
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
 from tests.support.harnesses.memory_post import AGRO, CITES, CN, GATE, KZ, KZ_REGISTRAR, STEPPE, T1, T, present
 
 BLOCK_STATEMENTS = 500
@@ -37,7 +37,7 @@ NAMES_PER_DECLARATION = 18
 AUDITOR = "kz/auditor"
 
 
-class BulkBorder(ChainedBorder):
+class BulkBorder(IndexedPost):
     """A border that fills large blocks, to reach a limit quickly."""
 
     def fill(self, steps):

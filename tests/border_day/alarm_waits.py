@@ -14,7 +14,7 @@ from unittest import mock
 
 from comity._api.bridge.lane.core.events import OfficersOrder
 from tests.border_day.round_trips import skip_proofs_and_uploads
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ, grams
 from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
@@ -25,8 +25,8 @@ LIMIT_S = 60
 
 async def standing_time_s(folder, officer_s=None):
     """Return how long a real lane keeps a sealed truck on its scale. With `officer_s`, the truck raises an alarm."""
-    ledger = Ledger()
-    gate = Gate(ledger, folder, EXIT, f"exit-{officer_s or 0}", required=("portal",), settle_s=4)
+    ledger = LanePost()
+    gate = LaneOnContracts(ledger, folder, EXIT, f"exit-{officer_s or 0}", required=("portal",), settle_s=4)
     skip_proofs_and_uploads(gate)
     mrn = trip(ledger, "started")
     seals = [*ledger.movement(mrn).seals_in_force()]

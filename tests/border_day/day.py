@@ -6,7 +6,7 @@ import itertools
 from unittest import mock
 
 from tests.support.contracts.corridor import PHOTO
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, KZ, KZ_SYSTEM, WHY, bolt, intact
 from tests.support.lanes.trucks import GOODS, SWAPS, make_truck, read_twice, scale
 
@@ -25,11 +25,11 @@ def trucks_of(seed, honest, dishonest=0, **fleet):
 class Day:
     """Each journey is an asynchronous generator that yields the seconds for which it waits."""
 
-    gate_type = Gate
+    gate_type = LaneOnContracts
 
     def __init__(self, folder, trucks, noise=1, ledger=None, **rules):
         self.ledger, self.trucks, self.noise, self._folder, self._rules = (
-            ledger or Ledger(),
+            ledger or LanePost(),
             trucks,
             noise,
             folder,

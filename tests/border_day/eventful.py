@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tests.border_day.day import Day, trucks_of
 from tests.support.harnesses.memory_post import AGRO, CN, KZ, WHY, grams
-from tests.support.lanes.chained import ChainedLedger
+from tests.support.lanes.chained import IndexedLanePost
 
 PART_KG = 1500
 HARMLESS = ("", "crossed_on_paper")
@@ -30,7 +30,7 @@ class EventfulDay(Day):
     """Every second honest truck meets one of the fates. `truths` is keyed by the truck's number."""
 
     def __init__(self, folder, trucks, noise):
-        super().__init__(folder, trucks, noise, ChainedLedger())
+        super().__init__(folder, trucks, noise, IndexedLanePost())
         fates = itertools.cycle(each for fate in (*HARMLESS[1:], *TROUBLES) for each in (fate, ""))
         self.truths = {each.number: Truth("caught" if each.fraud else next(fates)) for each in trucks}
 

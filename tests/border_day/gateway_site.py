@@ -21,16 +21,16 @@ from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
 from tests.border_day.outage import PassGate, PassLink
 from tests.support.commands import run_command
-from tests.support.harnesses.indexed_post import ChainedBorder
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassLedger
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassPost
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, KZ, WHY, grams
 from tests.support.nodes.lane_config import written
 
 GATEWAY = ("--gateway", "http://127.0.0.1")  # never dialled
 
 
-class SharedLedger(PassLedger, ChainedBorder):
+class SharedLedger(PassPost, IndexedPost):
     """The lanes read it directly, and the gateway through a validator's indexes."""
 
     def __init__(self):
@@ -206,7 +206,7 @@ def gateway_site(folder, side="kz", **rules):
         # These limits are in real time, which a busy machine must not bring into a story.
         stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(alarm_holds, "_TAKE_OVER_TIMEOUT_S", None))
-        gateway = stack.enter_context(local_post(authority, SharedLedger()))
+        gateway = stack.enter_context(local_gateway(authority, SharedLedger()))
         site = Site(gateway, stack.enter_context(closing(asyncio.new_event_loop())), folder, signs, rules)
         for lane in site.lanes:
             stack.callback(lambda lane=lane: lane.device.close())

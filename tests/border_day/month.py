@@ -30,10 +30,10 @@ from tests.border_day.day import CLEARING_S, Day
 from tests.border_day.round_trips import ABROAD, OFFICERS, SYSTEMS, note_change, skip_proofs_and_uploads
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import in_order, second_answers
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts
 from tests.support.harnesses.memory_post import AGRO, DAY, MILL, SILK, STEPPE, WHY, intact
 from tests.support.harnesses.signed_chain import COSIGNERS
-from tests.support.lanes.chained import ChainedLedger
+from tests.support.lanes.chained import IndexedLanePost
 from tests.support.lanes.trucks import DRIVER_KG, PRODUCE_LOSS, STEPS_OUT_RATE, make_truck, misread
 from tests.support.ledger import corridor
 
@@ -72,7 +72,7 @@ DIRTY_LANE = "kz/lane/kz-exit-2"
 UNDERVALUED_RATE = 0.08
 
 
-class MonthLedger(ChainedLedger):
+class MonthLedger(IndexedLanePost):
     statement_ms = 1000
 
     def __init__(self):
@@ -98,7 +98,7 @@ class Month(Day):
             for carrier in CARRIERS[side]:
                 self.ledger.enrol(carrier, "carrier")
             for lane, signs in LANES.items():
-                gate = Gate(self.ledger, folder, signs, f"{side}-{lane}", side, **self._rules)
+                gate = LaneOnContracts(self.ledger, folder, signs, f"{side}-{lane}", side, **self._rules)
                 skip_proofs_and_uploads(gate)
                 self.gates[side, lane] = gate
         dice = random.Random(seed)

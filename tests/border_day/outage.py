@@ -24,14 +24,14 @@ from comity._ledger.statement import parse_statement
 from tests.border_day.day import PLANNED_AHEAD_S, Day, trucks_of
 from tests.border_day.verdict import wrongs
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.lane_on_contracts import Gate, Link, PassLedger
+from tests.support.harnesses.lane_on_contracts import LaneOnContracts, PassPost, PostLink
 from tests.support.harnesses.memory_post import KZ_SYSTEM
 from tests.support.proofs.proving import POLICY, Proven, signed
 
 CUT_S = 7200
 
 
-class PassLink(Link):
+class PassLink(PostLink):
     is_cut = False  # for this lane alone
 
     def _with_both_sides(self):
@@ -70,7 +70,7 @@ class PassLink(Link):
         return Proven({key: self.ledger.state.get(key)}).status(key).encode()
 
 
-class PassGate(Gate):
+class PassGate(LaneOnContracts):
     """`handed` has what an exit lane has given each truck to take along."""
 
     device = None
@@ -107,7 +107,7 @@ class OutageDay(Day):
     gate_type = PassGate
 
     def __init__(self, folder, trucks, after_s=None, order=("exit", "trucks", "entry"), noise=1):
-        super().__init__(folder, trucks, noise, PassLedger(), exit_lanes=("kz/lane/exit",))
+        super().__init__(folder, trucks, noise, PassPost(), exit_lanes=("kz/lane/exit",))
         self._cut_ms, self._order, self._reports = after_s and self.ledger.now_ms + after_s * 1000, order, []
         self.offline, self.opened_ms = set(), {}  # by truck number and place
 

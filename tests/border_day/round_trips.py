@@ -29,7 +29,7 @@ from tests.border_day.day import Day, trucks_of
 from tests.border_day.road import Drive, Road
 from tests.support.contracts.corridor import PHOTO, decision, fake_statement, make_kz_number
 from tests.support.contracts.customs import attest, declare_weather, second_answers
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MILL, SILK, STEPPE, bolt, intact
 from tests.support.lanes.trucks import CAMERAS, DRIVER_KG, GOODS, PRODUCE_LOSS, STEPS_OUT_RATE, read_twice
 
@@ -100,7 +100,9 @@ class RoundTrips(Day):
             "required": portal,
             "yes_needs_plate": portal * ("portal_camera" in self.options),
         }
-        gate = Gate(self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **equipment | rules)
+        gate = LaneOnContracts(
+            self.ledger, self._folder, signs, place.replace(" ", "-"), side=place[:2], **equipment | rules
+        )
         skip_proofs_and_uploads(gate)
         flicker_s = FLICKER_S * ("flicker" in self.options)
         return Road(gate, self._seed, self.wrongs, self.happened, "curtains" in self.options, flicker_s, is_unattended)

@@ -12,7 +12,7 @@ from comity._api.bridge.lane.core.visit import READING
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.client.exchange import Unreachable, error_of
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ, grams
 from tests.support.lanes.single_trucks import (
     BEHIND,
@@ -34,7 +34,7 @@ NAMED = {"plate": PLATE}
 
 @pytest.fixture
 def lane(tmp_path):
-    return Gate(Ledger(), tmp_path, EXIT, required=("portal",))
+    return LaneOnContracts(LanePost(), tmp_path, EXIT, required=("portal",))
 
 
 @pytest.mark.parametrize("seen", [PLATE, MISREAD])
@@ -110,10 +110,10 @@ async def test_an_alarm_of_no_movement_reaches_the_queue_also_after_a_restart(la
 
 
 async def test_an_alarm_for_an_empty_truck_whose_movement_has_just_closed_is_not_lost(tmp_path):
-    p = Ledger()
+    p = LanePost()
     mrn = empty(p, PLATE)
     for signs in (EXIT, ENTRY):
-        lane = Gate(p, tmp_path, signs)
+        lane = LaneOnContracts(p, tmp_path, signs)
         assert await drives_in(lane, mrn, 15)
     lane.hear("portal", answer="alarm", plate=PLATE)
     assert lane.lane.director.sign().action == "wait"
@@ -214,7 +214,10 @@ async def test_an_alarm_that_nearly_names_a_truck_stops_it_at_every_lane(lane, t
     mrn = empty(lane.ledger, "CN/新G14796")
     lane.hear("portal", answer="alarm", plate=named)
     await after(lane, 1)
-    assert (await drives_in(Gate(lane.ledger, tmp_path, EXIT, "second"), mrn, 15), lane.ledger.open(mrn)) == (
+    assert (
+        await drives_in(LaneOnContracts(lane.ledger, tmp_path, EXIT, "second"), mrn, 15),
+        lane.ledger.open(mrn),
+    ) == (
         False,
         ["reported"],
     )

@@ -18,7 +18,7 @@ from comity._nodes.demo.lanes.run import lanes_scenario
 from comity._nodes.demo.lanes.trucks import EXIT, KZ, SIGNS, YARD, Truck, enrol
 from comity._nodes.demo.participants import Participants, eventually
 from tests.support.commands import run_command
-from tests.support.harnesses.validator_processes import Processes, Signer, start_gateway, wait_ready
+from tests.support.harnesses.validator_processes import Signer, ValidatorProcesses, start_gateway, wait_ready
 from tests.support.load.started_trucks import GROSS_KG, plan_truck, started_truck
 from tests.support.ports import free_base_port
 from tests.support.releases.networks import network_made_by
@@ -68,7 +68,7 @@ class Site:
         network = network_made_by(None, folder / "net", default_versions())
         for config in (each.config for each in network.validators if each.authority == KZ):
             config.write_text(config.read_text().replace("gateways = [", 'gateways = ["second", '))
-        processes = Processes(network)
+        processes = ValidatorProcesses(network)
         self._stack.callback(lambda: processes.kill(*processes.running))
         processes.start()
         await wait_ready(network, processes.running)

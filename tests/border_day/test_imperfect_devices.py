@@ -8,7 +8,7 @@ from comity._api.bridge.lane.core.events import PlatesInUse, SideHolds
 from comity._api.bridge.lane.core.readings import weighing
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import FAR, KZ, grams
 from tests.support.lanes.single_trucks import (
     BEHIND,
@@ -26,7 +26,7 @@ from tests.support.lanes.single_trucks import (
 
 @pytest.fixture
 def lane(tmp_path):
-    return Gate(Ledger(), tmp_path, EXIT, required=("portal",))
+    return LaneOnContracts(LanePost(), tmp_path, EXIT, required=("portal",))
 
 
 async def test_an_alarm_misread_as_a_sister_is_one_task_until_an_officer_says_whose_it_is(lane):
@@ -79,7 +79,7 @@ async def test_a_named_no_in_an_earlier_state_file_yields_only_to_a_named_yes(la
 
 
 async def test_a_reader_of_plates_can_be_made_to_name_its_yes(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT, required=("portal",), yes_needs_plate=("portal",))
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT, required=("portal",), yes_needs_plate=("portal",))
     await drives_in(lane, empty(lane.ledger, PLATE), 15)
     for named in ({}, {"plate": PLATE}):
         lane.hear("portal", answer="yes", **named)
@@ -119,7 +119,7 @@ async def test_a_sisters_plate_ends_a_gap_and_its_trailer_decides(lane, has_left
 
 @pytest.mark.parametrize("is_held", [False, True])
 async def test_a_followers_plate_is_signed_as_unread_but_its_hold_counts(tmp_path, is_held):
-    lane = Gate(Ledger(), tmp_path, EXIT)
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
     mrn = trip(lane.ledger, "started")
     empty(lane.ledger, BEHIND)
     lane.lane.apply(SideHolds({"h": Hold((BEHIND,), KZ)} if is_held else {}, ()))
@@ -138,7 +138,7 @@ async def test_two_trucks_alarms_with_one_plate_are_two_tasks(lane):
 
 
 async def test_the_truck_after_an_unread_one_stays_suspected_whichever_an_officer_names(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT)
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
     unread, following = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
     lane.lane.weighed(0)
     lane.lane.weighed(grams(15))
@@ -152,7 +152,7 @@ async def test_the_truck_after_an_unread_one_stays_suspected_whichever_an_office
 @pytest.mark.parametrize("stop", [("incident", {"code": "customs_hold"}), ("read", {"found": ["alarm of portal"]})])
 @pytest.mark.parametrize("has_earlier_trip", [False, True])
 async def test_a_stopped_tractor_does_not_pass_under_the_movement_of_its_new_trailer(tmp_path, has_earlier_trip, stop):
-    lane = Gate(Ledger(), tmp_path, EXIT)
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
     if has_earlier_trip:
         earlier = trip(lane.ledger, "started", vehicle=BEHIND, trailer="KZ/99QQQ16")
         assert await drives_in(lane, earlier)

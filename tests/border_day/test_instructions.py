@@ -16,7 +16,7 @@ from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
 from tests.border_day.round_trips import play
 from tests.border_day.side_exits import SideExits
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, grams
 from tests.support.lanes.single_trucks import PLATE, TRAILER, drives_in
 from tests.support.lanes.stopped_truck import BAY, MISREAD, Scene
@@ -85,7 +85,7 @@ async def test_a_truck_that_does_not_come_back_reaches_the_queue_until_it_passes
     assert lane.alerts_beside == {}
     await lane.after(100)
     assert [*lane.alerts_beside.values()] == ["not_returned"]
-    assert await drives_in(Gate(lane.ledger, tmp_path, EXIT, "second"), lane.mrn)
+    assert await drives_in(LaneOnContracts(lane.ledger, tmp_path, EXIT, "second"), lane.mrn)
     assert (await lane.after(3), [*lane.alerts_beside.values()]) == ([], [None])
 
 

@@ -19,10 +19,10 @@ from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.support.commands import run_command
-from tests.support.harnesses.indexed_post import POLICY, ChainedBorder
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.indexed_post import POLICY, IndexedPost
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
-from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.lanes.lane_status import status_of
 from tests.support.lanes.single_trucks import PLATE, trip
 
@@ -101,13 +101,13 @@ def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_no
 
 @pytest.mark.parametrize("version", [9, 10])
 def test_the_note_changes_no_remark_and_the_audit_names_who_lifted_and_who_signed(version, tmp_path):
-    with local_post(border=ChainedBorder(version)) as post:
+    with local_gateway(border=IndexedPost(version)) as post:
         mrn = post.border.trip(post.border.declare(), "planned")
         before = summarise(post.border.movement(mrn)).remarks
         post.submit(post.sign("note", mrn, **lifting_note(GATE)))
         assert summarise(post.border.movement(mrn)).remarks == before
         post.border.time_ms = post.border.now_ms
-        RealLedger.export_for_audit(post.border, tmp_path / "archive")
+        SignedChain.export_for_audit(post.border, tmp_path / "archive")
     (tmp_path / "a.policy").write_bytes(POLICY)
     audit = run_command("audit", tmp_path / "archive", "--policy", tmp_path / "a.policy")
     assert f"{mrn}: the hold of an alarm was lifted ({GATE}); signed by {KZ}" in audit.output
@@ -197,7 +197,7 @@ def test_a_remark_says_only_what_is_known_of_an_alarm(site, verdict, words):
 
 
 def test_an_order_is_given_once_for_each_key_and_content():
-    with local_post() as post:
+    with local_gateway() as post:
         status = status_of(post.border.trip(post.border.declare(), "at_border"))
         post.report(status)
         visit = {"terminal": GATE, "lane": status["lane"], "visit": status["trucks"][0]["visit"]}

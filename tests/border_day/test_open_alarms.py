@@ -13,8 +13,8 @@ from comity._nodes.cli.bridges import alarms
 from tests.border_day.alarm_waits import queue_waits_s, standing_time_s
 from tests.border_day.outage import PassGate
 from tests.support.commands import run_command
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, LaneOnContracts, LanePost, PassPost
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ
 from tests.support.lanes.lane_status import status_of
 from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, after, close_alarm, drives_in, empty, opens, trip
@@ -24,7 +24,7 @@ from tests.support.nodes.lane_config import written
 
 @pytest.mark.parametrize(("signs", "until", "officer"), [(EXIT, "started", KZ), (ENTRY, "offered", CN)])
 async def test_a_truck_whose_alarm_names_its_sister_does_not_pass(tmp_path, signs, until, officer):
-    lane = Gate(Ledger(), tmp_path, signs, required=("portal",))
+    lane = LaneOnContracts(LanePost(), tmp_path, signs, required=("portal",))
     mrn = trip(lane.ledger, until)
     trip(lane.ledger, until, vehicle=NEAR, trailer="KZ/99ZZZ02")
     lane.hear("portal", answer="yes", plate=PLATE)
@@ -50,8 +50,8 @@ async def test_a_truck_goes_aside_and_is_called_back_when_the_last_alarm_is_clos
 
 
 async def test_another_lane_stops_only_the_truck_that_has_the_finding(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT)
-    other = Gate(lane.ledger, tmp_path, EXIT, "other")
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
+    other = LaneOnContracts(lane.ledger, tmp_path, EXIT, "other")
     innocent, named = (empty(lane.ledger, plate) for plate in (PLATE, BEHIND))
     lane.hear("portal", answer="alarm", plate=BEHIND)
     assert not await drives_in(lane, innocent, 15)
@@ -87,7 +87,7 @@ async def test_a_truck_that_is_held_after_an_alarm_took_back_its_go_is_not_left_
 
 async def test_a_lane_that_has_lost_its_alarms_stays_shut_until_an_officer_has_looked(tmp_path):
     file = written(tmp_path)
-    lane = Gate(Ledger(), tmp_path, EXIT, "lane")
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT, "lane")
     mrn = trip(lane.ledger, "started")
     lane.hear("portal", answer="alarm", plate=BEHIND)
     (lane.folder / "state.json").write_text("{")
@@ -101,7 +101,7 @@ async def test_a_lane_that_has_lost_its_alarms_stays_shut_until_an_officer_has_l
 
 @pytest.mark.parametrize("presence", ["whole", "occupied"])
 async def test_a_flicker_over_a_scale_that_is_frozen_at_zero_does_not_delay_the_call(tmp_path, presence):
-    lane = Gate(Ledger(), tmp_path, EXIT, patience_s=30)
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT, patience_s=30)
     empty(lane.ledger, PLATE)
     lane.lane.weighed(0)
     lane.see(plate=[PLATE])
@@ -123,7 +123,7 @@ def listed(*arguments):
 @pytest.mark.parametrize("named_by", ["plate", "mrn"])
 async def test_an_alarm_is_closed_on_the_lanes_machine_during_an_outage(tmp_path, named_by):
     file = written(tmp_path)
-    ledger = PassLedger()
+    ledger = PassPost()
     lane = PassGate(ledger, tmp_path, EXIT, "lane")
     log = []
     lane.lane._log = log.append
@@ -165,7 +165,7 @@ async def test_an_alarm_is_closed_on_the_lanes_machine_during_an_outage(tmp_path
 @pytest.mark.parametrize("named", ["CN/新G12345", "26KZ000009000900J4", "the trip that has passed"])
 async def test_an_unexpected_truck_needs_confirming_and_does_not_free_the_suspected_one(tmp_path, named):
     file = written(tmp_path)
-    ledger = PassLedger()
+    ledger = PassPost()
     lane = PassGate(ledger, tmp_path, EXIT, "lane")
     suspected = trip(ledger, "started")
     passed = trip(ledger, "started", vehicle=BEHIND, trailer="KZ/99ZZZ02")
@@ -197,7 +197,7 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
         orders.extend(post.report(status)["orders"])
         post.report(status | {"results": {order["id"]: result for order in orders if result}})
 
-    with local_post() as post, post.client() as client:
+    with local_gateway() as post, post.client() as client:
         monkeypatch.setattr(alarms, "open_session", lambda *_, **__: nullcontext(SimpleNamespace(client=client)))
         monkeypatch.setattr(alarms, "time", SimpleNamespace(sleep=let_lane_answer))
         monkeypatch.setattr(alarms, "_CONFIRMATION_S", 1)
@@ -221,7 +221,7 @@ def test_an_officer_closes_an_alarm_by_plate_through_the_gateway(monkeypatch, re
 def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_trips_is_named(
     named, until, plate, earlier_trips
 ):
-    with local_post() as post, post.client() as client:
+    with local_gateway() as post, post.client() as client:
         border = post.border
         for _ in range(earlier_trips):
             border.trip(border.declare(), "discharged", vehicle=plate)
@@ -238,7 +238,7 @@ def test_the_gateway_gives_an_alarm_to_every_open_trip_whichever_of_a_shuttles_t
 
 
 async def test_an_alarm_reaches_a_trip_that_has_not_started_although_the_next_is_planned(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT)
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
     present = trip(lane.ledger, "sealed")
     following = trip(lane.ledger, "planned")
     empty(lane.ledger, BEHIND)

@@ -17,7 +17,7 @@ from tests.border_day.day import trucks_of
 from tests.border_day.outage import PassGate, both_days, outage_wrongs, stopped
 from tests.support.contracts import corridor as c
 from tests.support.contracts.freight import EMPTY
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassLedger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, PassPost
 from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, MINUTE, WHY, grams
 from tests.support.lanes.single_trucks import PLATE, close_alarm, drives_in, opens, trip
 from tests.support.proofs.proving import signed
@@ -45,7 +45,7 @@ def test_a_cut_of_two_hours_stops_the_same_trucks_and_leaves_true_records(tmp_pa
 
 class Crossing:
     def __init__(self, folder):
-        self.p, self._folder, self.gates = PassLedger(), folder, []
+        self.p, self._folder, self.gates = PassPost(), folder, []
         self.exit, self.entry = self.gate(EXIT, "exit"), self.gate(ENTRY, "entry")
 
     def gate(self, signs, name, **rules):
@@ -484,7 +484,7 @@ async def test_a_truck_that_pulls_aside_for_a_finding_gets_no_second_one(x):
 
 
 def test_form_3_is_issued_on_request_and_parsed_strictly():
-    old, p = PassLedger(6), PassLedger()
+    old, p = PassPost(6), PassPost()
     mrn = trip(p, "offered")
     assert [old.facts(trip(old, "started")).form, *(p.facts(mrn, n).form for n in (1, 2, 3))] == [2, 1, 2, 3]
     facts = p.facts(mrn)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import drives_in, empty, opens, trip
 from tests.support.lanes.trucks import CAMERAS
@@ -13,7 +13,7 @@ NAMESAKE = {"vehicle": "CN/甘G12345", "trailer": "CN/甘A9876挂"}
 
 @pytest.fixture
 def lane(tmp_path):
-    return Gate(Ledger(), tmp_path, EXIT, cameras="latin")
+    return LaneOnContracts(LanePost(), tmp_path, EXIT, cameras="latin")
 
 
 def signed_plates(lane, mrn):
@@ -65,7 +65,7 @@ async def test_an_officer_decides_between_namesakes_that_have_nothing_else(lane)
 
 
 async def test_a_yes_that_fits_two_trucks_is_for_neither(tmp_path):
-    lane = Gate(Ledger(), tmp_path, EXIT, cameras="latin", required=("portal",))
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT, cameras="latin", required=("portal",))
     mrn, _ = (trip(lane.ledger, "started", **plates) for plates in (OWN, NAMESAKE))
     lane.hear("portal", answer="yes", plate=NAMESAKE["vehicle"])
     assert (await drives_in(lane, mrn), lane.alert.why) == (False, "no_approval")

@@ -14,7 +14,7 @@ from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.models.lanes import LaneStatus
 from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import BEHIND, PLATE, empty
 
@@ -52,7 +52,7 @@ class Gateway:
 @pytest.fixture
 def site(tmp_path):
     """Return a lane, a truck that the first gateway holds, and both gateways."""
-    gate = Gate(Ledger(), tmp_path, EXIT)
+    gate = LaneOnContracts(LanePost(), tmp_path, EXIT)
     mrn = empty(gate.ledger, PLATE)
     gateways = (Gateway(gate), Gateway(gate))
     report_to_all(gate.lane, [each.reporter for each in gateways])

@@ -11,7 +11,7 @@ import pytest
 
 from comity._api.bridge.lane.core.readings import weighing
 from tests.border_day.outage import PassGate
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, LaneOnContracts, LanePost, PassPost
 from tests.support.harnesses.memory_post import CN, KZ, box, grams
 from tests.support.lanes.single_trucks import BEHIND, PLATE, TRAILER, after, trip
 from tests.support.lanes.stopped_truck import BAY
@@ -26,7 +26,7 @@ GAPS = ("restart", "disconnect", "fall")
 @cache
 def _waiting_trucks(post, trucks):
     """Return a ledger with these trucks before the lane, their MRNs and their marks. Every story starts from it."""
-    ledger = PassLedger() if post == "offline" else Ledger()
+    ledger = PassPost() if post == "offline" else LanePost()
     milestone = "offered" if post == "baketu" else "started"
     mrns = {}
     marks = {}
@@ -48,7 +48,7 @@ class Queue:
         self.mrns = dict(mrns)
         self.marks = deepcopy(marks)
         signs = ENTRY if post == "baketu" else EXIT
-        gate = PassGate if self.is_offline else Gate
+        gate = PassGate if self.is_offline else LaneOnContracts
         self.lane = gate(self.ledger, folder, signs, cameras="best", required=("portal",), side_exit=BAY)
         self.mass_g = grams(45)
 

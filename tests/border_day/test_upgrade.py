@@ -7,7 +7,7 @@ import shutil
 from comity._api.bridge.lane.core.events import OfficersOrder
 from tests.border_day.gateway_site import gateway_site
 from tests.border_day.outage import PassGate
-from tests.support.harnesses.lane_on_contracts import EXIT, PassLedger
+from tests.support.harnesses.lane_on_contracts import EXIT, PassPost
 from tests.support.harnesses.memory_post import KZ, grams
 from tests.support.lanes.single_trucks import TRAILER, after, drives_in, opens, trip
 from tests.support.releases.history import RELEASES, Checkout
@@ -18,8 +18,8 @@ BEFORE = f"""
 import asyncio, pathlib, pickle, sys
 from comity._api.bridge.lane.director import OfficersOrder
 from tests.border_day.outage import PassGate, PassLedger
-from tests.support.harnesses.lane_on_contracts import EXIT
-from tests.support.lanes.single_trucks import drives_in, trip
+from tests.border_day.post import EXIT
+from tests.border_day.single_trucks import drives_in, trip
 
 async def main(folder):
     ledger = PassLedger()
@@ -47,7 +47,7 @@ async def test_the_truck_on_the_scale_the_one_aside_and_the_unsent_statements_ar
     old = tmp_path / "old"
     old.mkdir()
     Checkout(RELEASES["0.7.0"], tmp_path / "release").python("-c", BEFORE, old)
-    ledger = PassLedger()
+    ledger = PassPost()
     lane = PassGate(ledger, tmp_path, EXIT, required=("guard",))
     passed, held, waiting, alarming = mrns = [trip(ledger, "started", vehicle=plate, trailer=None) for plate in PLATES]
     their_mrns, ledger.now_ms, records = pickle.loads((old / "ledger").read_bytes())
@@ -91,8 +91,8 @@ async def test_the_truck_on_the_scale_the_one_aside_and_the_unsent_statements_ar
 WITH_ALARMS = f"""
 import asyncio, pathlib, sys
 from tests.border_day.outage import PassGate, PassLedger
-from tests.support.harnesses.lane_on_contracts import EXIT
-from tests.support.lanes.single_trucks import after, close_alarm, trip
+from tests.border_day.post import EXIT
+from tests.border_day.single_trucks import after, close_alarm, trip
 
 async def main(folder):
     ledger = PassLedger()

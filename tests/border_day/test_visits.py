@@ -9,19 +9,19 @@ from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine.referrals import referral_of
 from comity._contracts.queries.figures.interventions import causes_of
 from tests.support.contracts.customs import attest
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, bolt, box, grams
 from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 
 
 @pytest.fixture
 def p():
-    return Ledger()
+    return LanePost()
 
 
 @pytest.fixture
 def gate(p, tmp_path):
-    return lambda signs=EXIT, name="", **rules: Gate(p, tmp_path, signs, name, **rules)
+    return lambda signs=EXIT, name="", **rules: LaneOnContracts(p, tmp_path, signs, name, **rules)
 
 
 def marks(p, mrn):
@@ -44,8 +44,8 @@ def test_the_table_counts_a_mass_only_on_the_scale_and_never_gives_a_load_to_ano
 @pytest.mark.parametrize("version", [6, 7, None])
 @pytest.mark.parametrize("behind", [BEHIND, NEAR])
 async def test_the_plate_of_the_truck_behind_opens_nothing_for_a_held_one(tmp_path, version, behind):
-    p = Ledger(version)
-    held, other, lane = empty(p, PLATE), empty(p, behind), Gate(p, tmp_path, EXIT)
+    p = LanePost(version)
+    held, other, lane = empty(p, PLATE), empty(p, behind), LaneOnContracts(p, tmp_path, EXIT)
     p.do("incident", KZ, held, {"code": "customs_hold"})
     assert not await drives_in(lane, held, 15)
     for why in ("ambiguous", "incomplete" if behind == NEAR else "ambiguous"):

@@ -9,14 +9,14 @@ import pytest
 from playwright.sync_api import Browser, Page
 
 from tests.support.browser.console import Computers, browsing, chromium, page_without_gateway, without_gateway
-from tests.support.harnesses.demo_network import Corridor
+from tests.support.harnesses.demo_network import RunningDemo
 
 
 @pytest.fixture(scope="module")
-def corridor(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Corridor]:
+def corridor(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningDemo]:
     # Each sign-in preloads the records that earlier tests left in the queue, which soon costs more than a new network.
     chromium()
-    corridor = Corridor(tmp_path_factory.mktemp("network"))
+    corridor = RunningDemo(tmp_path_factory.mktemp("network"))
     yield corridor
     corridor.close()
 

@@ -19,7 +19,7 @@ from tests.browser import scenes
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
 from tests.browser.lots_support import crossed_lot, import_number
 from tests.support.browser.console import Computers, browsing, give_reason, go, settled
-from tests.support.harnesses.demo_network import CN, Corridor
+from tests.support.harnesses.demo_network import CN, RunningDemo
 from tests.support.manual.tutorial import DOCS, steps, terminals
 
 PICTURE = DOCS / "pictures/console.png"
@@ -53,10 +53,10 @@ async def _advance(trip: Trip, reached: int, trouble: str) -> None:
 
 
 @contextmanager
-def lively_border() -> Iterator[tuple[Corridor, list[Trip]]]:
+def lively_border() -> Iterator[tuple[RunningDemo, list[Trip]]]:
     """A network with the history of `comity up`, and a truck in each phase."""
     with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
-        corridor = Corridor(Path(folder) / "network", history_days=HISTORY_DAYS)
+        corridor = RunningDemo(Path(folder) / "network", history_days=HISTORY_DAYS)
         try:
             traffic, trips = corridor.running.traffic, []
             for truck, (reached, trouble) in zip(traffic.scenario.trucks.values(), SCENE, strict=False):
@@ -67,7 +67,7 @@ def lively_border() -> Iterator[tuple[Corridor, list[Trip]]]:
             corridor.close()
 
 
-def take_picture(corridor: Corridor, computers: Computers) -> None:
+def take_picture(corridor: RunningDemo, computers: Computers) -> None:
     link = {"to": "overview", "name": "Head of post"}
     page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 1040})
     expect(page.locator(".chart canvas")).to_have_count(2)
@@ -79,7 +79,7 @@ def take_picture(corridor: Corridor, computers: Computers) -> None:
 
 
 @contextmanager
-def busy_lanes(corridor: Corridor, computers: Computers) -> Iterator[Page]:
+def busy_lanes(corridor: RunningDemo, computers: Computers) -> Iterator[Page]:
     """The lanes' screen with a misread plate, a light truck aside, and a truck that has just been let through."""
     page = computers.enter(corridor, link={"to": "lanes", "name": "Officer"}, viewport={"width": 1440, "height": 960})
     dirty = at_the_border(corridor, "KZ/215MRB18", "cn")
@@ -96,7 +96,7 @@ def busy_lanes(corridor: Corridor, computers: Computers) -> Iterator[Page]:
     page.close()
 
 
-def take_decision_picture(corridor: Corridor, computers: Computers) -> None:
+def take_decision_picture(corridor: RunningDemo, computers: Computers) -> None:
     link = {"to": f"sign/declaration.register/{scenes.lodged(corridor)}", "name": "Officer"}
     page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 1040})
     page.fill("[name=number]", "57608/011125/0004711")
@@ -108,7 +108,7 @@ def take_decision_picture(corridor: Corridor, computers: Computers) -> None:
     page.close()
 
 
-def take_refusal_picture(corridor: Corridor, computers: Computers) -> None:
+def take_refusal_picture(corridor: RunningDemo, computers: Computers) -> None:
     ucr, _ = crossed_lot(corridor, 3)
     number = import_number(corridor)
     scenes.say(corridor, f"{CN}/system", "declaration.declare_import", ucr, {"number": number})

@@ -17,7 +17,7 @@ from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.official_documents.ids import document_id
 from comity._nodes.demo.traffic import Trip
 from tests.support.contracts.samples import import_figures, lodging, usd, wheat
-from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
 from tests.support.waiting import wait_until
 
 DECLARANT, GATE = "kz/abai-agro", "kz/bakhty/gate-1"
@@ -28,13 +28,13 @@ def address(*parts: str) -> str:
     return "#/" + "/".join(quote(part, safe="") for part in parts)
 
 
-def say(corridor: Corridor, who: str, kind: str, subject: str, payload: dict[str, Any]) -> str:
+def say(corridor: RunningDemo, who: str, kind: str, subject: str, payload: dict[str, Any]) -> str:
     """Sign a statement as a participant of the demonstration, and wait until it is final."""
     return corridor.do(corridor.running.traffic.say(who, CN if who.startswith("cn") else KZ, kind, subject, payload))
 
 
 @contextmanager
-def client_of(corridor: Corridor, who: str, authority: str = KZ) -> Iterator[Client]:
+def client_of(corridor: RunningDemo, who: str, authority: str = KZ) -> Iterator[Client]:
     running = corridor.running
     signer = TokenSigner(running.keys[who], participant=who, origin=running.scenario.origin, authority=authority)
     with Client(running.running.url(authority), signer=signer) as client:
@@ -45,18 +45,18 @@ def wait_for_file(client: Client, sha256: str) -> None:
     wait_until(lambda: client.has_attachment(sha256), "the file at the gateway")
 
 
-def record_of(corridor: Corridor, collection: str, subject: str) -> dict[str, Any]:
+def record_of(corridor: RunningDemo, collection: str, subject: str) -> dict[str, Any]:
     return corridor.do(corridor.running.traffic.record(KZ, collection, subject))
 
 
-def opened_content(corridor: Corridor, ucr: str, statement: str | None = None) -> dict[str, Any]:
+def opened_content(corridor: RunningDemo, ucr: str, statement: str | None = None) -> dict[str, Any]:
     """A declaration's present content, or that of a statement, as Kazakhstan's officers get it."""
     with client_of(corridor, f"{KZ}/officer") as client:
         content: dict[str, Any] = client.open_content(ucr, statement=statement)["content"]
         return content
 
 
-def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -> str:
+def lodge_wheat(corridor: RunningDemo, ucr: str, invoice: Document | None = None) -> str:
     """Have a declaration of wheat accepted, so that it waits for release and for recognition.
 
     With an invoice, its commercial fields are sealed too.
@@ -79,7 +79,7 @@ def lodge_wheat(corridor: Corridor, ucr: str, invoice: Document | None = None) -
     return ucr
 
 
-def lodged(corridor: Corridor) -> str:
+def lodged(corridor: RunningDemo) -> str:
     """Return the reference of a declaration of wheat that customs has not touched yet."""
     ucr, content = (
         f"KZ26-WHEAT-{corridor.serial()}",
@@ -89,14 +89,14 @@ def lodged(corridor: Corridor) -> str:
     return ucr
 
 
-def request_new_price(corridor: Corridor, ucr: str) -> None:
+def request_new_price(corridor: RunningDemo, ucr: str) -> None:
     """The declarant of the wheat asks to double the price of its item, and forgets the invoice total."""
     content = {name: value for name, value in wheat().items() if name != "original"}
     content["goods"][0]["value"]["amount"] *= 2
     say(corridor, DECLARANT, "declaration.request_amendment", ucr, {"content": content, "reason": "New contract"})
 
 
-def issue_certificate(corridor: Corridor, number: str) -> str:
+def issue_certificate(corridor: RunningDemo, number: str) -> str:
     """China issues a certificate of origin, which then waits for Kazakhstan's recognition."""
     subject = document_id("origin", "CN", number)
     goods = [{"hs": "0808", "description": "Apples, fresh", "scientific_name": "Malus domestica"}]
@@ -106,20 +106,20 @@ def issue_certificate(corridor: Corridor, number: str) -> str:
     return subject
 
 
-def halt_lane(corridor: Corridor, lane: str, **halt: Any) -> None:
+def halt_lane(corridor: RunningDemo, lane: str, **halt: Any) -> None:
     """Report that a lane needs a person; without `halt`, that it no longer does."""
     with client_of(corridor, GATE) as client:
         client.ask_for_person(lane, {"since_ms": int(time.time() * 1000) - 95_000, **halt} if halt else None)
 
 
-def declare_import(corridor: Corridor, ucr: str) -> str:
+def declare_import(corridor: RunningDemo, ucr: str) -> str:
     """China links an import declaration with other figures to the wheat."""
     payload = {"number": f"94052025100{corridor.serial():07}", "figures": import_figures("25", value=usd(720_050))}
     say(corridor, f"{CN}/officer", "declaration.declare_import", ucr, payload)
     return ucr
 
 
-def weighed_short(corridor: Corridor) -> str:
+def weighed_short(corridor: RunningDemo) -> str:
     """Return the number of a movement with an open finding about its mass."""
     trip = corridor.trip()
     corridor.on_the_road(trip)
@@ -128,7 +128,7 @@ def weighed_short(corridor: Corridor) -> str:
     return trip.mrn
 
 
-def request_trip(corridor: Corridor, trip: Trip) -> str:
+def request_trip(corridor: RunningDemo, trip: Trip) -> str:
     corridor.do(trip.declare())
     reference = f"KZ26-TRIP-{corridor.serial()}"
     terms = {"departure": KZ, "declarations": [trip.ucr], "vehicle": trip.truck.vehicle}
@@ -136,7 +136,7 @@ def request_trip(corridor: Corridor, trip: Trip) -> str:
     return reference
 
 
-def propose_longer_passes(corridor: Corridor) -> str:
+def propose_longer_passes(corridor: RunningDemo) -> str:
     proposal = f"{CN}/screens-{corridor.serial()}"
     change = {"parameter": {"name": "pass_minutes", "from": 30, "to": 45}}
     say(corridor, f"{CN}/registrar", "governance.propose", proposal, {"title": "Passes", "changes": [change]})

@@ -41,7 +41,7 @@ from tests.support.browser.console import (
     speak,
     upload,
 )
-from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
 from tests.support.paths import ROOT
 
 SIZES = {"desktop": DESKTOP, "phone": PHONE}
@@ -50,7 +50,7 @@ DESIGNED_FORMS = """() => import("./screens/records/profiles.js").then(({ profil
   [...profiles].flatMap(([contract, { forms = {} }]) => Object.keys(forms).map((event) => [contract, event])))"""
 
 
-def officers_screens(corridor: Corridor) -> dict[str, str]:
+def officers_screens(corridor: RunningDemo) -> dict[str, str]:
     """Give a Kazakh officer work of every kind, and return the addresses by name."""
     held, disputed = corridor.sealed_and_broken(), corridor.disputed()
     corridor.decided_by_the_other_side(disputed)
@@ -94,7 +94,7 @@ def officers_screens(corridor: Corridor) -> dict[str, str]:
     }
 
 
-def recall_screens(corridor: Corridor) -> dict[str, str]:
+def recall_screens(corridor: RunningDemo) -> dict[str, str]:
     """Make a recall that was interrupted after the first of its two crossings."""
     first, second = corridor.offered(), corridor.offered()
     scale = corridor.record(first)["readings"][-1]["by"]
@@ -121,7 +121,7 @@ def _plain(*names: str) -> dict[str, str]:
     return {name: f"#/{name}" for name in names}
 
 
-def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[str, str]]]:
+def screens_by_role(corridor: RunningDemo) -> list[tuple[str, dict[str, str], dict[str, str]]]:
     """Return each role with the rest of its demonstration link, and its screens' addresses by name."""
     crossed = corridor.trip()
     corridor.crossed(crossed)
@@ -164,7 +164,7 @@ def screens_by_role(corridor: Corridor) -> list[tuple[str, dict[str, str], dict[
     ]
 
 
-def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+def steps_without_an_address(computers: Computers, corridor: RunningDemo) -> Iterator[tuple[str, Page]]:
     """Signing in, a form's errors, the review and the result."""
     trip = corridor.sealed_and_broken()
     page = computers.open(f"{corridor.running.console(KZ)}#try=carrier")
@@ -207,7 +207,7 @@ def steps_without_an_address(computers: Computers, corridor: Corridor) -> Iterat
     page.close()
 
 
-def predictions(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+def predictions(computers: Computers, corridor: RunningDemo) -> Iterator[tuple[str, Page]]:
     """One decision in several steps, a review that warns, the other actions, and a clock that is wrong."""
     ucr, trip, disputed = scenes.lodged(corridor), corridor.offered(), corridor.disputed()
     page = computers.enter(corridor, link={"to": f"sign/declaration.register/{ucr}"})
@@ -244,7 +244,7 @@ def _opened(page: Page, name: str, selector: str) -> Iterator[tuple[str, Page]]:
     page.keyboard.press("Escape")
 
 
-def dialogs_and_files(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+def dialogs_and_files(computers: Computers, corridor: RunningDemo) -> Iterator[tuple[str, Page]]:
     """What opens over a screen, and what a dropped file turns a screen into."""
     trip, proposal = corridor.disputed(), scenes.propose_longer_passes(corridor)
     page = computers.enter(corridor, "customs.registrar")
@@ -314,7 +314,7 @@ def _offer_everything(route: Route) -> None:
     route.fulfill(json=view)
 
 
-def refused_lot(computers: Computers, corridor: Corridor) -> Iterator[tuple[str, Page]]:
+def refused_lot(computers: Computers, corridor: RunningDemo) -> Iterator[tuple[str, Page]]:
     """A lot with a refused truck and an examined import, as the importing side's officer sees it."""
     ucr, (refused, _) = crossed_lot(corridor, 2)
     cancelled = {"number": import_number(corridor)}
@@ -338,7 +338,7 @@ def refused_lot(computers: Computers, corridor: Corridor) -> Iterator[tuple[str,
     yield "lifting-a-refusal", page
 
 
-def designed_forms(computers: Computers, corridor: Corridor, **options: Any) -> Iterator[tuple[str, Page]]:
+def designed_forms(computers: Computers, corridor: RunningDemo, **options: Any) -> Iterator[tuple[str, Page]]:
     """Every hand-made form, beside a real record that is made to offer all of its contract's actions."""
     subjects = {
         "escort": scenes.weighed_short(corridor),
@@ -365,7 +365,7 @@ def designed_forms(computers: Computers, corridor: Corridor, **options: Any) -> 
 
 
 def screens_of(
-    computers: Computers, corridor: Corridor, role: str, link: dict[str, str], addresses: dict[str, str]
+    computers: Computers, corridor: RunningDemo, role: str, link: dict[str, str], addresses: dict[str, str]
 ) -> Iterator[tuple[str, Page]]:
     """Show each of a role's screens, and yield its name and page."""
     page = computers.enter(corridor, role, KZ, link)
@@ -375,7 +375,7 @@ def screens_of(
     page.close()
 
 
-def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") -> Iterator[tuple[str, Page]]:
+def every_screen(computers: Computers, corridor: RunningDemo, pattern: str = "") -> Iterator[tuple[str, Page]]:
     """Show the screens of all roles whose names match."""
     wanted = re.compile(pattern).search
     for role, link, addresses in screens_by_role(corridor):
@@ -388,7 +388,7 @@ def every_screen(computers: Computers, corridor: Corridor, pattern: str = "") ->
 def save_pictures(folder: Path, languages: str = ",".join(LANGUAGES), pattern: str = "") -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as temporary, browsing() as browser:
-        corridor, computers = Corridor(Path(temporary) / "network"), Computers(browser)
+        corridor, computers = RunningDemo(Path(temporary) / "network"), Computers(browser)
         try:
             for name, page in every_screen(computers, corridor, pattern):
                 page.wait_for_timeout(700)  # photos and maps arrive after the screen

@@ -12,7 +12,7 @@ from comity._nodes.demo.pictures import picture
 from comity._nodes.setup.provisioning import rehearsal_network
 from tests.browser.scenes import address
 from tests.support.browser.console import PHONE, confirm, downloaded, give_reason, go, sign
-from tests.support.harnesses.demo_network import CN, Corridor
+from tests.support.harnesses.demo_network import CN, RunningDemo
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 HISTORY = """async (mrn) =>
@@ -205,7 +205,7 @@ def corridor_of_version_5(tmp_path, monkeypatch):
     monkeypatch.setattr(
         rehearsal_network, "default_versions", lambda: default_versions() | {"escort": 5, "document": 2}
     )
-    corridor = Corridor(tmp_path)
+    corridor = RunningDemo(tmp_path)
     yield corridor
     corridor.close()
 

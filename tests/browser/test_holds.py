@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from comity._nodes.demo.lane_photos import lane_photo
 from tests.support.browser.console import go
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ, STEPPE, box
 from tests.support.lanes.lane_status import status_of
 
@@ -18,7 +18,7 @@ ENTER = """async (record) => {
 
 @pytest.fixture
 def post(request, offline):
-    with local_post(getattr(request, "param", "kz-kgd")) as post:
+    with local_gateway(getattr(request, "param", "kz-kgd")) as post:
         yield post
         offline.goto("about:blank")
         offline.unroute_all(behavior="ignoreErrors")

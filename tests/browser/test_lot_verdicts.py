@@ -11,8 +11,8 @@ from tests.support.browser import modules
 from tests.support.browser.cases import Case
 from tests.support.browser.modules import assert_same_answers, run
 from tests.support.commands import run_command
-from tests.support.harnesses.indexed_post import ChainedBorder
-from tests.support.harnesses.signed_chain import POLICY, RealLedger
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.signed_chain import POLICY, SignedChain
 from tests.support.lots.checks import play, verdict
 from tests.support.lots.lot import Lot
 from tests.support.lots.readers import readers_of
@@ -34,7 +34,7 @@ pathlib.Path("answers").write_text(json.dumps([answer(each) for each in sorted(p
 
 @pytest.fixture
 def readers(tmp_path):
-    with readers_of(ChainedBorder(9, phytosanitary="10"), tmp_path) as found:
+    with readers_of(IndexedPost(9, phytosanitary="10"), tmp_path) as found:
         yield found
 
 
@@ -70,7 +70,7 @@ class Comparison:
         assert_same_answers(self.cases, run(node, self.cases, folder))
         (folder / "policy").write_bytes(POLICY)
         post = self.readers.post
-        RealLedger.export_for_audit(SimpleNamespace(chain=post.chain, time_ms=post.now_ms), folder / "audited")
+        SignedChain.export_for_audit(SimpleNamespace(chain=post.chain, time_ms=post.now_ms), folder / "audited")
         audit = run_command("audit", folder / "audited", "--policy", folder / "policy", "--jobs", 1, "--json")
         assert json.loads(audit.stdout)["movements"]["verdicts"] == Counter(self.verdicts.values())
 

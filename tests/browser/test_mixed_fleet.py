@@ -21,7 +21,7 @@ from tests.browser.lanes_support import entered
 from tests.browser.scenes import address, client_of, record_of, say, weighed_short
 from tests.support.browser.console import chromium, give_reason, go, sign, upload
 from tests.support.commands import run_command
-from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
 from tests.support.waiting import wait_until
 
 LANES = {
@@ -42,7 +42,7 @@ def corridor(tmp_path_factory):
         ),
         mock.patch.object(up, "routine_steps", return_value=nullcontext()),
         mock.patch.dict("comity._nodes.demo.mixed_fleet._TRUCKS", clear=True),
-        closing(Corridor(tmp_path_factory.mktemp("network"))) as corridor,
+        closing(RunningDemo(tmp_path_factory.mktemp("network"))) as corridor,
     ):
         corridor.running.traffic._has_routine = False
         yield corridor

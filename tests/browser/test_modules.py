@@ -20,7 +20,7 @@ from tests.support.certificates.form import named_crossing
 from tests.support.contracts import corridor as c
 from tests.support.contracts import floods
 from tests.support.harnesses.chained_post import eventful_day
-from tests.support.harnesses.signed_chain import DECLARED, POLICY, RealLedger
+from tests.support.harnesses.signed_chain import DECLARED, POLICY, SignedChain
 from tests.support.proofs.assessment import SEED, crossings, cuts
 from tests.support.proofs.forgery import forged_certificates
 from tests.support.proofs.mass_certificates import certificates as certificates_6
@@ -220,7 +220,7 @@ def test_a_movements_state_comes_from_its_record_and_not_from_a_truncated_certif
 
 
 def test_of_a_record_the_page_says_what_would_stop_a_truck(node: str, tmp_path: Path) -> None:
-    book = RealLedger(3).send(*DECLARED)
+    book = SignedChain(3).send(*DECLARED)
     declaration, terminal = f"declaration/{c.UCR}", "registry/kz/terminal/bakhty"
     good_ones = [book.status_proof(declaration), book.status_proof(terminal)]
     stopped = {"kid": c.KEYS["kz/terminal/bakhty"].kid, "reason": "stolen"}

@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from comity._contracts.official_documents.ids import document_id
 from tests.browser.scenes import address, say
 from tests.support.browser.console import confirm, give_reason, go, sign
-from tests.support.harnesses.demo_network import CN, KZ, Corridor
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
 
 WHY = {"reason_code": "checked"}
 
@@ -101,7 +101,7 @@ def test_undeclared_goods_are_worded_with_their_unit_and_a_truck_is_sent_back(co
 
 @pytest.fixture
 def corridor_with_quota(tmp_path):
-    with closing(Corridor(tmp_path)) as corridor:
+    with closing(RunningDemo(tmp_path)) as corridor:
         change = {"document_requirement": {"kind": "quota", "exporting": KZ, "importing": CN, "to": "all"}}
         proposal = say(
             corridor, f"{KZ}/registrar", "governance.propose", f"{KZ}/1", {"title": "Quota", "changes": [change]}

@@ -7,14 +7,14 @@ from tests.browser import scenes
 from tests.browser.scenes import address
 from tests.support.browser.console import give_reason, go, sign
 from tests.support.contracts.samples import wheat
-from tests.support.harnesses.demo_network import CN, Corridor
+from tests.support.harnesses.demo_network import CN, RunningDemo
 
 RELEASED = {"registry": 3, "declaration": 2, "escort": 3, "governance": 3}
 
 
 def test_an_officer_settles_a_dispute_with_a_coded_reason(computers, tmp_path, monkeypatch):
     monkeypatch.setattr(rehearsal_network, "default_versions", lambda: RELEASED)
-    corridor = Corridor(tmp_path)
+    corridor = RunningDemo(tmp_path)
     try:
         trip, page = corridor.disputed(), computers.enter(corridor, language="ru")
         corridor.decided_by_the_other_side(trip)
@@ -35,7 +35,7 @@ def test_an_officer_settles_a_dispute_with_a_coded_reason(computers, tmp_path, m
 def test_decisions_and_inspections_have_no_field_that_the_released_schemas_reject(computers, tmp_path, monkeypatch):
     versions = {**rehearsal_network.default_versions(), "declaration": 3, "escort": 4, "document": 1}
     monkeypatch.setattr(rehearsal_network, "default_versions", lambda: versions)
-    corridor = Corridor(tmp_path)
+    corridor = RunningDemo(tmp_path)
     try:
         page, ucr, trip = computers.enter(corridor), scenes.lodge_wheat(corridor, "KZ26-OLDER"), corridor.trip()
         go(page, address("sign", "declaration.release", ucr))

@@ -19,7 +19,7 @@ from tests.support.contracts.customs import dismissed_shortage
 from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.memory_post import AGRO, CN, KZ, T
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, RealLedger
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, SignedChain
 from tests.support.lots.lot import Lot
 from tests.support.proofs.assessment import played
 from tests.support.proofs.journey import journeys
@@ -151,14 +151,14 @@ def certificate_that_a_ruling_overdrew():
 
 @shows("control")
 def control_with_findings_under_escort_3():
-    book = RealLedger(3).send(*DECLARED, *CROSSED[:4])
+    book = SignedChain(3).send(*DECLARED, *CROSSED[:4])
     book.must("escort.control", KZ, c.MRN, {"control": "scan", "result": "findings"})
     return book.certificate()
 
 
 @shows("seal")
 def seal_broken_at_the_unloading_under_escort_3():
-    book = RealLedger(3).send(*DECLARED, *takewhile(lambda step: step[0] != "escort.unload", CROSSED))
+    book = SignedChain(3).send(*DECLARED, *takewhile(lambda step: step[0] != "escort.unload", CROSSED))
     _, issuer, mrn, unloading = next(step for step in CROSSED if step[0] == "escort.unload")
     seals = [seal | {"state": "broken"} for seal in unloading["seals"]]
     book.must(
@@ -172,12 +172,12 @@ def seal_broken_at_the_unloading_under_escort_3():
 
 @shows("declaration")
 def declaration_that_is_only_lodged():
-    return RealLedger().send(DECLARED[0]).status_proof(f"declaration/{c.UCR}")
+    return SignedChain().send(DECLARED[0]).status_proof(f"declaration/{c.UCR}")
 
 
 @shows("file")
 def record_that_does_not_exist():
-    return RealLedger().status_proof(f"declaration/{c.UCR}")
+    return SignedChain().status_proof(f"declaration/{c.UCR}")
 
 
 def test_every_topic_has_a_file():

@@ -11,9 +11,9 @@ from comity._ledger.cbor import decode, encode
 from comity.verify import Context, verify_file
 from tests.support.browser.cases import Case
 from tests.support.browser.modules import assert_same_answers, run
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN
-from tests.support.harnesses.signed_chain import POLICY, RealLedger
+from tests.support.harnesses.signed_chain import POLICY, SignedChain
 from tests.support.lots.lot import number
 
 # The positions that lead to a part of a record.
@@ -37,7 +37,7 @@ def extended(value, path):
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
     """Return the files of a ledger that has stored such fields, and certificates into which somebody has put them."""
-    post = ChainedBorder(9, phytosanitary="10")
+    post = IndexedPost(9, phytosanitary="10")
     document = post.certificate(30)
     ucr = post.wheat(30)
     mrn = post.trip(ucr, "discharged")
@@ -60,7 +60,7 @@ def files(tmp_path_factory):
 
         entries = dict(whole.raw_entries[:-1]) | {book.size - 1: chain.entry(book.size - 1)}
         states = tuple(proven(key) for key, _, _ in whole.states)
-        read_tile = RealLedger.read_tile.__get__(book)
+        read_tile = SignedChain.read_tile.__get__(book)
         return make_certificate(
             mrn, post.note(), book.size, entries, read_tile, proven(f"escort/{mrn}")[1:], None, states
         )
@@ -73,7 +73,7 @@ def files(tmp_path_factory):
         for path in PARTS[contract]:
             book = store(key, extended(raw, path))
             later += [
-                Case(f"{key} {path}", each) for each in (certificate(book, {}), RealLedger.status_proof(book, key))
+                Case(f"{key} {path}", each) for each in (certificate(book, {}), SignedChain.status_proof(book, key))
             ]
         book = store(key, raw)
         assert Case(key, certificate(book, {})).expected().assessment.in_order == "yes"

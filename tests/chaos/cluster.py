@@ -29,7 +29,7 @@ import httpx
 from comity._nodes.demo.processes import NodeProcess, comity_command
 from comity._nodes.setup.provisioning.new_validator import NewValidator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, load_network
-from tests.chaos.disks import Disk
+from tests.chaos.disks import MountedDisk
 from tests.chaos.link import Link
 from tests.chaos.machine import CLOCK, DISKS, SWITCH, Ability
 from tests.support.load.shape import PRODUCTION, Shape
@@ -95,7 +95,7 @@ class Cluster:
         self.isolated = abilities[SWITCH].there
         self.network: Network
         self.nodes: dict[str, NodeProcess] = {}
-        self.disks: dict[str, Disk] = {}
+        self.disks: dict[str, MountedDisk] = {}
         self.incarnations: dict[str, int] = {}
         self._holders: dict[str, subprocess.Popen[bytes]] = {}
         self._addresses: dict[str, str] = {}
@@ -308,7 +308,7 @@ class Cluster:
             self._make_disk(validator.name, validator.config)
 
     def _make_disk(self, name: str, config: Path) -> None:
-        disk = Disk(name, self.directory / "disks" / f"{name}.ext4", config.parent / "data")
+        disk = MountedDisk(name, self.directory / "disks" / f"{name}.ext4", config.parent / "data")
         disk.create()
         self.disks[name] = disk
 

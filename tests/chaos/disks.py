@@ -49,7 +49,7 @@ def _run(*command: str, accept: tuple[int, ...] = (0,)) -> str:
 
 
 @dataclass(slots=True)
-class Disk:
+class MountedDisk:
     """One validator's disk; `point` is where its data folder is mounted."""
 
     name: str

@@ -97,7 +97,7 @@ class Sent:
     key: str
 
 
-class Load:
+class ChaosLoad:
     """The clients. Call `prepare`, then `run` until cancelled or stopped. The history's times count from `began_s`."""
 
     def __init__(self, cluster: Cluster, history: History, seed: int, rate: float) -> None:

@@ -22,7 +22,7 @@ from comity._nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from tests.chaos.cluster import BASE_PORT, Cluster
-from tests.support.harnesses.validator_processes import Client
+from tests.support.harnesses.validator_processes import ValidatorClient
 
 CHANGE_TIMEOUT_S: Final = 60.0
 CALL_TIMEOUT_S: Final = 15.0
@@ -35,7 +35,7 @@ class ChangeFailed(Exception):
     """A change that both authorities signed was refused, or not committed in time."""
 
 
-class Operators:
+class ChaosOperators:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         network = cluster.network
@@ -93,7 +93,7 @@ class Operators:
         raise ChangeFailed(f"{what} was not committed within {CHANGE_TIMEOUT_S:.0f} s; last: {said}")
 
     async def _submit(self, name: str, note: bytes) -> Any:
-        async with Client(self._cluster.network, name) as client:
+        async with ValidatorClient(self._cluster.network, name) as client:
             return await client.stub.ChangeMembership(
                 validator_pb2.MembershipSubmission(change=note), timeout=CALL_TIMEOUT_S
             )

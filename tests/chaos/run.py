@@ -18,7 +18,7 @@ from tests.chaos.cluster import Cluster, ClusterFailed
 from tests.chaos.faults import Fault, Hands, Held, resolve
 from tests.chaos.faults.files import mend_late
 from tests.chaos.history import SUBMIT, History, read_history
-from tests.chaos.load import Load
+from tests.chaos.load import ChaosLoad
 from tests.chaos.machine import Ability
 from tests.chaos.replay import StateHistory
 from tests.chaos.schedule import Injection, Round, rounds
@@ -84,7 +84,7 @@ class Run:
     def __init__(
         self,
         cluster: Cluster,
-        load: Load,
+        load: ChaosLoad,
         outcome: Outcome,
         possible: list[Fault],
         say: Say,
@@ -272,7 +272,7 @@ def perform(
         history = History(file)
         archives: list[ArchiveView] = []
         kept: list[str] = []
-        load = Load(cluster, history, outcome.seed, rate)
+        load = ChaosLoad(cluster, history, outcome.seed, rate)
 
         async def all_of_it() -> None:
             try:

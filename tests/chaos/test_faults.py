@@ -16,7 +16,7 @@ from tests.chaos.faults import Hands, files, resolve
 from tests.chaos.faults.files import EXIT_CONTRADICTS_ITSELF, flip_bits, mend_late, truncate_file
 from tests.chaos.link import Link
 from tests.chaos.machine import CLOCK, DISKS, SWITCH, Ability
-from tests.chaos.operators import Operators
+from tests.chaos.operators import ChaosOperators
 from tests.chaos.schedule import ANY, FOLLOWER, LEADER
 
 VALIDATORS = ["cn-1", "cn-2", "kz-1", "kz-2"]
@@ -193,7 +193,7 @@ def test_a_successor_replaces_the_lost_validator_at_the_gateway(tmp_path: Path) 
         cluster._add_node(validator.name, "validator", validator.config)
     for gateway in cluster.network.gateways:
         cluster._add_node(gateway.name, "gateway", gateway.config)
-    made = Operators(cluster).make("kz-3", like="kz-2", to_stay=True)
+    made = ChaosOperators(cluster).make("kz-3", like="kz-2", to_stay=True)
     before = cluster.validators
     cluster.succeed("kz-1", "kz-3")
     assert cluster.validators == [{"kz-1": "kz-3"}.get(name, name) for name in before]

@@ -17,8 +17,8 @@ from comity.api.problems import Problem
 
 from tests.support.gateway.attachments_http import BATCH, TRUCK
 from tests.support.gateway.erasures_http import MRN, OFFICER
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import movement, put_movement
-from tests.support.harnesses.fake_validator import signed_statement
 from tests.support.harnesses.served_gateway import ledger, running, validators
 
 __all__ = ["ledger", "running", "validators"]  # fixtures

@@ -12,7 +12,7 @@ from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses import signed_chain
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import CITES, CN, KZ, WHY, MemoryPost, T, bolt
-from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, Link
+from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, ScriptedLink
 from tests.support.proofs.mass_certificates import certificates as certificates_6
 from tests.support.proofs.proving import AT_S, POLICY, Proven, signed
 from tests.support.proofs.ruled_certificates import certificates
@@ -49,7 +49,7 @@ def waiting_for(event, began=5):
 
 
 def openings(released, folder, ledger, event, mass_g=c.MASS, crossing_pass=None):
-    link = Link(ledger, who=LANES[event][1], away=crossing_pass is not None)
+    link = ScriptedLink(ledger, who=LANES[event][1], away=crossing_pass is not None)
     return released("lane", str(folder), event, link.who, mass_g, ledger.now_ms, crossing_pass, link=link)
 
 

@@ -20,21 +20,21 @@ from comity._consensus import (
     Role,
 )
 from comity._consensus.log import Log
-from tests.support.harnesses.raft_group import Group
+from tests.support.harnesses.raft_group import RaftGroup
 
 VOTERS = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 TIMEOUT_TICKS = 5
 
 
 @pytest.fixture
-def group() -> Group:
-    made = Group(VOTERS).elect("k1")
+def group() -> RaftGroup:
+    made = RaftGroup(VOTERS).elect("k1")
     for node in made.nodes.values():
         node.report_stored_to(made.nodes)
     return made
 
 
-def spread(group: Group, lost=lambda _: False) -> list[Message]:
+def spread(group: RaftGroup, lost=lambda _: False) -> list[Message]:
     """Deliver everything but messages to the leader, which are returned, and those that are `lost`."""
     held: list[Message] = []
     while sent := [message for name in group.nodes for message in group.work(name) if not lost(message)]:
@@ -43,7 +43,7 @@ def spread(group: Group, lost=lambda _: False) -> list[Message]:
     return held
 
 
-def committed(group: Group) -> dict[str, int]:
+def committed(group: RaftGroup) -> dict[str, int]:
     return {name: node.status().committed_index for name, node in group.nodes.items()}
 
 
@@ -52,7 +52,7 @@ def reported_by(*senders: str):
 
 
 @pytest.mark.parametrize("missing", [(), ("k2",), ("c2",)])
-def test_a_follower_commits_before_the_leader_has_heard_anything(group: Group, missing: tuple[str, ...]) -> None:
+def test_a_follower_commits_before_the_leader_has_heard_anything(group: RaftGroup, missing: tuple[str, ...]) -> None:
     group.nodes["k1"].propose(b"block")
     spread(group, reported_by(*missing))
     assert (committed(group)["k1"], committed(group)["c1"]) == (1, 2)
@@ -60,14 +60,14 @@ def test_a_follower_commits_before_the_leader_has_heard_anything(group: Group, m
 
 
 @pytest.mark.parametrize("missing", [("k1",), ("k2", "c2")], ids=["the leader", "a majority"])
-def test_a_follower_waits_while_a_report_is_missing(group: Group, missing: tuple[str, ...]) -> None:
+def test_a_follower_waits_while_a_report_is_missing(group: RaftGroup, missing: tuple[str, ...]) -> None:
     group.nodes["k1"].propose(b"block")
     spread(group, reported_by(*missing))
     assert committed(group)["c1"] == 1
 
 
 @pytest.mark.parametrize("forged", [{"term": 2}, {"sender": "stranger"}])
-def test_a_report_of_another_term_or_from_a_stranger_does_not_count(group: Group, forged: dict) -> None:
+def test_a_report_of_another_term_or_from_a_stranger_does_not_count(group: RaftGroup, forged: dict) -> None:
     group.nodes["k1"].propose(b"block")
     spread(group, reported_by("k2", "c2"))
     report = Message(MessageType.STORED, "c1", "c2", 1, index=2)
@@ -77,14 +77,14 @@ def test_a_report_of_another_term_or_from_a_stranger_does_not_count(group: Group
     assert committed(group)["c1"] == 2
 
 
-def test_during_a_membership_change_only_the_leader_commits(group: Group) -> None:
+def test_during_a_membership_change_only_the_leader_commits(group: RaftGroup) -> None:
     group.nodes["k1"].propose_change(ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, "c3"),)))
     group.nodes["k1"].propose(b"block")
     spread(group)
     assert set(committed(group).values()) == {1}
 
 
-def test_a_read_covers_what_a_follower_has_executed_before_the_leader_knew(group: Group) -> None:
+def test_a_read_covers_what_a_follower_has_executed_before_the_leader_knew(group: RaftGroup) -> None:
     leader = group.nodes["k1"]
     leader.propose(b"block")
     acknowledgements = spread(group)
@@ -97,7 +97,7 @@ def test_a_read_covers_what_a_follower_has_executed_before_the_leader_knew(group
     assert [read.index for read in group.reads["k1"]] == [2]
 
 
-def test_a_probe_carries_no_block_and_a_window_limits_what_follows(group: Group) -> None:
+def test_a_probe_carries_no_block_and_a_window_limits_what_follows(group: RaftGroup) -> None:
     leader = group.nodes["k1"]
     leader.limit_appends({"c1": 2500})
     leader.report_unreachable("c1")
@@ -113,7 +113,7 @@ def test_a_probe_carries_no_block_and_a_window_limits_what_follows(group: Group)
 
 
 def test_a_follower_that_cannot_read_a_reported_entry_waits_for_the_leader(
-    group: Group, monkeypatch: pytest.MonkeyPatch
+    group: RaftGroup, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     group.nodes["k1"].propose(b"block")
     spread(group, reported_by("k2", "c2"))
@@ -128,7 +128,7 @@ def test_a_follower_that_cannot_read_a_reported_entry_waits_for_the_leader(
     assert reports.committed_index("k1") == 0
 
 
-def campaign_over_link(group: Group, name: str, round_trip_ticks: int, ticks: int) -> list[Role]:
+def campaign_over_link(group: RaftGroup, name: str, round_trip_ticks: int, ticks: int) -> list[Role]:
     """Return the role of `name` after each tick. Only its clock runs, and responses reach it a round trip late."""
     node, roles = group.nodes[name], []
     under_way: deque[list[Message]] = deque([[]] * (round_trip_ticks - 1))
@@ -148,14 +148,14 @@ def test_a_round_trip_that_is_short_enough_to_win_an_election_is_short_enough_to
 ) -> None:
     # The candidate draws its longest time-out, so it wins over every one of these links.
     monkeypatch.setattr(random.Random, "randrange", lambda _self, _start, stop: stop - 1)
-    group = Group(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
+    group = RaftGroup(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
     roles = campaign_over_link(group, "k1", round_trip_ticks, 10 * TIMEOUT_TICKS)
     assert set(roles[roles.index(Role.LEADER) :]) == {Role.LEADER}
     assert committed(group) == dict.fromkeys(group.nodes, 1)
 
 
 def test_a_leader_that_hears_nothing_after_its_votes_steps_down_within_two_time_outs() -> None:
-    group = Group(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
+    group = RaftGroup(VOTERS, election_timeout_ticks=TIMEOUT_TICKS)
     assert campaign_over_link(group, "k1", 1, 2)[-1] is Role.LEADER
     group.cut("k1")
     group.tick("k1", 2 * TIMEOUT_TICKS)

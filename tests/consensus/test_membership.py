@@ -30,7 +30,7 @@ from comity._consensus import (
     leave_joint,
 )
 from comity._consensus.storage import MemoryStorage
-from tests.support.harnesses.raft_group import Group
+from tests.support.harnesses.raft_group import RaftGroup
 
 PAIR = Membership(Configuration({"k1": "kz", "c1": "cn"}))
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
@@ -53,7 +53,7 @@ def remove(*members: str) -> ConfigurationChange:
 
 
 def test_a_new_member_is_a_learner_before_it_votes() -> None:
-    group = Group(PAIR).elect("k1")
+    group = RaftGroup(PAIR).elect("k1")
     group.change("k1", learner("k2"))
     group.join("k2")
     group.tick("k1", 2)
@@ -69,7 +69,7 @@ def test_a_new_member_is_a_learner_before_it_votes() -> None:
 
 
 def test_a_learner_cannot_become_a_voter_before_it_has_caught_up() -> None:
-    group = Group(PAIR).elect("k1")
+    group = RaftGroup(PAIR).elect("k1")
     for wanted in (voter("k2", "kz"), change((ChangeAction.ADD_WITNESS, "k2"))):
         with pytest.raises(ChangeRefused, match="not_caught_up"):
             group.nodes["k1"].propose_change(wanted)
@@ -86,7 +86,7 @@ def test_a_learner_cannot_become_a_voter_before_it_has_caught_up() -> None:
 
 
 def test_a_multi_step_change_goes_through_a_joint_configuration_that_the_leader_leaves() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.change("k1", learner("k3"))
     group.change("k1", learner("c3"))
     group.join("k3", "c3")
@@ -115,7 +115,7 @@ FOUR_WITH_LEARNERS = Membership(Configuration(FOUR.incoming.voters, learners=fro
 
 @pytest.mark.parametrize("steps", [2, 1])
 def test_no_authority_is_left_without_a_voter_not_even_for_a_moment(steps: int) -> None:
-    group = Group(Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}, learners=frozenset({"c2"}))))
+    group = RaftGroup(Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}, learners=frozenset({"c2"}))))
     group.elect("k1")
     wanted = change((ChangeAction.REMOVE, "c1"), (ChangeAction.ADD_WITNESS, "k2"))
     wanted = wanted if steps == 2 else remove("c1")
@@ -151,7 +151,7 @@ def test_an_unauthorised_change_is_neither_proposed_nor_accepted() -> None:
             with pytest.raises(MessageRefused, match="unauthorised"):
                 node.step(message)
         assert ("k2" in node.status().membership.members) is taken
-    group = Group(PAIR, authorise=authorise).elect("k1")
+    group = RaftGroup(PAIR, authorise=authorise).elect("k1")
     with pytest.raises(ChangeRefused) as refused:
         group.nodes["k1"].propose_change(ConfigurationChange(steps))
     assert refused.value.code == "unauthorised"
@@ -166,7 +166,7 @@ def test_no_change_is_authorised_without_an_authorise_callback() -> None:
 
 
 def test_a_removed_leader_leads_until_its_removal_is_committed_and_then_hands_over() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("c1", "c2")
     group.nodes["k1"].propose_change(remove("k1"))
     group.settle()
@@ -189,7 +189,7 @@ def test_a_removed_leader_leads_until_its_removal_is_committed_and_then_hands_ov
 @pytest.mark.parametrize("guarded", [True, False])
 def test_successive_leaders_cannot_reach_disjoint_majorities(guarded: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     """The erratum to section 4.2, played out: without the guard a leader is elected who lacks what is committed."""
-    group = Group(Membership(Configuration(FOUR.incoming.voters, learners=frozenset({"k3"})))).elect("k1")
+    group = RaftGroup(Membership(Configuration(FOUR.incoming.voters, learners=frozenset({"k3"})))).elect("k1")
     group.tick("k1", 2)
     nodes = group.nodes
     # k1 gives k3 a vote, of which nobody else hears.
@@ -230,7 +230,7 @@ def test_successive_leaders_cannot_reach_disjoint_majorities(guarded: bool, monk
 
 
 def test_a_restart_finds_the_membership_in_the_log() -> None:
-    group = Group(PAIR).elect("k1")
+    group = RaftGroup(PAIR).elect("k1")
     group.change("k1", learner("k2"))
     again = RawNode(Config("c1", 1), group.storages["c1"])
     assert again.status().membership.incoming.learners == {"k2"}

@@ -7,15 +7,15 @@ from itertools import permutations
 import pytest
 
 from comity._consensus import Configuration, Membership
-from tests.support.harnesses.raft_group import Group
+from tests.support.harnesses.raft_group import RaftGroup
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 THREE = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}))
 
 
-def forget(membership: Membership, leader: str, copied: str, absent: str) -> Group:
+def forget(membership: Membership, leader: str, copied: str, absent: str) -> RaftGroup:
     """A group that committed an entry without one member, and another that has forgotten its vote and the entry."""
-    group = Group(membership)
+    group = RaftGroup(membership)
     group.cut(absent)
     group.elect(leader).propose(leader, b"committed")
     assert [entry.data for entry in group.applied[leader]][-1] == b"committed"

@@ -24,17 +24,17 @@ from comity._consensus import (
 from comity._consensus.messages import MAX_CONTEXT_BYTES
 from comity._consensus.reads import MAX_WAITING_READS
 from comity._consensus.storage import MemoryStorage
-from tests.support.harnesses.raft_group import Group
+from tests.support.harnesses.raft_group import RaftGroup
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}, learners=frozenset({"l1"})))
 
 
-def rounds(group: Group) -> set[bytes]:
+def rounds(group: RaftGroup) -> set[bytes]:
     return {message.context for message in group.sent if message.type is MessageType.HEARTBEAT and message.context}
 
 
 def test_a_read_on_any_node_returns_the_commit_index() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.propose("k1", b"lodge")
     for name in group.nodes:
         group.nodes[name].read_index(b"read")
@@ -43,7 +43,7 @@ def test_a_read_on_any_node_returns_the_commit_index() -> None:
 
 
 def test_reads_that_arrive_together_share_a_round() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     for number in range(100):
         group.nodes["k1"].read_index(b"%d" % number)
     group.settle()
@@ -53,14 +53,14 @@ def test_reads_that_arrive_together_share_a_round() -> None:
 
 
 def test_a_lone_voter_confirms_itself() -> None:
-    group = Group(Membership(Configuration({"k1": "kz"}))).elect("k1")
+    group = RaftGroup(Membership(Configuration({"k1": "kz"}))).elect("k1")
     group.nodes["k1"].read_index(b"read")
     group.settle()
     assert group.reads["k1"] == [ReadState(1, b"read")]
 
 
 def test_a_learner_confirms_nothing() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1", "k2", "l1")
     group.nodes["k1"].read_index(b"read")
     group.settle()
@@ -68,7 +68,7 @@ def test_a_learner_confirms_nothing() -> None:
 
 
 def test_both_halves_of_a_joint_configuration_must_confirm_a_read() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.tick("k1", 2)
     # Old: k1 k2 c1 c2, new: k1 c1 c2 l1.
     group.cut("k1", "k2", "c1")
@@ -83,7 +83,7 @@ def test_both_halves_of_a_joint_configuration_must_confirm_a_read() -> None:
 
 
 def test_the_new_half_of_a_joint_configuration_alone_confirms_no_read() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.tick("k1", 2)
     group.cut("k1", "l1", "c1")
     steps = (ChangeStep(ChangeAction.ADD_VOTER, "l1", "kz"), ChangeStep(ChangeAction.REMOVE, "k2"))
@@ -94,7 +94,7 @@ def test_the_new_half_of_a_joint_configuration_alone_confirms_no_read() -> None:
 
 
 def test_a_lost_heartbeat_is_resent() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1")
     group.nodes["k1"].read_index(b"read")
     group.settle()
@@ -104,7 +104,7 @@ def test_a_lost_heartbeat_is_resent() -> None:
 
 
 def test_a_read_whose_request_or_response_is_lost_times_out() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.nodes["l1"].read_index(b"read")
     group.work("l1")
     for _ in range(20):
@@ -118,7 +118,7 @@ def test_a_read_whose_request_or_response_is_lost_times_out() -> None:
 
 
 def test_a_read_response_counts_once_and_only_from_the_leader() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     node = group.nodes["l1"]
     node.read_index(b"read")
     for sender in ("c1", "k1", "k1"):
@@ -128,7 +128,7 @@ def test_a_read_response_counts_once_and_only_from_the_leader() -> None:
 
 
 def test_a_follower_rejects_a_forwarded_read() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.nodes["c1"].step(Message(MessageType.READ_INDEX, "c1", "l1", 1, context=b"read"))
     (answer,) = group.work("c1")
     assert (answer.type, answer.reject, answer.context) == (MessageType.READ_INDEX_RESPONSE, True, b"read")
@@ -139,7 +139,7 @@ def test_a_follower_rejects_a_forwarded_read() -> None:
 
 
 def test_a_response_to_a_heartbeat_that_was_never_sent_is_refused() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     for context in ((1).to_bytes(8, "big"), b"short"):
         with pytest.raises(MessageRefused) as refused:
             group.nodes["k1"].step(Message(MessageType.HEARTBEAT_RESPONSE, "k1", "c1", 1, context=context))
@@ -147,7 +147,7 @@ def test_a_response_to_a_heartbeat_that_was_never_sent_is_refused() -> None:
 
 
 def test_a_read_without_a_context_is_refused() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     with pytest.raises(MessageRefused, match="bad_context"):
         group.nodes["k1"].step(Message(MessageType.READ_INDEX, "k1", "c1", 1))
     for context in (b"", b"x" * (MAX_CONTEXT_BYTES + 1)):
@@ -156,7 +156,7 @@ def test_a_read_without_a_context_is_refused() -> None:
 
 
 def test_a_context_cannot_be_reused_while_its_read_is_pending() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.nodes["l1"].read_index(b"read")
     with pytest.raises(Misuse, match="in use"):
         group.nodes["l1"].read_index(b"read")
@@ -172,7 +172,7 @@ def test_a_read_without_a_leader_is_dropped() -> None:
 
 
 def test_pending_reads_are_limited_locally_and_at_the_leader() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1", "l1")
     for number in range(MAX_WAITING_READS):
         group.nodes["l1"].read_index(b"%d" % number)
@@ -182,7 +182,7 @@ def test_pending_reads_are_limited_locally_and_at_the_leader() -> None:
 
 
 def test_one_member_cannot_use_up_the_read_quota_of_others() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     leader = group.nodes["k1"]
     for number in range(MAX_WAITING_READS + 10):
         leader.step(Message(MessageType.READ_INDEX, "k1", "l1", 1, context=b"%d" % number))
@@ -196,7 +196,7 @@ def test_one_member_cannot_use_up_the_read_quota_of_others() -> None:
 
 
 def test_expired_reads_free_their_quota() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1", "k2", "c1", "c2", "l1")
     for number in range(MAX_WAITING_READS):
         group.nodes["k1"].read_index(b"%d" % number)

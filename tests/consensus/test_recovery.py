@@ -22,7 +22,7 @@ from comity._consensus import (
     encode_change,
     leave_joint,
 )
-from tests.support.harnesses.raft_group import Group, allow
+from tests.support.harnesses.raft_group import RaftGroup, allow
 from tests.support.nodes.recovery import recovery
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
@@ -34,36 +34,36 @@ NEW = recovery(("k1", "k2"), ("k8", "k9"))
 NEW_OF_FIVE = recovery(("k1", "k2", "k3"), ("k8", "k9"))
 
 
-def data(group: Group, name: str) -> list[bytes]:
+def data(group: RaftGroup, name: str) -> list[bytes]:
     return [entry.data for entry in group.applied[name] if entry.type is EntryType.NORMAL and entry.data]
 
 
-def give(group: Group, change: ConfigurationChange, *names: str, before: Membership | None = None) -> None:
+def give(group: RaftGroup, change: ConfigurationChange, *names: str, before: Membership | None = None) -> None:
     for name in names:
         group.nodes[name].recover(change, before)
     group.settle()
 
 
-def ticks(group: Group, count: int, *names: str) -> None:
+def ticks(group: RaftGroup, count: int, *names: str) -> None:
     for _ in range(count):
         for name in names:
             group.nodes[name].tick()
         group.settle()
 
 
-def lose(group: Group, *names: str) -> dict[str, RawNode]:
+def lose(group: RaftGroup, *names: str) -> dict[str, RawNode]:
     """The machines are gone; what they were is returned, for those that come back from the dead."""
     return {name: group.nodes.pop(name) for name in names}
 
 
-def restart(group: Group, name: str) -> RawNode:
+def restart(group: RaftGroup, name: str) -> RawNode:
     applied = group.applied[name][-1].index if group.applied[name] else 0
     group.nodes[name] = RawNode(Config(name, 2, applied=applied, authorise=allow), group.storages[name])
     return group.nodes[name]
 
 
 def test_the_network_resumes_with_all_committed_entries() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.propose("k1", b"everybody has it")
     group.cut("c2")
     group.propose("k1", b"of those who are left only c1 has it")
@@ -87,7 +87,7 @@ def test_the_network_resumes_with_all_committed_entries() -> None:
 
 
 def test_a_recovery_given_to_only_one_survivor_changes_nothing() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.join("k8", "k9")
     give(group, NEW, "c1")
     ticks(group, 60, "c1", "k8", "k9")
@@ -104,7 +104,7 @@ def test_a_recovery_given_to_only_one_survivor_changes_nothing() -> None:
 
 
 def test_a_vote_from_a_survivor_unaware_of_the_recovery_does_not_count() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     lose(group, "k1", "k2")
     group.join("k8", "k9")
     give(group, NEW, "c1")
@@ -117,7 +117,7 @@ def test_a_vote_from_a_survivor_unaware_of_the_recovery_does_not_count() -> None
 
 @pytest.mark.parametrize("cut_off", ["c1", "c2"])
 def test_a_recovery_is_not_committed_while_a_survivor_lacks_it(cut_off: str) -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     lose(group, "k1", "k2")
     group.join("k8", "k9")
     other = "c1" if cut_off == "c2" else "c2"
@@ -136,7 +136,7 @@ def test_a_recovery_is_not_committed_while_a_survivor_lacks_it(cut_off: str) -> 
 
 
 def test_lost_members_that_return_are_ignored() -> None:
-    group = Group(FIVE).elect("k1")
+    group = RaftGroup(FIVE).elect("k1")
     group.propose("k1", b"before")
     dead = lose(group, "k1", "k2", "k3")
     group.join("k8", "k9")
@@ -163,7 +163,7 @@ def test_lost_members_that_return_are_ignored() -> None:
 
 
 def test_a_restart_in_the_middle_changes_nothing() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.propose("k1", b"before")
     lose(group, "k1", "k2")
     group.join("k8", "k9")
@@ -181,7 +181,7 @@ def test_a_restart_in_the_middle_changes_nothing() -> None:
 
 def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
     """k2 was being replaced by k3, and c2 by c3, when the others were lost."""
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     for name, authority in (("k3", "kz"), ("c3", "cn")):
         group.change("k1", ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, name, authority),)))
         group.join(name)
@@ -227,7 +227,7 @@ def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
 def test_an_invalid_recovery_is_refused(change: ConfigurationChange, code: str) -> None:
     with pytest.raises(ChangeRefused, match=code):
         begin_change(FOUR, change)
-    group = Group(FOUR)
+    group = RaftGroup(FOUR)
     with pytest.raises(ChangeRefused, match=code):
         group.nodes["c1"].recover(change)
     assert group.nodes["c1"].status().term == 0
@@ -241,7 +241,7 @@ def test_a_recovery_is_refused_if_both_authorities_lost_all_voters() -> None:
 
 
 def test_a_recovery_cannot_be_proposed_to_a_leader() -> None:
-    group = Group(FOUR).elect("c1")
+    group = RaftGroup(FOUR).elect("c1")
     with pytest.raises(ChangeRefused, match="not_proposed"):
         group.nodes["c1"].propose_change(NEW)
     with pytest.raises(ChangeRefused, match="not_a_recovery"):

@@ -18,7 +18,7 @@ from comity._consensus.quorum import Configuration, Membership
 from comity._consensus.raft import Raft
 from comity._consensus.reads import PendingReads, ReadIndexQueue
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.simulation import DEFAULT_STEPS, Simulation, Violation
+from tests.consensus.simulation import DEFAULT_STEPS, RaftSimulation, Violation
 from tests.consensus.simulation_support import planted
 
 SEEDS = 60
@@ -27,7 +27,7 @@ SEEDS = 60
 def test_no_invariant_breaks_over_many_seeds() -> None:
     totals: Counter[str] = Counter()
     for seed in range(SEEDS):
-        simulation = Simulation(seed)
+        simulation = RaftSimulation(seed)
         simulation.run(DEFAULT_STEPS)
         totals.update(simulation.counts())
     # A simulation in which nothing happens finds nothing.
@@ -42,7 +42,7 @@ def test_no_invariant_breaks_over_many_seeds() -> None:
 def test_a_seed_gives_the_same_run_twice() -> None:
     runs = []
     for _ in range(2):
-        simulation = Simulation(11)
+        simulation = RaftSimulation(11)
         simulation.run(DEFAULT_STEPS)
         world = simulation.world
         runs.append((world.committed, world.leaders, list(simulation.trace), world.digests, simulation.counts()))
@@ -406,7 +406,7 @@ PLANTED: list[tuple[str, Callable[[], object], int, int]] = [
 
 def first_violation(seed: int) -> str:
     try:
-        Simulation(seed).run(DEFAULT_STEPS)
+        RaftSimulation(seed).run(DEFAULT_STEPS)
     except Violation as violation:
         return str(violation)
     return ""

@@ -37,7 +37,7 @@ from comity._consensus import (
 from comity._consensus.leadership import SNAPSHOT_GRACE_ROUNDS
 from comity._consensus.storage import MemoryStorage
 from tests.consensus.thesis_support import TRIO, lead, node_of
-from tests.support.harnesses.raft_group import Group, allow, work
+from tests.support.harnesses.raft_group import RaftGroup, allow, work
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 WITNESSED = Membership(Configuration({"k1": "kz", "c1": "cn"}, witnesses=frozenset({"w1"})))
@@ -82,7 +82,7 @@ def test_3_4_a_node_votes_once_per_term_however_often_it_is_asked() -> None:
 
 
 def test_3_4_heartbeats_go_only_to_followers_that_get_no_entries() -> None:
-    group = Group(FOUR, heartbeat_ticks=2, max_inflight_messages=4).elect("k1")
+    group = RaftGroup(FOUR, heartbeat_ticks=2, max_inflight_messages=4).elect("k1")
 
     def heartbeats(work: Callable[[], None]) -> set[str]:
         group.sent.clear()
@@ -185,7 +185,7 @@ def test_3_8_the_term_and_the_vote_survive_a_restart_the_commit_index_need_not()
 
 
 def test_3_10_leadership_is_transferred_only_to_a_voter_with_the_full_log() -> None:
-    group = Group(TRIO).elect("k1")
+    group = RaftGroup(TRIO).elect("k1")
     group.cut("c1")
     group.nodes["k1"].propose(b"lodge")
     group.nodes["k1"].transfer_leadership("c1")
@@ -256,7 +256,7 @@ def test_4_1_one_change_at_a_time() -> None:
 
 
 def test_4_2_1_a_new_server_catches_up_before_it_votes() -> None:
-    group = Group(TRIO).elect("k1")
+    group = RaftGroup(TRIO).elect("k1")
     group.change("k1", change(ChangeStep(ChangeAction.ADD_LEARNER, "k3")))
     with pytest.raises(ChangeRefused, match="not_caught_up"):
         group.nodes["k1"].propose_change(change(ChangeStep(ChangeAction.ADD_VOTER, "k3", "kz")))
@@ -267,7 +267,7 @@ def test_4_2_1_a_new_server_catches_up_before_it_votes() -> None:
 
 
 def test_4_2_1_a_learner_counts_neither_for_elections_nor_for_commits() -> None:
-    group = Group(Membership(Configuration({"k1": "kz", "c1": "cn"}, learners=frozenset({"l1"})))).elect("k1")
+    group = RaftGroup(Membership(Configuration({"k1": "kz", "c1": "cn"}, learners=frozenset({"l1"})))).elect("k1")
     group.cut("c1")
     group.propose("k1", b"lodge")
     assert group.nodes["k1"].status().followers["l1"].match == 2
@@ -308,7 +308,7 @@ def test_4_2_2_a_removed_voter_campaigns_until_its_removal_is_committed() -> Non
 
 
 def test_4_2_3_a_disruptive_server_is_ignored_while_a_leader_is_active() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     for kind in (MessageType.PRE_VOTE, MessageType.VOTE):
         group.nodes["c1"].step(Message(kind, "c1", "k2", 7, 6, 99))
         group.nodes["k1"].step(Message(kind, "k1", "k2", 7, 6, 99))
@@ -318,7 +318,7 @@ def test_4_2_3_a_disruptive_server_is_ignored_while_a_leader_is_active() -> None
 
 
 def test_4_2_3_a_leadership_transfer_overrides_the_lease() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.nodes["k1"].transfer_leadership("c2")
     group.settle()
     assert group.nodes["c2"].status().role is Role.LEADER
@@ -388,7 +388,7 @@ def test_5_a_snapshot_brings_the_membership_as_of_its_index() -> None:
 
 
 def test_5_entries_after_a_snapshot_are_retained_for_its_receiver_for_a_limited_time() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("c2")
     for number in range(3):
         group.propose("k1", b"%d" % number)
@@ -412,7 +412,7 @@ def test_5_entries_after_a_snapshot_are_retained_for_its_receiver_for_a_limited_
 
 
 def test_5_a_lost_snapshot_is_offered_again_within_three_election_timeouts() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("c2")
     group.propose("k1", b"missed")
     leader = group.nodes["k1"]
@@ -433,7 +433,7 @@ def test_5_a_lost_snapshot_is_offered_again_within_three_election_timeouts() -> 
 
 def test_5_a_follower_that_never_catches_up_does_not_make_the_log_grow_for_ever() -> None:
     """Ours, not the thesis's."""
-    group = Group(FOUR, max_entries_kept_for_followers=5).elect("k1")
+    group = RaftGroup(FOUR, max_entries_kept_for_followers=5).elect("k1")
     group.cut("c2")
     group.propose("k1", b"0")
     leader = group.nodes["k1"]
@@ -483,7 +483,7 @@ def test_5_a_snapshot_that_changes_the_authorities_is_refused() -> None:
 
 
 def test_6_2_a_leader_that_reaches_no_majority_steps_down() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1", "k2")
     group.tick("k1", 21)
     assert group.nodes["k1"].status().role is not Role.LEADER
@@ -526,7 +526,7 @@ def test_6_4_a_new_leader_answers_no_read_before_an_entry_of_its_term_is_committ
 
 def test_6_4_a_read_never_depends_on_a_clock() -> None:
     """Section 6.4.1 would answer within the lease. Ours waits for the round, however fresh the lease is."""
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.tick("k1", 1)
     group.cut("k1")
     group.nodes["k1"].read_index(b"read")
@@ -536,7 +536,7 @@ def test_6_4_a_read_never_depends_on_a_clock() -> None:
 
 
 def test_6_4_a_pending_read_is_dropped_when_leadership_is_lost() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k1")
     group.nodes["k1"].read_index(b"read")
     group.settle()
@@ -562,7 +562,7 @@ def test_9_6_a_pre_vote_changes_no_term_and_writes_nothing_to_disk() -> None:
 
 
 def test_9_6_a_node_that_was_cut_off_deposes_nobody_when_it_comes_back() -> None:
-    group = Group(FOUR).elect("k1")
+    group = RaftGroup(FOUR).elect("k1")
     group.cut("k2")
     for _ in range(100):
         group.nodes["k2"].tick()

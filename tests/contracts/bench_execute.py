@@ -52,7 +52,9 @@ def _block(state: c.DictState, time_ms: int, statements: list[Statement]) -> tup
     return took_us, changes
 
 
-def _us_a_statement(ledger: c.Ledger, before: list[Statement], statements: list[Statement]) -> tuple[float, float]:
+def _us_a_statement(
+    ledger: c.MemoryLedger, before: list[Statement], statements: list[Statement]
+) -> tuple[float, float]:
     """The median cost where the block before wrote the records, as on a chain that moves, and where none did.
 
     The second is the cost after a restart: records are decoded from their bytes, once each.
@@ -68,8 +70,8 @@ def _us_a_statement(ledger: c.Ledger, before: list[Statement], statements: list[
     return median(warm), median(cold)
 
 
-def _fleet(count: int, state: str) -> tuple[c.Ledger, list[str]]:
-    ledger = c.to_declaration(c.Ledger.of_corridor(), "recognise")
+def _fleet(count: int, state: str) -> tuple[c.MemoryLedger, list[str]]:
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor(), "recognise")
     mrns = [c.make_mrn(number) for number in range(count)]
     for mrn in mrns:
         for reached, event, iss, payload in c.ESCORT_STEPS:

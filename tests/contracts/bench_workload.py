@@ -28,7 +28,7 @@ VERSIONS = {
 
 class Network:
     def __init__(self, versions):
-        self.ledger, self.keys = c.Ledger.of_corridor(), dict(c.KEYS)
+        self.ledger, self.keys = c.MemoryLedger.of_corridor(), dict(c.KEYS)
         self.ledger.now_ms = c.NUMBERS_MS
         self.took_ns, self.counts, self.written = Counter(), Counter(), Counter()
         for name, version in versions.items():

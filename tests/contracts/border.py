@@ -38,11 +38,11 @@ def plan(**changes: Any) -> dict[str, Any]:
 EMPTY = plan(declarations=[], containers=[], empty=True, partner="cn-gacc", receiver=None, limit_to_destination_s=None)
 
 
-def at(state: str, version: int = 3) -> c.Ledger:
+def at(state: str, version: int = 3) -> c.MemoryLedger:
     return s.movement_at(state, version)
 
 
-def play(ledger: c.Ledger, lines: Iterable[Line], mrn: str = c.MRN) -> Movement:
+def play(ledger: c.MemoryLedger, lines: Iterable[Line], mrn: str = c.MRN) -> Movement:
     """Say every line; each must come to what it says."""
     for event, who, payload, expected in lines:
         outcome = ledger.send(f"escort.{event}", who, mrn, payload)
@@ -51,31 +51,31 @@ def play(ledger: c.Ledger, lines: Iterable[Line], mrn: str = c.MRN) -> Movement:
     return ledger.movement(mrn)
 
 
-def last(ledger: c.Ledger, mrn: str = c.MRN) -> bytes:
+def last(ledger: c.MemoryLedger, mrn: str = c.MRN) -> bytes:
     """The last decision about a movement."""
     statement = ledger.movement(mrn).since_statement
     assert statement is not None
     return statement
 
 
-def goods(ledger: c.Ledger, ucr: str = c.UCR) -> tuple[int, int, int]:
+def goods(ledger: c.MemoryLedger, ucr: str = c.UCR) -> tuple[int, int, int]:
     """Of a declaration: movements open, exits, and the mass that is under way or gone."""
     record = ledger.declaration(ucr)
     count = record.consignment
     return record.movements_open, record.exits, 0 if count is None else count.under_way_g() + count.gone_g()
 
 
-def holds(ledger: c.Ledger) -> list[str]:
+def holds(ledger: c.MemoryLedger) -> list[str]:
     """Everything that is kept for movements: containers, and what falls due."""
     return sorted(key for key in ledger.state.records if key.startswith(("container/", "due")))
 
 
-def play_refused(ledger: c.Ledger, event: str, who: str, payload: Mapping[str, Any], fact: str) -> None:
+def play_refused(ledger: c.MemoryLedger, event: str, who: str, payload: Mapping[str, Any], fact: str) -> None:
     outcome = ledger.send(f"escort.{event}", who, c.MRN, payload)
     assert outcome.fact == fact, (outcome.fact, ledger.detail)
 
 
-def corridor_with(**parameters: int | str) -> c.Ledger:
+def corridor_with(**parameters: int | str) -> c.MemoryLedger:
     """A movement at the border of a corridor with other parameters."""
-    ledger = c.to_declaration(c.Ledger.of_corridor(**parameters).under("escort", 3), "recognise")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor(**parameters).under("escort", 3), "recognise")
     return c.to_movement(ledger, "at_border")

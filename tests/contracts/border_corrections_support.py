@@ -10,9 +10,9 @@ BOXES = [c.make_container(number) for number in (11, 12, 13)]
 UCRS = [c.make_ucr(number) for number in (11, 12, 13)]
 
 
-def groupage(state: str) -> c.Ledger:
+def groupage(state: str) -> c.MemoryLedger:
     """Return a ledger with three declarations of 33.5 t each on one truck."""
-    ledger = c.Ledger.of_corridor().under("escort", 3)
+    ledger = c.MemoryLedger.of_corridor().under("escort", 3)
     for number, (ucr, box) in enumerate(zip(UCRS, BOXES, strict=True)):
         c.to_declaration_of(ledger, ucr, [box], 20 + number)
     seals = [{"id": f"HS{at}", "class": "H", "container": box} for at, box in enumerate(BOXES)]

@@ -22,7 +22,7 @@ POSITIONS = 8  # a crossing has about twenty statements, most of them positions
 
 
 def crossing(took_us: dict[str, list[float]]) -> None:
-    ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", VERSION), "recognise")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor().under("escort", VERSION), "recognise")
     whole = 0.0
     for _, event, iss, payload in c.ESCORT_STEPS:
         for _ in range(POSITIONS if event == "position" else 1):

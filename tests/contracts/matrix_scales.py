@@ -38,7 +38,7 @@ WEATHER_FACTS = "confirm proposed@home weather_needs_second_officer"
 
 
 def ledger_in(contract, state):
-    ledger, colleague = c.Ledger.of_corridor().under(contract, 1), "kz-kgd/officer-2"
+    ledger, colleague = c.MemoryLedger.of_corridor().under(contract, 1), "kz-kgd/officer-2"
     ledger.must(
         "registry.enrol",
         "kz-kgd/registrar",

@@ -91,9 +91,9 @@ def add_to_catalogue() -> None:
 async def main(directory: Path) -> None:
     from tests.support.contracts import corridor as c
     from tests.support.harnesses.both_gateways import both_gateways
-    from tests.support.nodes.state_lists import Book, lodging
+    from tests.support.nodes.state_lists import ListedChain, lodging
 
-    book = Book({"registry": 1, "declaration": 1, "escort": 1, "governance": 1, "licence": 1})
+    book = ListedChain({"registry": 1, "declaration": 1, "escort": 1, "governance": 1, "licence": 1})
     book.send(*(lodging(number) for number in (1, 2, 3)))
     first, second, third = (f"declaration/{c.make_ucr(number)}" for number in (1, 2, 3))
     number = c.make_ucr(3)

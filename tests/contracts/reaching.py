@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from comity._contracts.kernel.outcome import Outcome
-from tests.support.contracts.corridor import Ledger
+from tests.support.contracts.corridor import MemoryLedger
 
-L = TypeVar("L", bound=Ledger)
+L = TypeVar("L", bound=MemoryLedger)
 
 
 @dataclass(frozen=True)

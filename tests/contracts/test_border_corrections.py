@@ -188,9 +188,9 @@ def test_a_seal_number_mistyped_before_the_start_is_replaced() -> None:
 # --- ten trucks on one declaration ---
 
 
-def bulk(gross_g: int) -> c.Ledger:
+def bulk(gross_g: int) -> c.MemoryLedger:
     """A recognised declaration of wheat in bulk."""
-    ledger = c.Ledger.of_corridor().under("escort", 3)
+    ledger = c.MemoryLedger.of_corridor().under("escort", 3)
     content = c.content(
         gross_mass_g=gross_g, containers=[], goods=[{"hs": "100199", "description": "wheat", "mass_g": gross_g}]
     )
@@ -201,7 +201,7 @@ def bulk(gross_g: int) -> c.Ledger:
     return ledger
 
 
-def cross(ledger: c.Ledger, number: int, mass_g: int, until: str = "discharged") -> Outcome:
+def cross(ledger: c.MemoryLedger, number: int, mass_g: int, until: str = "discharged") -> Outcome:
     mrn = c.make_mrn(number)
     ledger.must("escort.plan", KZ, mrn, b.plan(containers=[]))
     outcome = ledger.send("escort.load", GATE, mrn, {"containers": [], "mass_g": mass_g})

@@ -60,7 +60,7 @@ def turned(value: Any) -> Any:
     return WESTBOUND.get(value, value) if isinstance(value, str) else value
 
 
-class LoggedLedger(c.Ledger):
+class LoggedLedger(c.MemoryLedger):
     """Keeps what a log keeps: statements that were accepted, in their blocks, and the times of empty blocks."""
 
     def __init__(self, state: c.DictState, now_ms: int) -> None:
@@ -106,7 +106,7 @@ class Crossings(RuleBasedStateMachine):
 
     def __init__(self) -> None:
         super().__init__()
-        self.ledger = LoggedLedger(c.DictState(c.Ledger.of_corridor().state.records), c.OPEN_MS)
+        self.ledger = LoggedLedger(c.DictState(c.MemoryLedger.of_corridor().state.records), c.OPEN_MS)
         self.numbers = itertools.count(1)
         self.exits: dict[str, int] = dict.fromkeys(UCRS, 0)
         self.seals: dict[str, list[str]] = {mrn: [] for mrn in MRNS}

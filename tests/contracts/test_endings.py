@@ -6,7 +6,7 @@ from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.execute import BlockExecution
 from comity._contracts.queries.endings import endings_of, possibly_ended
-from tests.contracts.escort.v6.day_support import Day
+from tests.contracts.escort.v6.day_support import YardDay
 from tests.support.harnesses.memory_post import MemoryPost
 
 
@@ -32,7 +32,7 @@ def test_random_days(escort, monkeypatch):
     for seed in range(12):
         states.clear()
         seen.clear()
-        day = Day(escort, seed)
+        day = YardDay(escort, seed)
         for _ in range(40):
             day.act()
         for key in states:

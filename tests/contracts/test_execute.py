@@ -158,7 +158,7 @@ def test_clock_skew_is_counted_per_participant_over_all_its_statements() -> None
 
 
 def test_a_late_registrar_is_counted_once_where_the_record_is_its_own() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     registrar = "kz-kgd/registrar"
     own = {"authority": "kz-kgd", "key": bytes(range(32))}
     assert ledger.send("registry.publish_envelope_key", registrar, registrar, own, age_s=400) is Outcome.ACCEPTED
@@ -220,7 +220,7 @@ def _story() -> list[Statement]:
 
 
 def _replay(statements: list[Statement], cuts: list[int]) -> tuple[list[Outcome], dict[str, bytes]]:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     outcomes = []
     for start, stop in zip([0, *cuts], [*cuts, len(statements)], strict=True):
         execution = BlockExecution(ledger.state, ledger.now_ms, ledger.height)
@@ -241,7 +241,7 @@ def test_splitting_statements_into_blocks_of_equal_time_changes_no_byte() -> Non
 
 
 def test_changes_are_in_the_order_of_their_keys() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     execution = BlockExecution(ledger.state, ledger.now_ms, ledger.height)
     for statement in _story():
         execution.execute(statement, c.CHECK)
@@ -300,7 +300,7 @@ def test_a_state_without_parameters_is_invalid() -> None:
 
 
 def test_governed_parameters_are_those_of_the_genesis() -> None:
-    ledger = c.to_movement(c.to_declaration(c.Ledger.of_corridor(offer_lapse_s=10), "recognise"), e.OFFERED)
+    ledger = c.to_movement(c.to_declaration(c.MemoryLedger.of_corridor(offer_lapse_s=10), "recognise"), e.OFFERED)
     due_ms = next_deadline_ms(ledger.state)
     assert due_ms is not None
     assert 9_000 <= due_ms - ledger.now_ms <= 10_000

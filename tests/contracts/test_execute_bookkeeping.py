@@ -46,7 +46,7 @@ def test_a_deadline_that_its_record_does_not_have_stops_execution(key):
 
 
 def test_a_result_names_the_events_own_machine_only_if_that_is_not_the_main_one():
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     execution = BlockExecution(ledger.state, ledger.now_ms, ledger.height)
     for kind, payload in (
         ("registry.rotate", {"key": c.key_of("second").cose_key}),

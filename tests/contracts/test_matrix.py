@@ -53,7 +53,7 @@ def key_of(sender: Sender, validity: str) -> PublicKey:
 @cache
 def _everybody_with_every_key() -> Mapping[str, bytes]:
     """The rows of the registry: each sender has an active key and one of every other validity."""
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
 
     def say(event: str, registrar: str, sub: str, payload: dict[str, Any]) -> None:
         ledger.now_ms = KEYS_MS  # before any of the states below came to be
@@ -73,7 +73,7 @@ def _everybody_with_every_key() -> Mapping[str, bytes]:
     return {key: raw for key, raw in ledger.state.records.items() if key.startswith(("registry/", "key/"))}
 
 
-def _with(ledger: c.Ledger, *steps: tuple[str, str, dict[str, Any]]) -> c.Ledger:
+def _with(ledger: c.MemoryLedger, *steps: tuple[str, str, dict[str, Any]]) -> c.MemoryLedger:
     for kind, iss, payload in steps:
         ledger.must(kind, iss, c.MRN if kind.startswith("escort") else c.UCR, payload)
     return ledger
@@ -101,7 +101,7 @@ _IMPORT_STEPS = {
 }
 
 
-def declaration_in(state: str, version: int = 1) -> c.Ledger:
+def declaration_in(state: str, version: int = 1) -> c.MemoryLedger:
     if state.startswith("import:"):
         ledger = declaration_in("recognised", version)
         for event, payload in (("declare_import", {}), *_IMPORT_STEPS[state.removeprefix("import:")]):
@@ -120,14 +120,14 @@ def declaration_in(state: str, version: int = 1) -> c.Ledger:
     return ledger
 
 
-def _on_a_day_of(version: int, ledger: c.Ledger) -> c.Ledger:
+def _on_a_day_of(version: int, ledger: c.MemoryLedger) -> c.MemoryLedger:
     """Version 2 looks at the dates in the numbers, which the corridor's clock has not reached when it begins."""
     if version > 1:
         ledger.under("declaration", version).now_ms = c.NUMBERS_MS
     return ledger
 
 
-def movement_in(state: str, version: int = 2) -> c.Ledger:
+def movement_in(state: str, version: int = 2) -> c.MemoryLedger:
     home, partner = s.HOME[0], s.PARTNER[0]
     accident = {"code": "accident"}
     suspend = ("declaration.suspend_recognition", partner, c.decision())
@@ -150,8 +150,8 @@ def movement_in(state: str, version: int = 2) -> c.Ledger:
     return _with(s.movement_at(at, version), *steps)
 
 
-def participant_in(state: str, version: int = 1) -> c.Ledger:
-    ledger = c.Ledger.of_corridor().under("registry", version)
+def participant_in(state: str, version: int = 1) -> c.MemoryLedger:
+    ledger = c.MemoryLedger.of_corridor().under("registry", version)
     ledger.state.records.update(_everybody_with_every_key())
     ledger.state.records["governed"] = genesis_state(governing.genesis())["governed"]
     if state in STOPPED:
@@ -163,7 +163,7 @@ def participant_in(state: str, version: int = 1) -> c.Ledger:
 CHANGE = governing.parameter("corridor_m", 1_500)
 
 
-def proposal_in(state: str, version: int = 1) -> c.Ledger:
+def proposal_in(state: str, version: int = 1) -> c.MemoryLedger:
     ledger = governing.Governed.begin()
     ledger.under("governance", version)
     name, by, other = PROPOSAL, governing.KZ, governing.CN
@@ -191,7 +191,7 @@ def proposal_in(state: str, version: int = 1) -> c.Ledger:
     return ledger
 
 
-def certificate_in(state: str, version: int = 1) -> c.Ledger:
+def certificate_in(state: str, version: int = 1) -> c.MemoryLedger:
     ledger = s.movement_at("started").under("phytosanitary", version)
     if state == "-":
         return ledger
@@ -213,7 +213,7 @@ def certificate_in(state: str, version: int = 1) -> c.Ledger:
     return ledger
 
 
-def document_in(state: str) -> c.Ledger:
+def document_in(state: str) -> c.MemoryLedger:
     ledger = s.movement_at("started").under("document", 1)
     if state == "-":
         return ledger
@@ -237,15 +237,15 @@ def document_in(state: str) -> c.Ledger:
     return ledger
 
 
-def trip_in(state: str) -> c.Ledger:
-    ledger, carrier = c.Ledger.of_corridor().under("trip", 1), "kz/carrier/steppe"
+def trip_in(state: str) -> c.MemoryLedger:
+    ledger, carrier = c.MemoryLedger.of_corridor().under("trip", 1), "kz/carrier/steppe"
     ends = {"withdrawn": [("withdraw", carrier)], "declined": [("decline", "kz-kgd/officer")]}
     for event, sender in [] if state == "-" else [("request", carrier), *ends.get(state, ())]:
         ledger.must(f"trip.{event}", sender, "R-1", matrix_escort_4.TRIP_PAYLOADS[event])
     return ledger
 
 
-def _document_payload(event: str, ledger: c.Ledger) -> dict[str, Any]:
+def _document_payload(event: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     scan = {"mrn": c.MRN, "inspection": {"method": "scan", "result": "conforms"}}
     payloads: dict[str, dict[str, Any]] = {
         "issue": {"number": "1", "partner": "cn-gacc", "valid_until": date_of(ledger.now_ms + 2 * DAY_MS), **scan},
@@ -269,7 +269,7 @@ PARTICIPANT_STATES = words("- active suspended revoked registrar")
 PROPOSAL_STATES = words("- open open+theirs approved approved+one in_force rejected withdrawn lapsed superseded")
 CERTIFICATE_STATES = words("- issued recognised suspended used refused withdrawn replaced lapsed")
 # By contract and version: the states, and a ledger that stands in one.
-STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
+STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]] = {
     ("registry", 1): (PARTICIPANT_STATES, participant_in),
     ("registry", 2): (PARTICIPANT_STATES, partial(participant_in, version=2)),
     ("registry", 3): (PARTICIPANT_STATES, partial(participant_in, version=3)),
@@ -331,7 +331,7 @@ def _subject(contract: str, state: str) -> str:
     return {"declaration": c.UCR, "escort": c.MRN, "document": INSPECTION, "phytosanitary": CERTIFICATE}[contract]
 
 
-def _proposal_payload(event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
+def _proposal_payload(event: str, state: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     if event == "propose":
         return {"title": "for the test", "changes": [CHANGE]}
     record = load_proposal(WorkingSet(ledger.state), _subject("governance", state))
@@ -339,7 +339,7 @@ def _proposal_payload(event: str, state: str, ledger: c.Ledger) -> dict[str, Any
     return named if event == "approve" else {**named, "reason": "x"}
 
 
-def _certificate_payload(event: str, ledger: c.Ledger) -> dict[str, Any]:
+def _certificate_payload(event: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     issue = {
         "ucr": c.UCR,
         "ephyto_sha256": bytes(range(32)),
@@ -377,7 +377,7 @@ def _registry_payload(event: str, state: str) -> dict[str, Any]:
     return payloads.get(event, {"kid": kid, **reason})
 
 
-def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
+def _payload(contract: str, event: str, state: str, ledger: c.MemoryLedger) -> dict[str, Any]:
     common = {
         "note": {"kind": "remark"},
         "retract_note": {"retracts": bytes(32), "reason_code": "data_error"},

@@ -99,14 +99,14 @@ def test_a_certificate_can_be_recognised_again_from_every_reachable_state() -> N
     }
     exporting = ("withdraw", "replace", "reopen")
 
-    def moves(ledger: c.Ledger) -> Iterator[Move]:
+    def moves(ledger: c.MemoryLedger) -> Iterator[Move]:
         for event in CONTRACTS["phytosanitary", 2].schemas:
             if event != "issue":
                 who = KZ if event in exporting else CN
                 yield Move(f"phytosanitary.{event}", who, NUMBER, payloads.get(event, REASON), event)
         yield Move("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN}, "use all of it up")
 
-    def state(ledger: c.Ledger) -> Hashable:
+    def state(ledger: c.MemoryLedger) -> Hashable:
         record = CONTRACTS["phytosanitary", 2].record.decode(ledger.state.records[f"phytosanitary/{NUMBER}"])
         return (record.state, len(record.uses), record.left_g() > 0)
 

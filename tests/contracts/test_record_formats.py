@@ -75,13 +75,13 @@ def _known(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     execute._active_contracts_of.cache_clear()
 
 
-def in_force(ledger: c.Ledger, version: int) -> c.Ledger:
+def in_force(ledger: c.MemoryLedger, version: int) -> c.MemoryLedger:
     ledger = ledger.copy()
     ledger.state.write({contract_key("phytosanitary"): encode([version])})
     return ledger
 
 
-def begun_under_1() -> c.Ledger:
+def begun_under_1() -> c.MemoryLedger:
     """Two certificates, issued under version 1."""
     ledger = in_force(s.movement_at("started"), 1)
     for number in (FIRST, SECOND):
@@ -95,13 +95,13 @@ def begun_under_1() -> c.Ledger:
     return ledger
 
 
-def tag(ledger: c.Ledger, number: str) -> str:
+def tag(ledger: c.MemoryLedger, number: str) -> str:
     raw = ledger.state.get(f"phytosanitary/{number}")
     fields_of: Any = decode(raw or b"")
     return str(fields_of[0])
 
 
-def recognised(ledger: c.Ledger) -> list[Any]:
+def recognised(ledger: c.MemoryLedger) -> list[Any]:
     """The record after the other side has recognised it, without the statement's id, which is another each time."""
     ledger.must("phytosanitary.recognise", CN, FIRST, {})
     assert ledger.last_statement is not None

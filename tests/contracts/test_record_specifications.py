@@ -16,7 +16,7 @@ from comity._contracts.escort import additions, record, timeline
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.reference.view_schemas import REFERENCE, VIEW_TYPES, name_of, view_schemas
-from tests.contracts.escort.v6.day_support import Day
+from tests.contracts.escort.v6.day_support import YardDay
 from tests.contracts.replay import corpus
 from tests.support.gateway.example_views import example_records
 from tests.support.gateway.schema import closed
@@ -44,7 +44,7 @@ def released_states(release, count):
 
 
 def newest_state(seed):
-    day = Day(6, seed)
+    day = YardDay(6, seed)
     for _ in range(30):
         day.act()
     return day.post.state.records

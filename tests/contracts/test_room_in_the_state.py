@@ -16,7 +16,7 @@ KEY = f"escort/{c.MRN}"
 FULL_BYTES = MAX_STATE_VALUE_BYTES - ROOM_FOR_DEADLINES_BYTES
 
 
-def nearly_full(version: int, free_bytes: int = 40) -> c.Ledger:
+def nearly_full(version: int, free_bytes: int = 40) -> c.MemoryLedger:
     """A movement on the road whose record has room for so many bytes."""
     ledger = b.at("started", version)
     filled = ledger.movement(c.MRN).amended(reason="x" * 900_000)

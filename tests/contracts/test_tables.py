@@ -239,7 +239,7 @@ def test_every_event_has_a_schema_and_every_schema_an_event() -> None:
     assert events == set(SCHEMAS)
 
 
-def _send(ledger: c.Ledger, contract: str, name: str, event: s.Event, state: str, sender: str) -> Outcome:
+def _send(ledger: c.MemoryLedger, contract: str, name: str, event: s.Event, state: str, sender: str) -> Outcome:
     sub = c.UCR if contract == "declaration" else c.MRN
     for kind, iss, payload in event.before.get(state, ()):
         ledger.must(kind, iss, sub, payload)
@@ -340,7 +340,7 @@ def test_an_escort_event_that_the_table_does_not_have_is_refused(version: int, s
 NOT_THE_SENDER = (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED, Outcome.DECLARATION_HOME_DIFFERS)
 
 
-def _who_may(contract: str, sub: str, events: dict[str, s.Event], at: dict[str, c.Ledger]) -> None:
+def _who_may(contract: str, sub: str, events: dict[str, s.Event], at: dict[str, c.MemoryLedger]) -> None:
     for name, event in events.items():
         for sender in c.EVERYONE:
             ledger = at[name].copy()
@@ -350,7 +350,9 @@ def _who_may(contract: str, sub: str, events: dict[str, s.Event], at: dict[str, 
             assert refused or outcome is Outcome.ACCEPTED, (name, sender, outcome)
 
 
-def _ready(contract: str, sub: str, events: dict[str, s.Event], table: Transitions, at: object) -> dict[str, c.Ledger]:
+def _ready(
+    contract: str, sub: str, events: dict[str, s.Event], table: Transitions, at: object
+) -> dict[str, c.MemoryLedger]:
     """For each event, a ledger in the first state that has it."""
     ready = {}
     for name, event in events.items():

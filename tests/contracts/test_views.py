@@ -22,7 +22,7 @@ def test_every_record_of_every_stage_is_shown_as_json() -> None:
     for state in s.RECOGNITIONS:
         view = declaration_view(s.recognition_at(state).declaration(c.UCR))
         assert json.loads(json.dumps(view)) == view
-    view = participant_view(c.Ledger.of_corridor().participant("kz/truck/t-001"))
+    view = participant_view(c.MemoryLedger.of_corridor().participant("kz/truck/t-001"))
     assert json.loads(json.dumps(view)) == view
 
 

@@ -25,7 +25,7 @@ def bulk(**content: Any) -> today.Today:
     return today.to("recognise", containers=[], **content)
 
 
-def cross(ledger: c.Ledger, mrn: str, to: str, mass: dict[str, Any] = FULL, **plan: Any) -> None:
+def cross(ledger: c.MemoryLedger, mrn: str, to: str, mass: dict[str, Any] = FULL, **plan: Any) -> None:
     """Coal in no container, taken along the way until it is in a state."""
     lines = (
         ("plan", KZ, b.plan(containers=[], **plan), "planned"),
@@ -42,7 +42,7 @@ def cross(ledger: c.Ledger, mrn: str, to: str, mass: dict[str, Any] = FULL, **pl
     b.play(ledger, lines[: last + 1], mrn)
 
 
-def undo(ledger: c.Ledger, mrn: str = c.MRN) -> dict[str, Any]:
+def undo(ledger: c.MemoryLedger, mrn: str = c.MRN) -> dict[str, Any]:
     return {"statement": b.last(ledger, mrn), **BECAUSE}
 
 

@@ -1,13 +1,13 @@
 """The requests of the console's overview, and a small ledger with history to send them to."""
 
 from comity._contracts.queries.dwell import DAY_MS, date_text, day_of
-from tests.support.harnesses.indexed_post import BAKHTY, ChainedBorder
+from tests.support.harnesses.indexed_post import BAKHTY, IndexedPost
 
 DAYS, UNDER_WAY = 14, 5
 
 
 def ledger(days, trucks_a_day):
-    border = ChainedBorder(5)
+    border = IndexedPost(5)
     for _ in range(days):
         border.now_ms += DAY_MS - border.now_ms % DAY_MS
         for _ in range(trucks_a_day):

@@ -6,12 +6,12 @@ from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.carriers import compare_carriers
 from comity._contracts.queries.figures.scales import compare_scales
 from comity._contracts.queries.figures.weighings import PLACES
-from tests.figures.trial import FOREVER_MS, Corridor, detection, ever_listed, with_error, with_loss
+from tests.figures.trial import FOREVER_MS, WeighingModel, detection, ever_listed, with_error, with_loss
 
 
 @pytest.fixture(scope="module")
 def trips():
-    return Corridor(1).trips(6)
+    return WeighingModel(1).trips(6)
 
 
 def is_early(trip):

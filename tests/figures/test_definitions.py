@@ -20,7 +20,7 @@ from tests.support.harnesses.indexed_post import (
     NUR_ZHOLY,
     POSTS,
     SECOND_ROUTE,
-    ChainedBorder,
+    IndexedPost,
     commands_of,
     gateway_of,
 )
@@ -55,7 +55,7 @@ async def crossed_tonnes(ask, **query):
 
 @pytest.mark.parametrize("escort", [4, 5])
 async def test_traffic_counts_the_goods_that_crossed_and_not_the_vehicle_or_a_new_carrier(escort):
-    p = ChainedBorder(escort)
+    p = IndexedPost(escort)
     ordinary, corrected = p.trip(p.declare(), "discharged"), p.trip(p.declare(), "discharged")
     p.rule(corrected, "delivered", goods_g=20 * T)
     on_paper, plan = p.plan(p.declare(), on_paper=True)
@@ -73,7 +73,7 @@ async def test_traffic_counts_the_goods_that_crossed_and_not_the_vehicle_or_a_ne
 
 @pytest.mark.parametrize(("escort", "declaration"), [(1, 1), (2, 1), (3, 2)])
 async def test_a_ledger_of_an_early_version_has_the_same_figures_everywhere(escort, declaration, tmp_path):
-    p = ChainedBorder(versions={"registry": 1, "governance": 1, "declaration": declaration, "escort": escort})
+    p = IndexedPost(versions={"registry": 1, "governance": 1, "declaration": declaration, "escort": escort})
     for step in (*DECLARED, *CROSSED):
         p.must(*step)
         p.now_ms += 59_000
@@ -94,7 +94,7 @@ async def test_a_ledger_of_an_early_version_has_the_same_figures_everywhere(esco
 @pytest.mark.parametrize("escort", [4, 5])
 @pytest.mark.parametrize(("gate", "officer", "minutes"), [(GATE, KZ, (25, 2)), (FAR, CN, (0, 27))])
 async def test_an_open_finding_is_the_delay_of_the_side_that_must_answer_it(escort, gate, officer, minutes):
-    p = ChainedBorder(escort)
+    p = IndexedPost(escort)
     mrn = p.trip(p.declare(), "at_border")
     p.do("offer", GATE, mrn, p.weighed(mrn, 43.65 if gate == GATE else 45))
     if gate == FAR:
@@ -110,7 +110,7 @@ async def test_an_open_finding_is_the_delay_of_the_side_that_must_answer_it(esco
 
 
 async def test_the_median_counts_each_truck_once_and_has_a_baseline_only_where_one_is_set(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     for minutes, route in ((10, {}), (40, SECOND_ROUTE), (20, {}), (30, {})):
         mrn = p.trip(p.declare(), "at_border", **route)
         p.wait(minutes * 60 - 2)
@@ -127,7 +127,7 @@ async def test_the_median_counts_each_truck_once_and_has_a_baseline_only_where_o
 
 async def test_midnight_divides_the_crossings_at_any_offset_and_averages_begin_with_the_first(monkeypatch):
     monkeypatch.setattr(state_lists, "_PAGE_MAX_TOTALS", 1)
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     day = day_of(p.now_ms) + 1
     for minute in (-40, -9, -5, 1):
         p.now_ms = day * DAY_MS + minute * 60_000
@@ -143,7 +143,7 @@ async def test_midnight_divides_the_crossings_at_any_offset_and_averages_begin_w
 
 
 async def test_one_post_filters_the_queue_the_map_and_the_lists():
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     near, far = p.trip(p.declare(), "sealed"), p.trip(p.declare(), "sealed", **SECOND_ROUTE)
     p.do("declaration.lodge", AGRO, "WAITING-1", {"home": "kz-kgd", "partner": "cn-gacc", "content": p.content(5)})
     async with gateway_of(p) as ask:
@@ -156,7 +156,7 @@ async def test_one_post_filters_the_queue_the_map_and_the_lists():
 
 
 async def test_the_queue_of_a_post_has_no_declaration_that_went_through_another():
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     near, far = p.declare(), p.declare()
     p.trip(near, "discharged")
     p.trip(far, "discharged", **SECOND_ROUTE)
@@ -169,7 +169,7 @@ async def test_the_queue_of_a_post_has_no_declaration_that_went_through_another(
 
 
 async def test_a_declaration_or_an_alert_without_a_post_is_listed_at_every_post():
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     waiting, near, far = p.declare(), p.declare(), p.declare()
     mrns = p.trip(near, "started"), p.trip(far, "started", **SECOND_ROUTE)
     bound = "kz/terminal/nur-zholy"
@@ -186,7 +186,7 @@ async def test_a_declaration_or_an_alert_without_a_post_is_listed_at_every_post(
 
 
 async def test_a_filter_that_cannot_be_applied_is_refused(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     async with gateway_of(p) as ask:
         assert (await ask("statistics/posts"))["posts"] == sorted(POSTS)
         for path in (*(f"statistics/{name}" for name in FIGURES), *LISTS):
@@ -206,7 +206,7 @@ async def test_a_filter_that_cannot_be_applied_is_refused(tmp_path):
 
 async def test_a_vehicle_is_abroad_from_its_handover_until_it_crosses_back(monkeypatch):
     monkeypatch.setattr(state_lists, "_PAGE_MAX_TOTALS", 2)
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     p.trip(p.declare(), "discharged", vehicle="KZ/111AAA01")
     again = p.trip(p.declare(), "discharged", vehicle="KZ/111AAA01", **SECOND_ROUTE)
     p.trip(p.declare(), "discharged", vehicle="CN/A12345")  # it has gone home
@@ -228,7 +228,7 @@ async def test_a_vehicle_is_abroad_from_its_handover_until_it_crosses_back(monke
 
 
 async def test_transit_is_apart_and_a_net_mass_counts_however_it_is_stated(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     item = {"hs": "100199", "description": "wheat"}
     p.declare(21, goods=[item | {"quantities": [{"amount": "1", "unit": "H87"}]}], net_mass_g=20 * T)
     p.declare(16, goods=[item | {"quantities": [{"amount": "15000", "unit": "KGM"}], "origin": "RU"}])
@@ -246,7 +246,7 @@ async def test_transit_is_apart_and_a_net_mass_counts_however_it_is_stated(tmp_p
 
 
 async def test_goods_that_customs_send_on_to_a_third_country_are_transit(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
 
     def send_on(ucr, country, tonnes=45):
         mrn = p.trip(ucr, "handed_over", mass=tonnes)
@@ -296,7 +296,7 @@ async def test_goods_that_customs_send_on_to_a_third_country_are_transit(tmp_pat
 
 
 async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_masses():
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     compared, unstated = p.declare(30), p.declare(20)
     figures = {"goods": [{"hs": "870190", "mass_g": 29 * T}]}
     for number, ucr, more in (
@@ -318,7 +318,7 @@ async def test_the_mirror_shows_the_importers_heading_and_compares_only_stated_m
 
 
 async def test_the_mirror_leaves_out_an_export_that_omits_a_net_mass(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     bare = {"hs": "100199", "description": "wheat", "quantities": [{"amount": "1", "unit": "H87"}]}
     exports = ({"goods": [bare]}, {"goods": [bare | {"mass_g": 5 * T}, bare]}, {"goods": [bare], "net_mass_g": 19 * T})
     for number, content in enumerate(exports, 900):
@@ -337,7 +337,7 @@ async def minutes_of(ask, interval):
 
 @pytest.mark.parametrize("escort", [4, 5])
 async def test_a_truck_that_is_ruled_back_crosses_with_its_next_handover(escort, tmp_path):
-    p = ChainedBorder(escort)
+    p = IndexedPost(escort)
     midnight_ms = (day_of(p.now_ms) + 1) * DAY_MS
     p.now_ms = midnight_ms - 5 * 60_000
     again, turned_back = p.trip(p.declare(), "arrived"), p.trip(p.declare(), "handed_over")
@@ -363,7 +363,7 @@ async def test_a_truck_that_is_ruled_back_crosses_with_its_next_handover(escort,
 
 @pytest.mark.parametrize("end", ["amendment", "ruling", "backdated ruling", "lapse"])
 async def test_the_wait_for_a_new_offer_is_the_turn_of_the_departure_side(end):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     mrn = p.trip(p.declare(), "offered")
     if end == "amendment":
         p.do("amend", KZ, mrn, {"vehicle": "KZ/983TTT18", **WHY})
@@ -382,7 +382,7 @@ async def test_the_wait_for_a_new_offer_is_the_turn_of_the_departure_side(end):
 
 
 def test_lost_goods_have_not_arrived_and_goods_that_never_left_have_not_returned(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     ucr = p.declare(300)
     _, _, _, lost = (p.trip(ucr, until) for until in ("discharged", "arrived", "handed_over", "handed_over"))
     p.rule(lost, "lost")
@@ -399,7 +399,7 @@ def test_lost_goods_have_not_arrived_and_goods_that_never_left_have_not_returned
 
 @pytest.mark.parametrize(("taken_off", "expected_t"), [("sealed", 0), ("started", 10)])
 def test_goods_that_are_taken_off_have_returned_only_if_they_had_started(tmp_path, taken_off, expected_t):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     stays, leaves = p.declare(20), p.declare(10)
     mrn = p.trip([stays, leaves], taken_off, load={"shares": shares({stays: 20, leaves: 10})})
     p.wait(60)
@@ -412,7 +412,7 @@ def test_goods_that_are_taken_off_have_returned_only_if_they_had_started(tmp_pat
 
 
 async def test_a_declaration_shows_what_was_written_off_and_not_the_forecast():
-    p = ChainedBorder(5, phytosanitary="10")
+    p = IndexedPost(5, phytosanitary="10")
     p.certificate(100)
     ucr = p.wheat(30)
     async with gateway_of(p) as ask:
@@ -428,7 +428,7 @@ async def test_write_offs_include_the_movements_that_the_declaration_has_forgott
     monkeypatch.setattr("comity._contracts.declaration.consignment.MAX_GONE_KEPT", 1)
     monkeypatch.setattr("comity._contracts.escort.rules.settlement.MAX_MOVEMENTS_FOLLOWED", 1)
     monkeypatch.setattr("comity._api.gateway.records.trips.RECORDS_PER_QUERY", 2)
-    p = ChainedBorder(escort, phytosanitary="10")
+    p = IndexedPost(escort, phytosanitary="10")
     p.certificate(100)
     ucr = p.wheat(90)
     mrns = [p.trip(ucr, "discharged") for _ in range(3)]
@@ -440,7 +440,7 @@ async def test_write_offs_include_the_movements_that_the_declaration_has_forgott
 
 
 def test_a_period_has_every_version_of_its_declarations(tmp_path):
-    p = ChainedBorder(5)
+    p = IndexedPost(5)
     ucr, lodged_ms = p.declare(), p.now_ms
     p.now_ms += 2 * DAY_MS
     p.correct(ucr, 25)

@@ -13,7 +13,7 @@ from comity._ledger.errors import Misuse
 from comity._nodes.cli.questions.lists import _period_query
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.indexed_post import ChainedBorder, commands_of, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, commands_of, gateway_of
 from tests.support.harnesses.memory_post import HOUR, STEPPE
 
 BEIJING = ZoneInfo("Asia/Shanghai")
@@ -27,7 +27,7 @@ QUERIES = {"lookup": {"q": STEPPE}}
 @pytest.fixture(scope="module")
 def day():
     """Return a border with a trip every five hours, and the trips of one day in Beijing."""
-    border = ChainedBorder(9)
+    border = IndexedPost(9)
     expected = set()
     for tonnes in range(20, 31):
         mrn = border.trip(border.declare(tonnes), "discharged", mass=15 + tonnes)

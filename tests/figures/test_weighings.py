@@ -9,7 +9,7 @@ from comity._contracts.queries import period_figures
 from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.scales import scale_samples
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
-from tests.figures.trial import Corridor, with_error
+from tests.figures.trial import WeighingModel, with_error
 from tests.support.harnesses.memory_post import CN, FAR, WHY, MemoryPost
 
 
@@ -37,7 +37,7 @@ def test_a_container_left_behind_or_another_tractor_is_no_loss(change):
 
 
 def test_old_trips_that_a_period_reviews_again_do_not_list_a_repaired_scale():
-    trips = Corridor(1).trips(6)
+    trips = WeighingModel(1).trips(6)
     reviewed = [with_error(trip, "exit-0", 0.005) for trip in trips if trip.ended_ms < 3 * DAY_MS]
     reviewed += [trip for trip in trips if trip.ended_ms >= 5 * DAY_MS]
     figures = period_figures.PeriodFigures(5 * DAY_MS, {})

@@ -33,7 +33,7 @@ class Carrier(NamedTuple):
     retained_kg: float  # what honestly stays in its trailers
 
 
-class Corridor:
+class WeighingModel:
     def __init__(self, seed):
         self.dice = dice = random.Random(seed)
         places = [[f"{place}-{number}" for number in range(count)] for place, count in SCALES.items()]
@@ -132,7 +132,7 @@ def trips_until_listed(trips, is_affected, change, compare, name):
 
 def detection(seed):
     """Return the trips until a carrier that takes 100 kg is listed, and until a gate that is 0.3 % off is."""
-    trips = Corridor(seed).trips(2 * HONEST_DAYS)
+    trips = WeighingModel(seed).trips(2 * HONEST_DAYS)
     carrier = f"carrier-{seed % CARRIERS}"
     gate = ("exit-0", "entry-0")[seed // 2 % 2]
     error = 0.003 * (-1) ** seed
@@ -163,7 +163,7 @@ def measure(seed, runs, years):
         yield f"{what}: {named} of {runs} named within {target} trips, median {middle}", named >= 0.9 * runs
     carriers = scales = 0
     for year in range(years):
-        trips = Corridor(seed + year).trips(365)
+        trips = WeighingModel(seed + year).trips(365)
         carriers += len(ever_listed(compare_carriers, trips))
         scales += len(ever_listed(compare_scales, trips))
     yield f"honest carriers listed: {carriers} in {years * CARRIERS} carrier-years", carriers * 100 <= years * CARRIERS

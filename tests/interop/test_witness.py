@@ -20,7 +20,7 @@ from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.validator.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
 from comity._nodes.validator.finality.witness_client import WitnessClient, WitnessRequestFailed
 from tests.support import go
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.nodes.witness import SEED, VKEY, WITNESS_SOURCES, signer_key
 
 
@@ -30,15 +30,15 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def world() -> World:
-    made = World()
+def world() -> ToyChain:
+    made = ToyChain()
     made.grow(3)
     made.chain.put_cosigned(made.chain.size, made.note())
     return made
 
 
 @pytest.fixture
-def url(program: Path, world: World) -> Iterator[str]:
+def url(program: Path, world: ToyChain) -> Iterator[str]:
     """The witness, which knows the log of `world` by the key of one authority."""
     log = parse_policy(world.policy()).logs[0]
     process = subprocess.Popen([program, signer_key(), format_vkey(log.key)], stdout=subprocess.PIPE, text=True)
@@ -50,13 +50,13 @@ def url(program: Path, world: World) -> Iterator[str]:
         process.wait()
 
 
-def further(world: World, url: str) -> ExtraCosignatureCollector:
+def further(world: ToyChain, url: str) -> ExtraCosignatureCollector:
     lines = f"witness w1 {VKEY} {url}\ngroup everybody all both w1\nquorum everybody\n"
     policy = parse_policy(world.policy().replace(b"quorum both\n", lines.encode()))
     return ExtraCosignatureCollector("kz-kgd-1", world.chain, world.store, policy, None)
 
 
-def grown(world: World, of: ExtraCosignatureCollector, at_s: float) -> CosignatureDraft:
+def grown(world: ToyChain, of: ExtraCosignatureCollector, at_s: float) -> CosignatureDraft:
     world.grow(2)
     world.chain.put_cosigned(world.chain.size, world.note())
     draft = of.begin(at_s, 0, 30)
@@ -64,7 +64,7 @@ def grown(world: World, of: ExtraCosignatureCollector, at_s: float) -> Cosignatu
     return draft
 
 
-def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: World, url: str) -> None:
+def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: ToyChain, url: str) -> None:
     collected = further(world, url)
     feed = WitnessClient(url, world.chain)
     for number in range(4):
@@ -77,7 +77,7 @@ def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: Worl
         verify_checkpoint(world.note(), collected._policy)
 
 
-def test_a_feeder_that_lost_its_state_learns_from_the_witness_where_to_resume(world: World, url: str) -> None:
+def test_a_feeder_that_lost_its_state_learns_from_the_witness_where_to_resume(world: ToyChain, url: str) -> None:
     collected = further(world, url)
     WitnessClient(url, world.chain).ask(grown(world, collected, 0.0))
     draft = grown(world, collected, 100.0)
@@ -87,9 +87,9 @@ def test_a_feeder_that_lost_its_state_learns_from_the_witness_where_to_resume(wo
     )  # the same size again, and nothing new
 
 
-def forged(world: World, of: ExtraCosignatureCollector) -> CosignatureDraft:
+def forged(world: ToyChain, of: ExtraCosignatureCollector) -> CosignatureDraft:
     """A longer history that both authorities signed, and that is not a continuation of this one."""
-    other = World()
+    other = ToyChain()
     other.grow(9)
     draft = grown(world, of, 500.0)
     checkpoint = Checkpoint(ORIGIN, world.chain.size, other.chain.root_at(world.chain.size))
@@ -98,7 +98,7 @@ def forged(world: World, of: ExtraCosignatureCollector) -> CosignatureDraft:
     return draft
 
 
-def test_it_refuses_what_is_not_consistent_with_what_it_saw(world: World, url: str) -> None:
+def test_it_refuses_what_is_not_consistent_with_what_it_saw(world: ToyChain, url: str) -> None:
     collected = further(world, url)
     feed = WitnessClient(url, world.chain)
     feed.ask(grown(world, collected, 0.0))
@@ -106,7 +106,7 @@ def test_it_refuses_what_is_not_consistent_with_what_it_saw(world: World, url: s
         feed.ask(forged(world, collected))
 
 
-def test_it_refuses_a_log_and_a_key_that_it_does_not_know(world: World, url: str, program: Path) -> None:
+def test_it_refuses_a_log_and_a_key_that_it_does_not_know(world: ToyChain, url: str, program: Path) -> None:
     collected = further(world, url)
     draft = grown(world, collected, 0.0)
     draft.lines = draft.lines[1:]  # the log line of the other authority is still there
@@ -124,7 +124,7 @@ def test_it_refuses_a_log_and_a_key_that_it_does_not_know(world: World, url: str
         process.wait()
 
 
-def test_its_line_counts_beside_those_of_ml_dsa(world: World, url: str) -> None:
+def test_its_line_counts_beside_those_of_ml_dsa(world: ToyChain, url: str) -> None:
     key = MlDsaCosigner(SEED)
     lines = (
         f"witness w1 {VKEY} {url}\nwitness pq {format_vkey(key.verifier('kz-kgd-1'))}\n"

@@ -26,7 +26,7 @@ import click
 
 from tests.model import validators
 from tests.model.absences import ABSENCES, Absence
-from tests.model.checker import BUILD, SPECIFICATIONS, CheckFailed, Result, Unavailable, check, fetch, java
+from tests.model.checker import BUILD, SPECIFICATIONS, CheckerResult, CheckFailed, Unavailable, check, fetch, java
 from tests.model.instances import DIRECTED, INSTANCES, PLANTED, Instance, Planted, configuration, directed
 from tests.model.recording import record, write_jsonl
 from tests.model.recoveries import RECOVERED, RECOVERIES, Recovery
@@ -65,7 +65,7 @@ class Row:
     module: str = "Comity"
 
 
-def check_instance(instance: Instance, limit_s: float) -> tuple[Row, Result]:
+def check_instance(instance: Instance, limit_s: float) -> tuple[Row, CheckerResult]:
     result = check("Comity", configuration(instance), timeout_s=limit_s)
     outcome = "holds" if result.violated is None else f"{result.violated} violated"
     if result.cut:
@@ -75,7 +75,7 @@ def check_instance(instance: Instance, limit_s: float) -> tuple[Row, Result]:
     return Row("holds", instance.name, instance.shows, outcome, good, *figures), result
 
 
-def check_planted(planted: Planted, limit_s: float) -> tuple[Row, Result]:
+def check_planted(planted: Planted, limit_s: float) -> tuple[Row, CheckerResult]:
     module, more = "Comity", None
     if planted.scenario is not None:
         module, more = DIRECTED, {DIRECTED: directed(planted.instance, planted.scenario)}
@@ -87,7 +87,7 @@ def check_planted(planted: Planted, limit_s: float) -> tuple[Row, Result]:
     return Row("bites", planted.name, planted.shows, outcome, good, *figures), result
 
 
-def check_absence(absence: Absence, limit_s: float) -> tuple[Row, Result]:
+def check_absence(absence: Absence, limit_s: float) -> tuple[Row, CheckerResult]:
     result = check("Absence", absence.configuration(), timeout_s=limit_s)
     outcome = "holds" if result.violated is None else f"{result.violated} violated"
     good = result.violated == absence.finds and not result.cut
@@ -96,7 +96,7 @@ def check_absence(absence: Absence, limit_s: float) -> tuple[Row, Result]:
     return Row(section, absence.name, absence.shows, outcome, good, *figures, module="Absence"), result
 
 
-def check_recovery(recovery: Recovery, limit_s: float) -> tuple[Row, Result]:
+def check_recovery(recovery: Recovery, limit_s: float) -> tuple[Row, CheckerResult]:
     modules = {RECOVERED: recovery.module()}
     result = check(RECOVERED, recovery.configuration(), modules=modules, timeout_s=limit_s)
     outcome = "holds" if result.violated is None else f"{result.violated} violated"
@@ -224,7 +224,7 @@ def main(size: int | None, only: str | None, limit_s: float, write: Path | None)
     started = time.monotonic()
     rows: list[Row] = []
 
-    def note(row: Row, result: Result | None = None) -> None:
+    def note(row: Row, result: CheckerResult | None = None) -> None:
         rows.append(row)
         remember(row)
         mark = "ok " if row.good else "BAD"

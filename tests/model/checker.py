@@ -50,7 +50,7 @@ class CheckFailed(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class CheckerResult:
     """The result of a TLC run.
 
     `violated` names the violated invariant, or is None if all were true in every explored state. All states within
@@ -113,7 +113,7 @@ def check(
     modules: dict[str, str] | None = None,
     workers: int = WORKERS,
     timeout_s: float | None = None,
-) -> Result:
+) -> CheckerResult:
     """Explore every state of a module of docs/model under this configuration. `modules`: more of them, generated.
 
     Deadlock is no error: every run ends at its bounds. After `timeout_s` it is cut, and says how far it came.
@@ -148,7 +148,9 @@ def check(
     return read(run.returncode, output, cpu_s=cpu_s, wall_s=wall_s, may_be_cut=timeout_s is not None)
 
 
-def read(status: int, output: str, *, cpu_s: float = 0.0, wall_s: float = 0.0, may_be_cut: bool = False) -> Result:
+def read(
+    status: int, output: str, *, cpu_s: float = 0.0, wall_s: float = 0.0, may_be_cut: bool = False
+) -> CheckerResult:
     """The answer in what TLC printed. Raises CheckFailed if there is none."""
     violated = re.search(r"Error: Invariant (\w+) is violated", output)
     counts = re.findall(r"^(\d+) states generated, (\d+) distinct states found, (\d+) states left", output, re.M)
@@ -162,4 +164,4 @@ def read(status: int, output: str, *, cpu_s: float = 0.0, wall_s: float = 0.0, m
     else:
         raise CheckFailed(f"TLC gave no answer, status {status}:\n{output[-4000:]}")
     states, distinct = (int(counts[-1][0]), int(counts[-1][1])) if counts else (0, 0)
-    return Result(name, states, distinct, int(depth[-1]) if depth else 0, cpu_s, wall_s, output, cut)
+    return CheckerResult(name, states, distinct, int(depth[-1]) if depth else 0, cpu_s, wall_s, output, cut)

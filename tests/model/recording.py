@@ -16,10 +16,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from comity._consensus import Entry, EntryType, Membership, Message, MessageType, RawNode, Role
-from tests.consensus.simulation.run import Simulation
+from tests.consensus.simulation.run import RaftSimulation
 
 if TYPE_CHECKING:
-    from tests.consensus.simulation.world import Node
+    from tests.consensus.simulation.world import RaftNode
 
 NOBODY = "nobody"
 Line = dict[str, Any]
@@ -40,7 +40,7 @@ class Seen:
     last_term: int = 0
 
 
-class Recording(Simulation):
+class Recording(RaftSimulation):
     def __init__(self, seed: int) -> None:
         self.lines: list[Line] = []
         self.seen: dict[str, Seen] = {}
@@ -53,7 +53,7 @@ class Recording(Simulation):
         super().__init__(seed)
         looked = self.world.inspect
 
-        def inspect(node: Node) -> None:
+        def inspect(node: RaftNode) -> None:
             looked(node)
             self.observe(node)
 
@@ -75,7 +75,7 @@ class Recording(Simulation):
             for member, authority in half.voters.items() if half is not None else ():
                 self.sides.setdefault(authority, set()).add(member)
 
-    def emit(self, event: str, node: Node, after: Seen, **more: Any) -> Seen:
+    def emit(self, event: str, node: RaftNode, after: Seen, **more: Any) -> Seen:
         self.lines.append(
             {
                 "event": event,
@@ -93,7 +93,7 @@ class Recording(Simulation):
 
     # What happens to a machine.
 
-    def start(self, node: Node) -> None:
+    def start(self, node: RaftNode) -> None:
         super().start(node)
         if node.raw is None:
             raise Unexplained(f"{node.id} did not start")
@@ -113,38 +113,38 @@ class Recording(Simulation):
         super().deliver(message)
         self.cause = None
 
-    def take(self, node: Node) -> None:
+    def take(self, node: RaftNode) -> None:
         self.observe(node)
         before = node.outstanding
         super().take(node)
         if node.outstanding is not before:
             self.emit("take", node, self.seen[node.id])
 
-    def sync(self, node: Node) -> None:
+    def sync(self, node: RaftNode) -> None:
         writing = node.outstanding is not None and not node.synced
         super().sync(node)
         if writing:
             self.emit("persist", node, self.seen[node.id])
 
-    def finish(self, node: Node) -> None:
+    def finish(self, node: RaftNode) -> None:
         super().finish(node)
         if node.machine.durable[0] != self.durable_of[node.id]:
             self.durable_of[node.id] = node.machine.durable[0]
             # The core may have moved since: `observe` sees that next.
             self.emit("store", node, self.seen[node.id])
 
-    def apply(self, node: Node, entry: Entry) -> None:
+    def apply(self, node: RaftNode, entry: Entry) -> None:
         super().apply(node, entry)
         more = {"index": entry.index, "entry_term": entry.term, "data": words(entry)}
         self.emit("execute", node, self.seen[node.id], **more)
 
-    def nudge(self, kind: str, node: Node, raw: RawNode) -> None:
+    def nudge(self, kind: str, node: RaftNode, raw: RawNode) -> None:
         if kind != "compact":
             super().nudge(kind, node, raw)
 
     # What it did, read off what changed.
 
-    def observe(self, node: Node) -> None:
+    def observe(self, node: RaftNode) -> None:
         raw = node.raw
         if raw is None:
             return
@@ -158,7 +158,7 @@ class Recording(Simulation):
         if self.seen[node.id] != now:
             raise Unexplained(f"{node.id}: lines lead to {self.seen[node.id]}, the core is at {now}")
 
-    def _observe_role(self, node: Node, raw: RawNode) -> None:
+    def _observe_role(self, node: RaftNode, raw: RawNode) -> None:
         seen, now = self.seen[node.id], look(raw)
         raft = raw._raft
         elected = raft.role in (Role.CANDIDATE, Role.LEADER)
@@ -176,7 +176,7 @@ class Recording(Simulation):
             self.campaigning.discard(node.id)
             self.emit("win", node, replace(seen, leads=True, last_index=seen.last_index + 1, last_term=now.term))
 
-    def _observe_log(self, node: Node, raw: RawNode) -> None:
+    def _observe_log(self, node: RaftNode, raw: RawNode) -> None:
         seen, now = self.seen[node.id], look(raw)
         if now.leads:
             for entry in entries(raw, seen.last_index + 1):
@@ -204,7 +204,7 @@ class Recording(Simulation):
         after = replace(seen, last_index=now.last_index, last_term=now.last_term)
         self.emit("receive", node, after, leader=message.sender, previous=previous, upto=upto)
 
-    def _observe_commit(self, node: Node, raw: RawNode) -> None:
+    def _observe_commit(self, node: RaftNode, raw: RawNode) -> None:
         committed = raw._raft.log.committed
         if committed > self.committed_of[node.id]:
             seen = self.seen[node.id]

@@ -16,7 +16,7 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.finality.attestations import AttestationService, AttesterContext
 from comity._nodes.validator.finality.final_state import FinalStateViews
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_validators import AUTHORITIES, HandClock, World
+from tests.support.harnesses.memory_validators import AUTHORITIES, HandClock, MemoryValidators
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2")
 
@@ -77,7 +77,7 @@ class Network:
     """The four validators. `tamper` may alter a message between them, or drop it by returning None."""
 
     def __init__(self, movement: str = "started") -> None:
-        self.world = World(c.OPEN_MS + 3_600_000)
+        self.world = MemoryValidators(c.OPEN_MS + 3_600_000)
         self.records = c.at(movement).state.records
         self.voters = {
             f"{party}-{number}": Member(

@@ -10,13 +10,13 @@ from typing import Any
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import Statement, sign_statement
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.validator_processes import Client, Processes, all_final
+from tests.support.harnesses.validator_processes import ValidatorClient, ValidatorProcesses, all_final
 
 
 class Cast:
     """Everybody of the contract tests' corridor, on a real network: each signs with a key of its own."""
 
-    def __init__(self, processes: Processes) -> None:
+    def __init__(self, processes: ValidatorProcesses) -> None:
         self.network = processes.network
         self.keys = {name: PrivateKey.generate() for name in c.CAST}
         for authority in self.network.authorities:
@@ -36,7 +36,7 @@ class Cast:
 
     async def play(self, *statements: Statement) -> None:
         """Hand them in one after the other, and wait until all are final."""
-        async with Client(self.network, "kz-kgd-1") as client:
+        async with ValidatorClient(self.network, "kz-kgd-1") as client:
             for statement in statements:
                 (result,) = await client.submit([statement.raw])
                 assert result.WhichOneof("outcome") == "accepted", (statement.kind, result)

@@ -18,17 +18,17 @@ from comity._nodes.validator.execution.executor import Accepted, ExecutedBlock, 
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.support.contracts import tales
 from tests.support.contracts.corridor import CAST
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.harnesses.signed_chain import registrar_of
 
 KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
 
 
-class Governed:
+class GovernedValidator:
     """A network with governance from genesis, `registry` version 1, and a Raft log that the test writes."""
 
     def __init__(self) -> None:
-        self.world = World()
+        self.world = MemoryValidators()
         contracts = self.world.genesis.contracts | {"registry": 1}
         self.world.genesis = replace(self.world.genesis, contracts=contracts, parameters={"effect_lead_blocks": 1})
         self.keys = {KZ: self.world.registrars["kz-kgd"], CN: self.world.registrars["cn-gacc"]}
@@ -80,7 +80,7 @@ class Governed:
         return self.sign(KZ, "registry.rotate", KZ, {"key": new.cose_key})
 
 
-class GovernedCorridor(Governed):
+class GovernedCorridor(GovernedValidator):
     """A governed ledger with the corridor's people enrolled. `contracts` gives the version of each at genesis."""
 
     def __init__(self, contracts: dict[str, int]) -> None:
@@ -93,7 +93,7 @@ class GovernedCorridor(Governed):
             self.must(registrar_of(name), "registry.enrol", name, enrol)
 
 
-def _archive(governed: Governed, directory: Path) -> Path:
+def _archive(governed: GovernedValidator, directory: Path) -> Path:
     chain, world = governed.node.chain, governed.world
     checkpoint = Checkpoint(world.genesis.origin, chain.size, chain.root)
     lines = [line for name in ("kz-kgd-1", "cn-gacc-1") for line in world.lines(name, checkpoint)]

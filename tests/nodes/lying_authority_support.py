@@ -14,9 +14,9 @@ from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.membership.roster import Roster
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 THIRD_KEY = Ed25519PrivateKey.from_private_bytes(bytes(range(32))).public_key().public_bytes_raw()
 
 

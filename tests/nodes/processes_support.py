@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from comity._ledger.statement import Statement
-from tests.support.harnesses.validator_processes import (
-    Client,
-)
+from tests.support.harnesses.validator_processes import ValidatorClient
 
 
-async def submit_until_accepted(client: Client, statements: list[Statement]) -> None:
+async def submit_until_accepted(client: ValidatorClient, statements: list[Statement]) -> None:
     """Submit statements and resend those that were not accepted, as a device does."""
     left = statements
     while left:

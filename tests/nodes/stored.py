@@ -15,7 +15,7 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.signing_watermark import SigningWatermark, max_ledger_growth
-from tests.support.harnesses.memory_validators import Node, World
+from tests.support.harnesses.memory_validators import MemoryValidator, MemoryValidators
 
 NODE = "kz-kgd-1"
 NETWORK = bytes(32)
@@ -24,14 +24,16 @@ NETWORK = bytes(32)
 class Stored:
     """Opens a data folder as a validator does, appends to it, and closes it."""
 
-    def __init__(self, data: Path, world: World, open_store: Callable[[Path], Store] = open_checksummed) -> None:
+    def __init__(
+        self, data: Path, world: MemoryValidators, open_store: Callable[[Path], Store] = open_checksummed
+    ) -> None:
         from comity._consensus import Configuration, Membership
 
         self.world = world
         membership = Membership(Configuration({"kz-kgd-1": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
         self.order = RaftStore(open_store(data / "order"), node=NODE, network=NETWORK, membership=membership)
         self.ledger = open_store(data / "ledger")
-        self.node: Node = world.node(NODE, store=self.ledger)
+        self.node: MemoryValidator = world.node(NODE, store=self.ledger)
         stored = self.ledger.get(INTENT_KEY)
         self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
@@ -75,7 +77,7 @@ class Stored:
         self.ledger.close()
 
 
-def make(data: Path, world: World, blocks: int = 6, statements: int = 60) -> None:
+def make(data: Path, world: MemoryValidators, blocks: int = 6, statements: int = 60) -> None:
     """A folder whose ledger has whole and partial tiles."""
     stored = Stored(data, world)
     for _ in range(blocks):

@@ -26,7 +26,7 @@ from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, Reje
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.support.contracts.governing import contract, parameter
-from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
 from tests.support.nodes.two_ledgers import KINDS, REGISTRAR, signed
 from tests.support.waiting import PATIENCE_S
 
@@ -37,7 +37,7 @@ class Live:
     """A validator of the live ledger. The rehearsal has the same keys and origin, and was founded a moment earlier."""
 
     def __init__(self, governance=4, **parameters):
-        self.world = World()
+        self.world = MemoryValidators()
         genesis = self.world.genesis
         contracts = {**genesis.contracts, "governance": governance}
         self.world.genesis = replace(genesis, contracts=contracts, parameters={"effect_lead_blocks": 1, **parameters})

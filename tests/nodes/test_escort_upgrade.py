@@ -16,7 +16,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Rejected
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 OFFICER, OTHER, GATE = "kz-kgd/officer", "cn-gacc/officer", "kz/terminal/bakhty"
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
@@ -26,7 +26,7 @@ class LedgerUnderEscort2(GovernedCorridor):
     """The corridor's people on a ledger of the whole program, with `escort` in version 2."""
 
     def __init__(self) -> None:
-        super().__init__(World().genesis.contracts | {"registry": 1, "escort": 2})
+        super().__init__(MemoryValidators().genesis.contracts | {"registry": 1, "escort": 2})
 
     def crossing_at(self, number: int, state: str) -> str:
         """A movement with a declaration and a container of its own, as far as a state."""

@@ -20,16 +20,16 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.audit.run import audit_archive
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, ExecutionHalted, Rejected
-from tests.nodes.governed_execution_support import KZ, Governed, _archive
-from tests.support.harnesses.memory_validators import Node
+from tests.nodes.governed_execution_support import KZ, GovernedValidator, _archive
+from tests.support.harnesses.memory_validators import MemoryValidator
 
 
 @pytest.fixture
-def governed() -> Governed:
-    return Governed()
+def governed() -> GovernedValidator:
+    return GovernedValidator()
 
 
-def test_the_new_version_decides_from_its_height_on_and_not_before(governed: Governed) -> None:
+def test_the_new_version_decides_from_its_height_on_and_not_before(governed: GovernedValidator) -> None:
     governed.upgrade()
     before = governed.block(governed.rotation())
     assert isinstance(before.results[0][1], Rejected)  # the height is reached as this block begins
@@ -37,7 +37,7 @@ def test_the_new_version_decides_from_its_height_on_and_not_before(governed: Gov
     assert before.height == 3
 
 
-def test_the_old_version_applies_until_the_activation_block(governed: Governed) -> None:
+def test_the_old_version_applies_until_the_activation_block(governed: GovernedValidator) -> None:
     governed.must(KZ, "governance.propose", "kz-kgd/1", {"title": "t", "changes": [_lapse(1_800, 60)]})
     assert isinstance(governed.block(governed.rotation()).results[0][1], Accepted)
 
@@ -55,7 +55,7 @@ def earlier_program() -> Iterator[None]:
 
 
 def test_a_program_without_the_version_halts_before_the_block_and_resumes_after_an_upgrade(
-    governed: Governed,
+    governed: GovernedValidator,
 ) -> None:
     governed.upgrade()
     governed.enrol()
@@ -68,12 +68,12 @@ def test_a_program_without_the_version_halts_before_the_block_and_resumes_after_
         with pytest.raises(ExecutionHalted, match=r"registry version 2 is in force.*install release 2\.0\.0"):
             old.execution.execute(3, governed.order[2], 0)
         assert old.whole() == before
-    again = Node(governed.world, "kz-kgd-2", old.store, old.clock)
+    again = MemoryValidator(governed.world, "kz-kgd-2", old.store, old.clock)
     again.execution.execute(3, governed.order[2], 0)
     assert (again.chain.size, again.chain.root) == (governed.node.chain.size, governed.node.chain.root)
 
 
-def test_a_block_with_only_an_activation_is_on_the_log(governed: Governed) -> None:
+def test_a_block_with_only_an_activation_is_on_the_log(governed: GovernedValidator) -> None:
     governed.agree("kz-kgd/1", _lapse(1_800, 60))
     size = governed.node.chain.size
     executed = governed.block()
@@ -86,7 +86,7 @@ def _lapse(present: int, to: int) -> dict[str, Any]:
 
 
 def test_an_archive_that_spans_every_kind_of_change_is_audited_under_the_rules_of_each_height(
-    governed: Governed, tmp_path: Path
+    governed: GovernedValidator, tmp_path: Path
 ) -> None:
     assert isinstance(governed.block(governed.rotation()).results[0][1], Accepted)  # version 1 allows it
     governed.agree("kz-kgd/1", _lapse(1_800, 60), {"ca": _ca(governed)})
@@ -110,6 +110,6 @@ def test_an_archive_that_spans_every_kind_of_change_is_audited_under_the_rules_o
     assert "install release 2.0.0" in str(told)
 
 
-def _ca(governed: Governed) -> dict[str, Any]:
+def _ca(governed: GovernedValidator) -> dict[str, Any]:
     present = governed.world.genesis.authorities[1].ca_sha256
     return {"authority": "cn-gacc", "from": present, "to": bytes(32), "overlap_s": 3_600}

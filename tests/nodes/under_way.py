@@ -25,7 +25,7 @@ Line = tuple[str, str, str, dict[str, Any]]  # kind, subject, who, payload
 
 
 @dataclass(frozen=True)
-class Story:
+class UpgradeStory:
     """A scenario: its state at the upgrade height, its statements before and after, and its final state."""
 
     stands: str
@@ -57,7 +57,9 @@ def _own(payload: dict[str, Any], number: int) -> dict[str, Any]:
     return own
 
 
-def crossing(number: int, stands: str, *, more: tuple[Line, ...] = (), after: tuple[Line, ...] | None = None) -> Story:
+def crossing(
+    number: int, stands: str, *, more: tuple[Line, ...] = (), after: tuple[Line, ...] | None = None
+) -> UpgradeStory:
     """A movement that has come as far as a state; then `more` happens to it. `after`: else what is usual follows."""
     steps = [
         (reached, (f"escort.{event}", c.make_mrn(number), who, _own(payload, number)))
@@ -67,10 +69,10 @@ def crossing(number: int, stands: str, *, more: tuple[Line, ...] = (), after: tu
     clear: Line = ("declaration.clear", c.make_ucr(number), SYSTEM, CLEAR)
     follows = (*(line for _, line in steps[cut:]), clear) if after is None else after
     before = (*declared(number), *(line for _, line in steps[:cut]), *more)
-    return Story(more[-1][0] if more else stands, "escort", c.make_mrn(number), before, follows, "discharged")
+    return UpgradeStory(more[-1][0] if more else stands, "escort", c.make_mrn(number), before, follows, "discharged")
 
 
-def movements() -> Iterator[Story]:
+def movements() -> Iterator[UpgradeStory]:
     """One in each state of the usual sequence, and some in those beside it."""
     for number, stands in enumerate(("planned", "loaded", "sealed", "started", "at_border", "offered"), 1):
         yield crossing(number, stands)
@@ -114,22 +116,24 @@ def movements() -> Iterator[Story]:
     )
 
 
-def declarations() -> Iterator[Story]:
+def declarations() -> Iterator[UpgradeStory]:
     """One after each step of its usual sequence, and one whose correction waits."""
     following = {"lodge": "register", "register": "accept", "accept": "release", "release": "recognise"}
     for number, (last, following_one) in enumerate(following.items(), 21):
         lines = tuple(declared(number, begin=following_one))
-        yield Story(last, "declaration", c.make_ucr(number), tuple(declared(number, last)), lines, "released")
+        yield UpgradeStory(last, "declaration", c.make_ucr(number), tuple(declared(number, last)), lines, "released")
     content = c.content(containers=[c.make_container(25)], gross_mass_g=34_000_000)
     asks: Line = ("declaration.request_amendment", c.make_ucr(25), "kz/declarant/agro", {"content": content, **WHY})
     accepts: Line = ("declaration.accept_amendment", c.make_ucr(25), SYSTEM, {})
     *_, released, recognised = declared(25)
     again = (*recognised[:3], {**recognised[3], "version": 2})
     before = (*declared(25, "accept"), asks)
-    yield Story("request_amendment", "declaration", c.make_ucr(25), before, (accepts, released, again), "released")
+    yield UpgradeStory(
+        "request_amendment", "declaration", c.make_ucr(25), before, (accepts, released, again), "released"
+    )
 
 
-def certificate(number: int, now_ms: int) -> Story:
+def certificate(number: int, now_ms: int) -> UpgradeStory:
     """A certificate that is recognised for goods under way, and is then used up by two trucks."""
     name, ucr, mrn = "KZ/2026-004711", c.make_ucr(number), c.make_mrn(number)
     issued = {
@@ -141,4 +145,4 @@ def certificate(number: int, now_ms: int) -> Story:
     before = (("phytosanitary.issue", name, KZ, issued), ("phytosanitary.recognise", name, CN, {}))
     whole: Line = ("phytosanitary.use_up", name, CN, {"mrn": mrn, "mass_g": 24_000_000})
     plan = crossing(number, "planned").before
-    return Story("recognised", "phytosanitary", name, (*plan, *before), (whole,), "used")
+    return UpgradeStory("recognised", "phytosanitary", name, (*plan, *before), (whole,), "used")

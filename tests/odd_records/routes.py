@@ -26,7 +26,7 @@ from tests.support.harnesses.served_gateway import bearer
 from tests.support.harnesses.signed_chain import POLICY, signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.odd_records import histories as h
-from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.borders import ProvingPost
 
 # Routes that begin with one of these are left out, for the reason that is their key.
 NOT_ASKED = {
@@ -116,7 +116,7 @@ def app_of(border, **settings):
 @cache
 def asked_routes():
     async def document():  # a gateway can be created only in an event loop
-        return app_of(ProvingBorder()).openapi()
+        return app_of(ProvingPost()).openapi()
 
     left_out = tuple(itertools.chain(*NOT_ASKED.values()))
     paths = asyncio.run(document())["paths"]

@@ -10,7 +10,7 @@ from comity._contracts.kernel.outcome import Outcome
 from tests.odd_records.failures import noted_in
 from tests.odd_records.readers import READERS, read
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.odd_records.borders import ProvingBorder, UnchainedBorder
+from tests.support.odd_records.borders import ProvingPost, UnchainedPlayer
 from tests.support.odd_records.histories import HISTORIES, SETTLEMENT
 from tests.support.odd_records.variations import CATEGORIES, Insert, Rename, describe, draw_variation, varied
 
@@ -23,7 +23,7 @@ _SETTLED_SHARE = 0.3
 _HUGE_AMOUNT = re.compile(r"'[1-9]\d{7,17}(\.\d+)?'")
 
 
-class Case(NamedTuple):
+class VariedHistory(NamedTuple):
     """A history with its variations. The readers run after the step `pause`, and again after all deadlines."""
 
     history: str
@@ -54,11 +54,11 @@ def _play(border, case, failures, at_pause=lambda: None):
 def accepted_steps(case):
     """Return which steps the contracts accept, and their failures."""
     failures = []
-    return _play(UnchainedBorder(), case, failures), failures
+    return _play(UnchainedPlayer(), case, failures), failures
 
 
 def all_failures_of(case, readers=tuple(READERS)):
-    border = ProvingBorder(case.escort)
+    border = ProvingPost(case.escort)
     failures = []
     with tempfile.TemporaryDirectory() as folder:
 
@@ -88,7 +88,7 @@ def draw_case(seed):
     # Consecutive seeds go through every pair of a history and a category.
     name = list(HISTORIES)[seed % len(HISTORIES)]
     category = CATEGORIES[seed // len(HISTORIES) % len(CATEGORIES)]
-    case = Case(name, (), random.randrange(4, len(HISTORIES[name])), seed)
+    case = VariedHistory(name, (), random.randrange(4, len(HISTORIES[name])), seed)
     # With a few categories, odd values of one sort meet, such as the long texts that fill a page together.
     chosen = [category, *random.sample(CATEGORIES, random.choice((0, 1, 2, len(CATEGORIES))))]
     before, _ = accepted_steps(case)

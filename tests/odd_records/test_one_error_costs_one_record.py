@@ -29,7 +29,7 @@ from tests.support.harnesses.served_gateway import bearer
 from tests.support.harnesses.signed_chain import signing_key
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.odd_records import histories as h
-from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.borders import ProvingPost
 from tests.support.plugins.contained_errors import PlantedError
 
 CITATION = {"kind": "crossing certificate", "number": f"{h.MRN} EARLIER-1"}
@@ -87,7 +87,7 @@ OF_ONE_RECORD = ("{ucr}", "{mrn}", "{id}", "{subject}")
 
 @pytest.fixture(scope="module")
 def world():
-    border = ProvingBorder()
+    border = ProvingPost()
     lot = border.declare(300)
     pairs = {"carriers": [f"registry/{STEPPE}", f"registry/{SILK}"], "declarations": [], "proposals": []}
     for state in ("handed_over", "started", "sealed"):
@@ -210,7 +210,7 @@ async def test_a_lane_gets_no_answer_that_lacks_the_truck(world, monkeypatch, ur
 
 
 async def test_a_truck_that_no_server_can_read_fails_no_look_up_of_another(monkeypatch):
-    border = ProvingBorder()
+    border = ProvingPost()
     with monkeypatch.context() as patch:
         patch.setattr(log_index, "search_terms", mock.Mock(side_effect=PlantedError))
         bad, good = (border.trip(border.declare(), "planned") for _ in range(2))

@@ -6,10 +6,10 @@ from comity._api.documents.formats.epcis.crossing import MovementTracker
 from comity._api.tables import rows
 from comity._contracts.execute import BlockExecution
 from tests.odd_records.routes import ask_everything, asked_routes
-from tests.odd_records.search import Case, accepted_steps, all_failures_of, draw_case, failures_of, shrink
+from tests.odd_records.search import VariedHistory, accepted_steps, all_failures_of, draw_case, failures_of, shrink
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.support.odd_records import histories as h
-from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.borders import ProvingPost
 from tests.support.odd_records.histories import HISTORIES
 from tests.support.odd_records.values import SERIAL_NUMBER, UNSIGNED_ONLY
 from tests.support.odd_records.variations import Redate, SetField
@@ -21,7 +21,7 @@ SEEDS = range(0, len(HISTORIES) ** 2, len(HISTORIES) + 1)
 
 def case_with(history, kind, path, value):
     step = [each.kind for each in HISTORIES[history]].index(kind)
-    return Case(history, (SetField(step, path, value),), step)
+    return VariedHistory(history, (SetField(step, path, value),), step)
 
 
 def case_with_amount(history, kind, part, amount):
@@ -36,13 +36,13 @@ def test_no_contract_or_reader_fails_on_an_odd_history(seed):
 
 def test_the_contracts_accept_every_step_of_the_ordinary_histories():
     for name, history in HISTORIES.items():
-        assert accepted_steps(Case(name, (), 0)) == (set(range(len(history))), []), name
+        assert accepted_steps(VariedHistory(name, (), 0)) == (set(range(len(history))), []), name
 
 
 def test_every_route_that_is_asked_answers_for_some_ordinary_history():
     answered = set()
     for name in ("imported_lot", "registry_and_governance"):
-        border = ProvingBorder()
+        border = ProvingPost()
         for step in HISTORIES[name]:
             border.play(step)
         answered |= {route for route, _, answer in ask_everything(border) if answer.status_code == 200}
@@ -91,4 +91,4 @@ def test_an_error_is_found_although_the_program_contains_it(monkeypatch, owner, 
 
 def test_an_overflow_is_found_if_no_amount_is_absurd(monkeypatch):
     monkeypatch.setattr(rows, "import_items", lambda _: [("1001", 2**63)])
-    assert [each.reader for each in failures_of(Case("imported_lot", (), 0), ["tables"])] != []
+    assert [each.reader for each in failures_of(VariedHistory("imported_lot", (), 0), ["tables"])] != []

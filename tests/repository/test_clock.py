@@ -9,7 +9,7 @@ import pytest
 from comity._api.proto import validator_pb2 as wire
 from comity._api.proto.validator_pb2_grpc import ValidatorStub
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator
+from tests.support.gateway.fake_validator import FakeLedger, FakeValidator
 from tests.support.waiting import until
 
 

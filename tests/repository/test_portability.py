@@ -78,8 +78,8 @@ from pathlib import Path
 from comity._ledger.archive.export import export_archive
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity.verify import audit_archive, parse_policy
-from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
-world = World()
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyChain
+world = ToyChain()
 world.grow(5, 3)
 head = Checkpoint(ORIGIN, world.chain.size, world.chain.root_at(world.chain.size))
 export_archive(world.chain, Path("archive"), world.policy(), world.note(head))

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.transport.link import Link
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 
 # The headers of gRPC, HTTP/2, TLS, TCP and IP: for each frame, and for each further packet.
 FRAME_OVERHEAD_BYTES = 100
@@ -37,7 +37,7 @@ class LinkSpeed:
 
 
 class BorderLink:
-    def __init__(self, world: World, speed: LinkSpeed) -> None:
+    def __init__(self, world: VirtualWorld, speed: LinkSpeed) -> None:
         self.world = world
         self.speed = speed
         self._free_us: Counter[tuple[str, str]] = Counter()

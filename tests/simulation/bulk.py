@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._ledger.statement import Statement, sign_statement
-from tests.simulation.clients import Client, Errand
+from tests.simulation.clients import Errand, SimulatedClient
 from tests.simulation.corridor import COUNTRIES, START_MS, participant_key
 from tests.simulation.world import MS
 from tests.support.load.large_declarations import large_lodging
@@ -14,7 +14,7 @@ LOOK_US = 100 * MS
 class BulkSender:
     """One authority's declarant. It is enrolled before its first burst."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: SimulatedClient) -> None:
         self._client = client
         self._corridor = client.corridor
         self._home = client.authority

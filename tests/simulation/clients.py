@@ -10,11 +10,11 @@ from dataclasses import dataclass, field
 
 from comity._api.proto import validator_pb2
 from comity._ledger.statement import Statement
-from tests.simulation.corridor import Corridor
+from tests.simulation.corridor import SimulatedCorridor
 from tests.simulation.node import Node
 from tests.simulation.odd_records import odd_statement
 from tests.simulation.oracle import Oracle
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 from tests.support.contracts.planted_errors import IN_CONTRACTS, PLACES
 
 PATIENCE_US = 4 * S
@@ -37,8 +37,10 @@ class Errand:
     seen_by: set[str] = field(default_factory=set)
 
 
-class Client:
-    def __init__(self, world: World, corridor: Corridor, oracle: Oracle, authority: str, nodes: list[Node]) -> None:
+class SimulatedClient:
+    def __init__(
+        self, world: VirtualWorld, corridor: SimulatedCorridor, oracle: Oracle, authority: str, nodes: list[Node]
+    ) -> None:
         self.world = world
         self.corridor = corridor
         self.oracle = oracle

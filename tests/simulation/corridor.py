@@ -87,7 +87,7 @@ def _certificate(name: str, authority: str, issuer: str, key: Ed25519PrivateKey,
 
 
 @dataclass
-class Corridor:
+class SimulatedCorridor:
     """One network. `validators` maps each genesis validator to its party; `parties` also covers those that may join."""
 
     shape: str
@@ -189,7 +189,7 @@ class Corridor:
 
 
 @cache
-def corridor(shape: str) -> Corridor:
+def corridor(shape: str) -> SimulatedCorridor:
     """`kz-kgd:2 cn-gacc:2`, say."""
     root = Path(tempfile.mkdtemp(prefix="comity-simulation-"))
     atexit.register(shutil.rmtree, root, ignore_errors=True)
@@ -250,7 +250,7 @@ def corridor(shape: str) -> Corridor:
         )
         for name, key in cas.items()
     }
-    return Corridor(
+    return SimulatedCorridor(
         shape,
         validators,
         parties,

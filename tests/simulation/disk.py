@@ -5,7 +5,7 @@ it in that log durable. After a power cut, some prefix of the unsynced batches s
 Occasionally a new log is started; unsynced data in the older log stays at risk until it is written to a table,
 regardless of later syncs. Killing only the process loses nothing.
 
-`Disk` counts operations and can crash the node just before, during or just after the n-th. It can be full
+`SimulatedDisk` counts operations and can crash the node just before, during or just after the n-th. It can be full
 (`StoreUnavailable`, nothing written), fail (`UnknownDurableState`, the batch may or may not be stored), be slow, fail
 to read, and flip a stored bit, which `ledger.store.checksummed` must detect.
 """
@@ -144,7 +144,7 @@ class Platter:
 
 
 @dataclass
-class Disk:
+class SimulatedDisk:
     """All of a node's persistent data. It survives restarts."""
 
     node: str
@@ -213,7 +213,7 @@ class SimulatedStore:
 
     def __init__(
         self,
-        disk: Disk,
+        disk: SimulatedDisk,
         platter: Platter,
         *,
         crash: Callable[[], None],
@@ -320,7 +320,7 @@ class _View(MemoryStore):
 class SimulatedFiles(DataFiles):
     """An in-memory data folder. Files named in the node's configuration are read from the real file system."""
 
-    def __init__(self, disk: Disk, data: Path, alive: Callable[[], bool], crash: Callable[[], None]) -> None:
+    def __init__(self, disk: SimulatedDisk, data: Path, alive: Callable[[], bool], crash: Callable[[], None]) -> None:
         self._disk = disk
         self._data = data
         self._alive = alive

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from comity._ledger.evidence.check import check_evidence
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
-from tests.simulation.corridor import Corridor
+from tests.simulation.corridor import SimulatedCorridor
 from tests.simulation.node import Node
 
 
@@ -17,7 +17,7 @@ def kept(node: Node, suffix: str) -> list[Path]:
     return sorted(path for path in node.disk.files if path.parent == folder and path.suffix == suffix)
 
 
-def unconvincing(nodes: Iterable[Node], corridor: Corridor, *, changed: bool) -> Iterable[str]:
+def unconvincing(nodes: Iterable[Node], corridor: SimulatedCorridor, *, changed: bool) -> Iterable[str]:
     """Bundles that do not hold under the policies of both sides as of genesis, or that show nobody's lie: no liar has
     signed them, and there is no head in them that no honest validator has signed.
 

@@ -10,10 +10,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.simulation.links import Links, Weather
+from tests.simulation.links import LinkFaultRates, Links
 from tests.simulation.membership import InForce
 from tests.simulation.node import Node
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 
 # How often each, relative to the others.
 KINDS = (
@@ -46,7 +46,7 @@ class Season:
     """A period dominated by one class of fault. `kinds` replaces `KINDS`; `tuning` applies to every validator."""
 
     kinds: tuple[str, ...]
-    climate: Weather
+    climate: LinkFaultRates
     pace_us: int
     tuning: Mapping[str, int]
     # Appends of one entry each, so that a log is replaced, and counted, one entry at a time.
@@ -75,14 +75,14 @@ SEASONS = {
     # Two that want to lead at a time, again and again.
     "elections": Season(
         ("hand_over", "hand_over", "cut_leader", "crash", "pause"),
-        Weather(delay_us=90 * MS, overtake=0.3),
+        LinkFaultRates(delay_us=90 * MS, overtake=0.3),
         400 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 4},
     ),
     # Leaders that are away with entries that nobody else has, and come back to others.
     "lost_leaders": Season(
         ("cut_leader",) * 4 + ("cut_link", "crash"),
-        Weather(delay_us=30 * MS, double=0.1, late=0.05, late_us=400 * MS),
+        LinkFaultRates(delay_us=30 * MS, double=0.1, late=0.05, late_us=400 * MS),
         700 * MS,
         {
             "tick_ms": 50,
@@ -95,7 +95,7 @@ SEASONS = {
     # Everything arrives, late and in any order.
     "disorder": Season(
         ("disk_slow", "pause", "hand_over"),
-        Weather(delay_us=60 * MS, overtake=1.0, double=0.3, late=0.2, late_us=300 * MS),
+        LinkFaultRates(delay_us=60 * MS, overtake=1.0, double=0.3, late=0.2, late_us=300 * MS),
         1500 * MS,
         {"tick_ms": 100, "election_timeout_ticks": 20, "block_max_statements": 1, "block_interval_ms": 5},
         small_appends=True,
@@ -103,7 +103,7 @@ SEASONS = {
     # Leaders that do not know that time has passed, and are asked at once.
     "standstill": Season(
         ("pause_leader",) * 3 + ("pause", "hand_over"),
-        Weather(),
+        LinkFaultRates(),
         1500 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 10},
         reads=0.5,
@@ -111,7 +111,7 @@ SEASONS = {
     # Machines are replaced one after the other while others cannot be reached.
     "replacements": Season(
         ("cut_one",) * 3 + ("cut_link", "crash", "pause"),
-        Weather(delay_us=10 * MS),
+        LinkFaultRates(delay_us=10 * MS),
         400 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 6},
         changes=("replace", "replace", "join"),
@@ -120,7 +120,7 @@ SEASONS = {
     # A change is joint for some round trips: trouble at any moment seldom meets one, so that some waits for it.
     "renewals": Season(
         ("cut_leaving",) * 3 + ("cut_one",) * 3 + ("cut_link", "crash", "pause", "hand_over"),
-        Weather(delay_us=30 * MS),
+        LinkFaultRates(delay_us=30 * MS),
         400 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 10},
         changes=("renew", "renew", "welcome"),
@@ -128,14 +128,14 @@ SEASONS = {
     # Whoever was away finds that the others no longer have what it lacks, and begins with a snapshot.
     "absences": Season(
         ("away",) * 3 + ("crash", "cut_one", "hand_over"),
-        Weather(),
+        LinkFaultRates(),
         1000 * MS,
         {"tick_ms": 50, "order_tail_entries": 8, "block_max_statements": 1, "block_interval_ms": 5},
     ),
     # The same while validators of both sides are exchanged: who comes back knows none of those who are there.
     "homecomings": Season(
         ("away",) * 3 + ("disk_full", "crash", "cut_one", "hand_over"),
-        Weather(),
+        LinkFaultRates(),
         800 * MS,
         {"tick_ms": 50, "order_tail_entries": 8, "block_max_statements": 1, "block_interval_ms": 5},
         changes=("renew", "replace", "welcome"),
@@ -143,14 +143,14 @@ SEASONS = {
     # Machines that lose their power in the middle of whatever they write.
     "power_cuts": Season(
         ("crash_at",) * 5 + ("all_down", "hand_over"),
-        Weather(),
+        LinkFaultRates(),
         300 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 6},
     ),
     # All machines of one side are gone at once, and its registrar and the other's go on with new ones.
     "lost_side": Season(
         ("cut_one", "cut_link", "crash", "crash_at", "pause", "hand_over"),
-        Weather(delay_us=20 * MS, double=0.05),
+        LinkFaultRates(delay_us=20 * MS, double=0.05),
         600 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 10},
         changes=("join", "replace"),
@@ -159,7 +159,7 @@ SEASONS = {
     # Newcomers start without the old entries: as replacements, and for an authority that has lost all its machines.
     "newcomers": Season(
         ("crash", "crash_at", "crash_at", "cut_link", "hand_over"),
-        Weather(delay_us=10 * MS),
+        LinkFaultRates(delay_us=10 * MS),
         900 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 10, "order_tail_entries": 16, "block_max_statements": 10},
         changes=("replace", "replace", "join"),
@@ -167,7 +167,7 @@ SEASONS = {
     ),
     "lost_side_with_history": Season(
         ("crash", "crash_at", "cut_link", "hand_over"),
-        Weather(delay_us=10 * MS),
+        LinkFaultRates(delay_us=10 * MS),
         1500 * MS,
         {"tick_ms": 50, "election_timeout_ticks": 10, "order_tail_entries": 16, "block_max_statements": 10},
         changes=("demote",),
@@ -177,19 +177,19 @@ SEASONS = {
     # Bugs strike every validator on the same records, and again after each restart and snapshot.
     "odd_records": Season(
         ("crash", "crash_at", "all_down", "away", "cut_link", "hand_over"),
-        Weather(),
+        LinkFaultRates(),
         700 * MS,
         {"tick_ms": 50, "order_tail_entries": 16, "block_interval_ms": 100},
         odd_share=0.3,
     ),
     # Much of what is sent never arrives.
-    "losses": Season(("cut_link", "crash", "pause"), Weather(drop=0.15), 1500 * MS, {}),
+    "losses": Season(("cut_link", "crash", "pause"), LinkFaultRates(drop=0.15), 1500 * MS, {}),
     # Nothing fails, but the link is slow and declarations come by the megabyte.
     "slow_link": Season(
-        ("burst",), Weather(), 4 * S, {"tick_ms": 50, "election_timeout_ticks": 20}, on_link=True, steady=True
+        ("burst",), LinkFaultRates(), 4 * S, {"tick_ms": 50, "election_timeout_ticks": 20}, on_link=True, steady=True
     ),
     # Leaders send entries that their own disks do not take, to followers that may execute before they are told to.
-    "full_disks": Season(("disk_full",) * 3 + ("crash_at", "hand_over"), Weather(), 800 * MS, {}, on_link=True),
+    "full_disks": Season(("disk_full",) * 3 + ("crash_at", "hand_over"), LinkFaultRates(), 800 * MS, {}, on_link=True),
 }
 # So long, and looking so often, a fault waits for a change of the membership to be joint.
 JOINT_WITHIN_US = 2 * S
@@ -200,7 +200,7 @@ RESTARTS_MAX = 3
 
 class Faults:
     def __init__(
-        self, world: World, links: Links, nodes: dict[str, Node], *, pace_us: int, kinds: tuple[str, ...] = KINDS
+        self, world: VirtualWorld, links: Links, nodes: dict[str, Node], *, pace_us: int, kinds: tuple[str, ...] = KINDS
     ) -> None:
         self.world = world
         self.kinds = kinds
@@ -401,10 +401,10 @@ class Faults:
         self.burst(node.authority)
 
     def _storm(self, node: Node) -> None:
-        self.links.weather = Weather.draw(self.world.rng)
+        self.links.weather = LinkFaultRates.draw(self.world.rng)
 
         def calm() -> None:
-            self.links.weather = self.links.climate if not self.over else Weather()
+            self.links.weather = self.links.climate if not self.over else LinkFaultRates()
 
         self._later(500 * MS, 6 * S, calm)
 

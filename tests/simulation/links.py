@@ -25,7 +25,7 @@ from comity._nodes.validator.transport.peers import FETCH_IDLE_S, SILENCE_S, Mem
 from comity._nodes.validator.transport.protocol_versions import IncompatibleVersions, VersionAnnouncement
 from comity._nodes.validator.transport.streams import PeerStatus
 from tests.simulation.border_link import BorderLink, Crossing
-from tests.simulation.world import MS, NodeLoop, S, World
+from tests.simulation.world import MS, NodeLoop, S, VirtualWorld
 
 # How long a partition lasts before the ends of a stream notice.
 NOTICE_US = (1 * S, 8 * S)
@@ -33,7 +33,7 @@ RECONNECT_US = (50 * MS, 1500 * MS)
 
 
 @dataclass
-class Weather:
+class LinkFaultRates:
     """The network's fault rates while it is degraded."""
 
     drop: float = 0.0
@@ -45,7 +45,7 @@ class Weather:
     late_us: int = 200 * MS
 
     @classmethod
-    def draw(cls, rng: random.Random) -> Weather:
+    def draw(cls, rng: random.Random) -> LinkFaultRates:
         return cls(
             drop=rng.choice((0.0, 0.0, 0.02, 0.1, 0.25)),
             double=rng.choice((0.0, 0.0, 0.05)),
@@ -59,9 +59,9 @@ class Weather:
 class Links:
     """The connectivity between nodes."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: VirtualWorld) -> None:
         self.world = world
-        self.weather = self.climate = Weather()
+        self.weather = self.climate = LinkFaultRates()
         self.blocked: set[tuple[str, str]] = set()
         self.ends: dict[str, SimulatedTransport] = {}
         # The stream that is up from one to the other, by a number that is never used twice.
@@ -82,7 +82,7 @@ class Links:
 
     def heal(self) -> None:
         self.blocked.clear()
-        self.weather = Weather()
+        self.weather = LinkFaultRates()
 
     def block(self, pairs: set[tuple[str, str]]) -> None:
         self.blocked |= pairs

@@ -10,9 +10,9 @@ from __future__ import annotations
 from comity._ledger.tlog.membership import Role
 from tests.simulation.links import Links
 from tests.simulation.node import Node
-from tests.simulation.operators import Operators
+from tests.simulation.operators import SimulatedOperators
 from tests.simulation.oracle import Oracle
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 
 LOOK_US = 3 * MS
 # The part of the runs in which some of the machines come back.
@@ -27,7 +27,7 @@ class Loss:
     """The loss of an authority's machines. `burnt` lists them once it has happened."""
 
     def __init__(
-        self, world: World, links: Links, oracle: Oracle, nodes: dict[str, Node], operators: Operators
+        self, world: VirtualWorld, links: Links, oracle: Oracle, nodes: dict[str, Node], operators: SimulatedOperators
     ) -> None:
         self.world = world
         self.links = links

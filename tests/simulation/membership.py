@@ -24,7 +24,7 @@ _ROLES = {ADD_VOTER: "voter", ADD_WITNESS: "witness", ADD_LEARNER: "observer"}
 
 
 @dataclass(frozen=True)
-class Step:
+class MembershipStep:
     action: int
     member: str
     authority: str
@@ -34,7 +34,7 @@ class Step:
 class SignedChange:
     """A decoded membership entry. `note` is empty exactly if the entry leaves a joint configuration."""
 
-    steps: tuple[Step, ...]
+    steps: tuple[MembershipStep, ...]
     note: bytes
     # Of an authority that has lost all its validators.
     recovery: bool = False
@@ -63,7 +63,7 @@ def read_change(data: bytes) -> SignedChange:
     steps = []
     for _ in range(data[1]):
         action, at = data[at], at + 1
-        steps.append(Step(action, take(2).decode(), take(2).decode()))
+        steps.append(MembershipStep(action, take(2).decode(), take(2).decode()))
     return SignedChange(tuple(steps), take(4), data[0] == 2)
 
 
@@ -81,7 +81,7 @@ class Members:
     def authorities(self) -> set[str]:
         return {self.parties[name] for name in self.of("voter")}
 
-    def after(self, steps: Sequence[Step], parties: Mapping[str, str]) -> Members:
+    def after(self, steps: Sequence[MembershipStep], parties: Mapping[str, str]) -> Members:
         roles = dict(self.roles)
         for step in steps:
             if step.action == REMOVE:

@@ -25,10 +25,10 @@ from comity._nodes.validator.intake.service import ValidatorService
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE, EXIT_UNAVAILABLE, REOPEN, Validator
 from comity._nodes.validator.storage.install_snapshot import INCREMENT, STAGING
 from comity._nodes.validator.storage.open_stores import FIRST_START
-from tests.simulation.corridor import START_MS, Corridor
-from tests.simulation.disk import Disk, SimulatedFiles, SimulatedStore
+from tests.simulation.corridor import START_MS, SimulatedCorridor
+from tests.simulation.disk import SimulatedDisk, SimulatedFiles, SimulatedStore
 from tests.simulation.links import Links, SimulatedTransport
-from tests.simulation.world import MS, Crash, NodeLoop, SimulatedExecutor, World
+from tests.simulation.world import MS, Crash, NodeLoop, SimulatedExecutor, VirtualWorld
 
 
 class NodeClock:
@@ -109,7 +109,7 @@ class NotNow(Exception):
 class Node:
     """A simulated node. `validator` is set while it runs; `exit_code` is from the last run that exited by itself."""
 
-    def __init__(self, world: World, links: Links, corridor: Corridor, config: ValidatorConfig) -> None:
+    def __init__(self, world: VirtualWorld, links: Links, corridor: SimulatedCorridor, config: ValidatorConfig) -> None:
         self.world = world
         self.links = links
         self.corridor = corridor
@@ -119,7 +119,7 @@ class Node:
         self.authority = config.authority
         # A newcomer that nobody has set up yet is not there; nor is who was removed, any more.
         self.present = config.name in corridor.validators
-        self.disk = Disk(self.name, world.rng)
+        self.disk = SimulatedDisk(self.name, world.rng)
         self.disk.files[config.data / FIRST_START] = b""
         self.clock_error_ms = 0
         self.drift = 1.0

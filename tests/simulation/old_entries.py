@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from comity._nodes.proto import peer_pb2
-from tests.simulation.clients import Client, Errand
+from tests.simulation.clients import Errand, SimulatedClient
 from tests.simulation.links import Links
 from tests.simulation.node import Node
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 
 BATCH = 40
 LOOK_US = 50 * MS
@@ -22,7 +22,12 @@ SERVED = (0.0, 0.0, 0.3)
 
 class OldEntries:
     def __init__(
-        self, world: World, links: Links, nodes: dict[str, Node], clients: list[Client], is_healed: Callable[[], bool]
+        self,
+        world: VirtualWorld,
+        links: Links,
+        nodes: dict[str, Node],
+        clients: list[SimulatedClient],
+        is_healed: Callable[[], bool],
     ) -> None:
         self.is_healed = is_healed
         self.world = world
@@ -30,7 +35,7 @@ class OldEntries:
         self.nodes = nodes
         self.clients = clients
         self.served = world.rng.choice(SERVED)
-        self.old: list[tuple[Client, Errand]] = []
+        self.old: list[tuple[SimulatedClient, Errand]] = []
         self._starts: dict[str, int] = {}
 
     def write_history(self, statements: int) -> None:

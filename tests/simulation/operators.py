@@ -17,11 +17,11 @@ from comity._api.proto import validator_pb2
 from comity._ledger.tlog.membership import MembershipChange, MembershipRegister, Role, Step, StepAction, appoint_step
 from comity._ledger.tlog.signed_changes import sign_change, split_change
 from comity._nodes.config import Address, PeerEntry
-from tests.simulation.corridor import NEUTRAL, Corridor
+from tests.simulation.corridor import NEUTRAL, SimulatedCorridor
 from tests.simulation.membership import SignedChange
 from tests.simulation.node import Node
 from tests.simulation.oracle import Oracle
-from tests.simulation.world import World
+from tests.simulation.world import VirtualWorld
 
 # Nobody is reached by an address here.
 UNUSED = Address("127.0.0.1", 1)
@@ -32,11 +32,11 @@ COMPETING = 0.15
 NOT_LOST = "not_lost"
 
 
-class Operators:
+class SimulatedOperators:
     """The simulated operators. They wait `pace_us` between actions, and start no new change after `finish`."""
 
     def __init__(
-        self, world: World, corridor: Corridor, oracle: Oracle, nodes: dict[str, Node], *, pace_us: int
+        self, world: VirtualWorld, corridor: SimulatedCorridor, oracle: Oracle, nodes: dict[str, Node], *, pace_us: int
     ) -> None:
         self.world = world
         self.corridor = corridor

@@ -22,7 +22,7 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.execution.executor import Accepted
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.lifecycle import Validator
-from tests.simulation.corridor import Corridor
+from tests.simulation.corridor import SimulatedCorridor
 from tests.simulation.disk import Platter
 from tests.simulation.evidence import kept, unconvincing
 from tests.simulation.membership import (
@@ -38,7 +38,7 @@ from tests.simulation.membership import (
 )
 from tests.simulation.node import Node
 from tests.simulation.order_log import OrderBatch, OrderLog, digest_of
-from tests.simulation.world import World
+from tests.simulation.world import VirtualWorld
 
 SIGN_AHEAD_MAX_MS = 5000
 # What asks, or says what one would do: it names a term, gives no vote in it and acknowledges nothing. A validator whose
@@ -59,7 +59,7 @@ class Answer:
 class Oracle:
     """Checks the invariants. Install its hooks with `watching`, run the simulation, then call `conclude`."""
 
-    def __init__(self, world: World, corridor: Corridor, nodes: dict[str, Node]) -> None:
+    def __init__(self, world: VirtualWorld, corridor: SimulatedCorridor, nodes: dict[str, Node]) -> None:
         self.world = world
         self.corridor = corridor
         self.nodes = nodes

@@ -13,11 +13,11 @@ from typing import Any
 
 from comity._api.proto import validator_pb2
 from comity._ledger.statement import Statement, sign_statement
-from tests.simulation.clients import Client, Errand
-from tests.simulation.corridor import START_MS, Corridor, participant_key
+from tests.simulation.clients import Errand, SimulatedClient
+from tests.simulation.corridor import START_MS, SimulatedCorridor, participant_key
 from tests.simulation.node import Node
 from tests.simulation.oracle import Oracle
-from tests.simulation.world import MS, S, World
+from tests.simulation.world import MS, S, VirtualWorld
 from tests.support.contracts import corridor as c
 
 KZ, CN, SYSTEM = "kz-kgd/officer", "cn-gacc/officer", "kz-kgd/system"
@@ -35,7 +35,7 @@ TOLD = (2, 4, 8)
 class Teller:
     """Signs the statements of one workflow. `say` creates one deterministically."""
 
-    def __init__(self, corridor: Corridor, name: str, number: int) -> None:
+    def __init__(self, corridor: SimulatedCorridor, name: str, number: int) -> None:
         self._corridor = corridor
         self._name = name
         self._count = 0
@@ -73,7 +73,7 @@ class Teller:
 Story = Callable[[Teller], Iterator[Statement]]
 
 
-def enrolments(corridor: Corridor) -> list[Statement]:
+def enrolments(corridor: SimulatedCorridor) -> list[Statement]:
     teller = Teller(corridor, "everybody", 1)
     trucks = {
         Teller(corridor, "", 1_000 + number).truck: ("kz-kgd/registrar", ("truck",)) for number in range(len(STORIES))
@@ -233,8 +233,8 @@ STORIES: tuple[Story, ...] = (
 )
 
 
-class Shift(Client):
-    def __init__(self, world: World, corridor: Corridor, oracle: Oracle, nodes: list[Node]) -> None:
+class Shift(SimulatedClient):
+    def __init__(self, world: VirtualWorld, corridor: SimulatedCorridor, oracle: Oracle, nodes: list[Node]) -> None:
         super().__init__(world, corridor, oracle, "kz-kgd", nodes)
         self.accepted: Counter[str] = Counter()
         self._waiting: dict[bytes, Iterator[Statement]] = {}  # what follows a statement that is on its way

@@ -30,19 +30,19 @@ import structlog
 
 from tests.simulation.border_link import BorderLink, LinkSpeed
 from tests.simulation.bulk import BulkSender
-from tests.simulation.clients import Client, Errand
-from tests.simulation.corridor import PRODUCTION, Corridor, corridor
+from tests.simulation.clients import Errand, SimulatedClient
+from tests.simulation.corridor import PRODUCTION, SimulatedCorridor, corridor
 from tests.simulation.faults import KINDS, SEASONS, Faults
-from tests.simulation.links import Links, Weather
+from tests.simulation.links import LinkFaultRates, Links
 from tests.simulation.loss import Loss
 from tests.simulation.memo import forget, remembering
 from tests.simulation.node import Node
 from tests.simulation.old_entries import OldEntries
-from tests.simulation.operators import Operators
+from tests.simulation.operators import SimulatedOperators
 from tests.simulation.oracle import Oracle
 from tests.simulation.shift import Shift
 from tests.simulation.watching import watching
-from tests.simulation.world import MS, S, Violation, World
+from tests.simulation.world import MS, S, Violation, VirtualWorld
 from tests.support.contracts.planted_errors import planted_errors
 
 SHAPES = (
@@ -78,7 +78,7 @@ _STOPPED = "stopped for the last check"
 
 
 @dataclass
-class Result:
+class SimulationResult:
     seed: int
     trace_hash: str
     virtual_us: int
@@ -122,9 +122,9 @@ class Simulation:
         if production_every and seed % production_every == 0:
             shape = PRODUCTION
         border_link, season = _draw_link(seed, border_link, season, round_trip_us, slow_links=slow_links)
-        self.world = World(seed)
+        self.world = VirtualWorld(seed)
         rng = self.world.rng
-        self.corridor: Corridor = corridor(shape or rng.choice(SHAPES))
+        self.corridor: SimulatedCorridor = corridor(shape or rng.choice(SHAPES))
         self.links = Links(self.world)
         self.links.border_link = None if border_link is None else BorderLink(self.world, border_link)
         tick_ms, timeout_ticks = rng.choice(((50, 20), (50, 10), (100, 10)))
@@ -155,7 +155,7 @@ class Simulation:
             node.on_started = self._started
             node.on_crashed = self.oracle.crashed
         self.clients = [
-            Client(
+            SimulatedClient(
                 self.world,
                 self.corridor,
                 self.oracle,
@@ -171,11 +171,11 @@ class Simulation:
         if self.steady:
             # The declarations may need longer than the bound for settling; a fresh statement must pass them anyway.
             changing = self.silent = False
-        self.operators: Operators | None = None
+        self.operators: SimulatedOperators | None = None
         seasonal = self.season.changes if self.season is not None else ()
         if seasonal or (changing if changing is not None else rng.random() < CHANGING):
             pace_us = rng.choice((150, 400, 1000)) * MS
-            self.operators = Operators(self.world, self.corridor, self.oracle, self.nodes, pace_us=pace_us)
+            self.operators = SimulatedOperators(self.world, self.corridor, self.oracle, self.nodes, pace_us=pace_us)
             self.operators.kinds = seasonal or self.operators.kinds
         self.loss: Loss | None = None
         if self.operators is not None and self.season is not None and self.season.burns:
@@ -203,7 +203,9 @@ class Simulation:
 
         if stormy or (self.season is None and rng.random() < STORMY):
             # All the time, so that what is late meets what came after it.
-            self.links.weather = self.links.climate = Weather(overtake=1.0, double=0.1, late=0.2, delay_us=20 * MS)
+            self.links.weather = self.links.climate = LinkFaultRates(
+                overtake=1.0, double=0.1, late=0.2, delay_us=20 * MS
+            )
         # All who are left have to agree: one who does not keeps the network down, and is for people to find.
         may_lie = self.corridor.shape in LIARS_SHAPES and self.loss is None and not self.steady
         if may_lie and (liar is not None or rng.random() < LIARS):
@@ -328,7 +330,7 @@ class Simulation:
         if self.shift is not None:
             self.shift.resting = True
 
-    def _probe(self, client: Client) -> Errand:
+    def _probe(self, client: SimulatedClient) -> Errand:
         errand = client.fresh()
         errand.is_probe = True
         client.send([errand])
@@ -451,7 +453,7 @@ def quiet() -> Iterator[None]:
 
 def simulate(
     seed: int, *, prepare: Callable[[Simulation], None] | None = None, events: bool = False, **options: Any
-) -> Result:
+) -> SimulationResult:
     """One run. `prepare` may change the simulation before it begins."""
     with quiet():
         try:
@@ -460,7 +462,9 @@ def simulate(
             _clear_up()
 
 
-def _run(seed: int, prepare: Callable[[Simulation], None] | None, events: bool, options: dict[str, Any]) -> Result:
+def _run(
+    seed: int, prepare: Callable[[Simulation], None] | None, events: bool, options: dict[str, Any]
+) -> SimulationResult:
     simulation = Simulation(seed, **options)
     if events:
         simulation.oracle.events = []
@@ -479,7 +483,7 @@ def _run(seed: int, prepare: Callable[[Simulation], None] | None, events: bool, 
         if node.loop is not None:
             node.loop.kill()
     world = simulation.world
-    return Result(
+    return SimulationResult(
         seed,
         world.trace_hash(),
         world.now_us,

@@ -25,7 +25,7 @@ from typing import Any
 
 import click
 
-from tests.simulation.simulation import Result, simulate
+from tests.simulation.simulation import SimulationResult, simulate
 from tests.simulation.world import MS, S, Violation
 
 TRACE_LINES_SHOWN = 60
@@ -78,7 +78,7 @@ class Choice:
         return "".join(f" {name}={value}" for name, value in variables.items() if value)
 
 
-def show(result: Result, choice: Choice) -> None:
+def show(result: SimulationResult, choice: Choice) -> None:
     for line in result.trace[-TRACE_LINES_SHOWN:]:
         click.echo(f"  {line}")
     click.echo(f"seed {result.seed} FAILED: {result.violation}")
@@ -116,7 +116,7 @@ class Tally:
     # What was chosen for all of its seeds, as `Choice` says it.
     choice: str = ""
 
-    def add(self, result: Result, processor_s: float, choice: Choice) -> None:
+    def add(self, result: SimulationResult, processor_s: float, choice: Choice) -> None:
         self.seeds += 1
         self.next = max(self.next, result.seed + 1)
         self.steps += result.steps
@@ -193,7 +193,7 @@ class Tally:
         return lines + [f"failed: {each.invariant}: {each.again}" for each in self.failures]
 
 
-def run_one(seed: int, choice: Choice) -> tuple[Result, float]:
+def run_one(seed: int, choice: Choice) -> tuple[SimulationResult, float]:
     """In a process of the pool. A fault of the simulator itself is a failure of its seed, and ends nothing."""
     before_s = time.process_time()
     try:
@@ -203,8 +203,8 @@ def run_one(seed: int, choice: Choice) -> tuple[Result, float]:
     return result, time.process_time() - before_s
 
 
-def _without_a_run(seed: int, why: str) -> Result:
-    return Result(seed, "", 0, 0, 0, 0, {}, Violation("the simulator runs", why), [])
+def _without_a_run(seed: int, why: str) -> SimulationResult:
+    return SimulationResult(seed, "", 0, 0, 0, 0, {}, Violation("the simulator runs", why), [])
 
 
 def _leave_signals_to_the_parent() -> None:
@@ -226,7 +226,7 @@ class _Pool:
 
     def __init__(self, processes: int, choice: Choice) -> None:
         self._processes, self._choice = processes, choice
-        self._running: collections.deque[tuple[int, Future[tuple[Result, float]]]] = collections.deque()
+        self._running: collections.deque[tuple[int, Future[tuple[SimulationResult, float]]]] = collections.deque()
         self._start()
 
     def _start(self) -> None:
@@ -238,7 +238,7 @@ class _Pool:
     def __len__(self) -> int:
         return len(self._running)
 
-    def take(self) -> tuple[Result, float]:
+    def take(self) -> tuple[SimulationResult, float]:
         """The result of the seed that was put first."""
         seed, future = self._running.popleft()
         try:

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.simulation.disk import TABLE_AFTER_WRITES, Disk, Platter, SimulatedStore
+from tests.simulation.disk import TABLE_AFTER_WRITES, Platter, SimulatedDisk, SimulatedStore
 from tests.simulation.world import Crash
 
 
@@ -33,7 +33,7 @@ class _Told:
 )
 def test_a_write_lost_in_a_crash_is_not_reported_with_the_next_one(how: str, synced: bool, told: list[str]) -> None:
     """Found by a fresh seed: an entry that was never written counted as written with the first one after."""
-    disk = Disk("kz-kgd-1", random.Random(1), crash_at=1, crash_how=how)
+    disk = SimulatedDisk("kz-kgd-1", random.Random(1), crash_at=1, crash_how=how)
     platter = disk.platter(Path("order"))
 
     def store() -> SimulatedStore:
@@ -90,7 +90,7 @@ def test_what_was_flushed_is_safe_whatever_is_synced_next() -> None:
 
 def test_a_damaged_record_that_a_lost_write_had_replaced_is_damaged_again() -> None:
     """Found by a fresh seed: the judge forgot the damage, and held the refusal to start against it."""
-    disk = Disk("kz-kgd-1", random.Random(1))
+    disk = SimulatedDisk("kz-kgd-1", random.Random(1))
     platter = disk.platter(Path("order"))
     platter.apply({b"a": b"1"}, sync=True)
     assert disk.flip(platter) == b"a"

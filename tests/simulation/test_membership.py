@@ -10,7 +10,7 @@ from comity._ledger.tlog.membership import MembershipRegister, StepAction
 from comity._ledger.tlog.membership import Step as SignedStep
 from comity._ledger.tlog.signed_changes import sign_change
 from comity._nodes.validator.membership.roster import change_of
-from tests.simulation.corridor import Corridor, corridor
+from tests.simulation.corridor import SimulatedCorridor, corridor
 from tests.simulation.membership import (
     InForce,
     Members,
@@ -26,7 +26,7 @@ NAMES = ("k1", "k2", "c1", "c2", "w1")
 PARTIES = {"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn", "w1": "neutral"}
 
 
-def note(network: Corridor, *steps: SignedStep, signers: tuple[str, ...] = ("kz-kgd", "cn-gacc")) -> bytes:
+def note(network: SimulatedCorridor, *steps: SignedStep, signers: tuple[str, ...] = ("kz-kgd", "cn-gacc")) -> bytes:
     data = MembershipRegister.of_genesis(network.genesis).change(steps).text().encode()
     for name in signers:
         data = sign_change(data, network.registrars[name], network.genesis)

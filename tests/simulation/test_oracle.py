@@ -10,7 +10,7 @@ import pytest
 from comity._consensus.messages import HardState, MessageType
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
-from tests.simulation.membership import REMOVE, SignedChange, Step
+from tests.simulation.membership import REMOVE, MembershipStep, SignedChange
 from tests.simulation.simulation import Simulation
 
 KEPT = HardState(3, "kz-kgd-1")
@@ -86,7 +86,7 @@ def test_a_removed_member_may_leave_once_enough_disks_have_the_change(on_disk_of
     simulation = Simulation(1, shape="kz-kgd:2 cn-gacc:2")
     oracle = simulation.oracle
     key = (5, 3, b"digest")
-    oracle.ordered.seen[key] = SignedChange((Step(REMOVE, "kz-kgd-2", "kz-kgd"),), b"ledger\n\n\nnumber 1\n")
+    oracle.ordered.seen[key] = SignedChange((MembershipStep(REMOVE, "kz-kgd-2", "kz-kgd"),), b"ledger\n\n\nnumber 1\n")
     oracle.holders[key] = on_disk_of
     log = oracle.logs["kz-kgd-2"]
     log.entries[5], log.last = key[1:], 5

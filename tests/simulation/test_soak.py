@@ -16,7 +16,7 @@ from click.testing import Result as Outcome
 
 from tests.simulation import soak
 from tests.simulation.__main__ import SOAK_BEGIN, SOAK_END, main
-from tests.simulation.simulation import Result
+from tests.simulation.simulation import SimulationResult
 from tests.simulation.world import Violation
 from tests.support.commands import run_command
 
@@ -24,14 +24,16 @@ from tests.support.commands import run_command
 def pretend(monkeypatch: pytest.MonkeyPatch, *failing: int, ends: int | None = None, wait_s: float = 0.0) -> None:
     """Runs that take no time. Those who run them are children of this process, and so have the same."""
 
-    def simulate(seed: int, **_: Any) -> Result:
+    def simulate(seed: int, **_: Any) -> SimulationResult:
         time.sleep(wait_s)
         if seed == ends:
             os._exit(1)
         if seed == 13:
             raise RuntimeError("the simulator is wrong")
         violation = Violation("commit rule", "so it is") if seed in failing else None
-        return Result(seed, "", 1_000_000, 3, 2, 1, {"crash": 1}, violation, ["a line"], shape="kz-kgd:1 cn-gacc:1")
+        return SimulationResult(
+            seed, "", 1_000_000, 3, 2, 1, {"crash": 1}, violation, ["a line"], shape="kz-kgd:1 cn-gacc:1"
+        )
 
     monkeypatch.setattr(soak, "simulate", simulate)
 

@@ -1,6 +1,6 @@
 """Virtual time and the event loops of the simulated nodes. The seed determines everything that happens.
 
-`World` has one queue of events, timed in microseconds. Each run of a node gets its own asyncio event loop, a
+`VirtualWorld` has one queue of events, timed in microseconds. Each run of a node gets its own asyncio event loop, a
 `NodeLoop`, just as each real validator is its own process. Within a loop, callbacks run in the order that asyncio
 guarantees; between loops, timers and messages, the seed picks the order. A loop's clock may drift or pause, and a
 slow disk delays all of a node's other work, as in reality.
@@ -46,7 +46,7 @@ class Violation(AssertionError):
         return f"{self.invariant}: {self.detail}"
 
 
-class World:
+class VirtualWorld:
     """Virtual time, the source of randomness, and the trace of all events."""
 
     def __init__(self, seed: int) -> None:
@@ -112,7 +112,7 @@ class World:
 class NodeLoop(asyncio.AbstractEventLoop):
     """The event loop of one run of a node. It runs nothing after the node has crashed."""
 
-    def __init__(self, world: World, name: str, *, drift: float) -> None:
+    def __init__(self, world: VirtualWorld, name: str, *, drift: float) -> None:
         self.world = world
         self.name = name
         self.drift = drift

@@ -25,7 +25,7 @@ NOT_THERE_UCR, NOT_THERE_MRN = c.make_ucr(99), c.make_mrn(99)
 
 
 def signed(
-    told: s.Story[Any], who: str, kind: str, subject: str, payload: dict[str | int, Any], age_s: int = 0
+    told: s.AccessStory[Any], who: str, kind: str, subject: str, payload: dict[str | int, Any], age_s: int = 0
 ) -> bytes:
     iat_s = told.book.time_ms // 1000 + 2 * s.DAY_MS // 1000 - age_s
     key, cti = tales.key_of(who), (kind + subject).encode()[-16:]

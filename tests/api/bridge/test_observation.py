@@ -21,7 +21,7 @@ from tests.api.bridge.equipment_support import (
     vzenith,
 )
 from tests.support.commands import run_command
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.lanes.single_trucks import trip
 
 START_MS = 1_797_000_000_000
@@ -96,8 +96,8 @@ def test_a_cameras_password_is_not_recorded():
 
 
 async def test_recorded_gate_messages_drive_a_whole_lane_without_a_zero_between_them(tmp_path):
-    p = Ledger()
-    lane = Gate(p, tmp_path, EXIT, settle_s=4, reads_trailers=False)
+    p = LanePost()
+    lane = LaneOnContracts(p, tmp_path, EXIT, settle_s=4, reads_trailers=False)
     gate = devices(READER + 'preset = "gather-info"\nmap.seals = { path = "SEAL.ESEAL_ID", passive = true }')
     playback, results = Playback(gate, lane.lane, lambda: p.now_ms), []
     for plate, kg in (("111AAA01", 45_000), ("222BBB02", 40_000), ("333CCC03", 45_000), ("444DDD04", 45_000)):

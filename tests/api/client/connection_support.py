@@ -1,4 +1,4 @@
-"""Connections to a running `World`, and a link that alters its answers."""
+"""Connections to a running `ConnectorNetwork`, and a link that alters its answers."""
 
 import httpx
 
@@ -8,7 +8,7 @@ from tests.support.harnesses.connector_network import side_of
 from tests.support.waiting import PATIENCE_S
 
 
-class Link(httpx.BaseTransport):
+class AlteringTransport(httpx.BaseTransport):
     """Passes requests on. `alter` gets each request whose path ends in `ending`, and its real response."""
 
     def __init__(self, ending, alter):

@@ -21,7 +21,7 @@ FAULTS = ("lost request", "lost answer", *PAGES)
 
 
 @dataclass
-class Link:
+class ProxyLimits:
     """What a proxy's clients share: a rate for their bodies in bytes a second, and a limit on the size of each."""
 
     rate: float = math.inf
@@ -41,7 +41,7 @@ class Link:
 @contextmanager
 def proxy(url, fault_of, link=None):
     """Yield the address of a proxy. `fault_of(path)` is one of `FAULTS`, "trickle", or None to pass the request on."""
-    link = link or Link()
+    link = link or ProxyLimits()
 
     class Handler(BaseHTTPRequestHandler):
         def log_message(self, *_):

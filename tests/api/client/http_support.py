@@ -6,9 +6,9 @@ import time
 from collections.abc import Callable
 
 from comity._api.client.http import TokenSigner
-from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
-def signer(running: Running, who: str, clock: Callable[[], float] | None = None) -> TokenSigner:
+def signer(running: ServedGateway, who: str, clock: Callable[[], float] | None = None) -> TokenSigner:
     return TokenSigner(running.people[who], participant=who, origin=ORIGIN, wall_clock=clock or time.time)

@@ -5,7 +5,7 @@ from comity.client import Receipt, parse_statement
 TRUCK, MRN = "kz/truck/t-001", "19GBCKKCQSXV2FGVA8"
 
 
-class Ledger:
+class FakeSenderGateway:
     """Takes each statement once. `fault(statement)` may return an error in its place."""
 
     def __init__(self, fault=lambda _: None):

@@ -17,7 +17,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry
 from comity._ledger.tlog.tiles import encode_entry_bundle, parse_tile_path
 from tests.support.contracts import large
-from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.gateway.fake_validator import signed_statement
 
 BATCHES = [encode_telemetry([Fix(number, 0, 0, 0)]) for number in range(1, 5)]
 

@@ -25,10 +25,10 @@ from comity.client import (
     UntrueAnswer,
 )
 from comity.verify import verify
-from tests.api.client.connection_support import Link, command, connected
+from tests.api.client.connection_support import AlteringTransport, command, connected
 from tests.support.contracts import corridor as c
 from tests.support.contracts.tales import key_of
-from tests.support.harnesses.connector_network import CN, KZ, TRADER, World
+from tests.support.harnesses.connector_network import CN, KZ, TRADER, ConnectorNetwork
 from tests.support.harnesses.served_gateway import settled
 from tests.support.releases import installed_typescript
 from tests.support.waiting import PATIENCE_S
@@ -40,7 +40,7 @@ CARRIER = "kz/carrier/steppe"
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world")).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world")).running() as running:
         yield running
 
 
@@ -132,7 +132,7 @@ def test_days_select_trips_and_a_gateway_that_ignores_them_is_refused(world, pla
             asked = day + timedelta(shift)
             found = carrier.movements(vehicle=vehicle, first=asked, last=asked, utc_offset_min=14 * 60)
             assert (mrn in [each.mrn for each in found]) == (shift == 0)
-    earlier_release = Link("/movements", lambda body: body.replace(b'"selection"', b'"other"'))
+    earlier_release = AlteringTransport("/movements", lambda body: body.replace(b'"selection"', b'"other"'))
     with pytest.raises(ProblemError, match="ignores a vehicle"):
         next(connected(world, CARRIER, transport=earlier_release).movements(vehicle=plate))
 
@@ -200,7 +200,7 @@ def test_a_file_named_pdf_is_one_or_is_warned_of(world, ended, tmp_path):
     with pytest.warns(UserWarning, match="certificate_pdf"):
         trip.certificate().save(tmp_path / "b.pdf")
     with pytest.raises(UntrueAnswer):
-        connected(world, CARRIER, transport=Link("/certificate", lambda _: pdf.raw)).movement(
+        connected(world, CARRIER, transport=AlteringTransport("/certificate", lambda _: pdf.raw)).movement(
             ended[1]
         ).certificate_pdf()
 

@@ -30,10 +30,10 @@ from comity.client import (
     intact,
 )
 from comity.verify import LedgerError
-from tests.api.client.connection_support import Link, connected, lose
+from tests.api.client.connection_support import AlteringTransport, connected, lose
 from tests.support.browser.console import browsing
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, ConnectorNetwork
 from tests.support.releases import installed_typescript
 
 pytestmark = pytest.mark.processes
@@ -43,7 +43,7 @@ PHOTO = (EXAMPLES / "seal.jpg").read_bytes()
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world")).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world")).running() as running:
         yield running
 
 
@@ -93,7 +93,7 @@ def test_the_trust_file_of_a_rehearsal_is_named(world):
 
 
 def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world):
-    class NoBlockYet(Link):
+    class NoBlockYet(AlteringTransport):
         def handle_request(self, request):
             if request.url.path.endswith("/status-proof") and not self.submitted:
                 return problem_response(503, "state-not-final")
@@ -106,7 +106,7 @@ def test_a_statement_is_sent_although_the_ledger_has_no_state_to_prove_yet(world
 @pytest.mark.parametrize("alter", [lose, lambda _: b"nonsense"])
 @pytest.mark.parametrize("ending", ["/proof", "/status-proof"])
 def test_an_error_after_the_statement_is_recorded_says_so(world, ending, alter):
-    link = Link(ending, bytes)
+    link = AlteringTransport(ending, bytes)
     declaration = connected(world, OFFICER, transport=link, retry=Retry(1)).declaration(world.lodged()[0])
     declaration.register()
     link.alter = alter
@@ -147,7 +147,7 @@ def test_a_statement_is_final_even_if_its_signer_may_not_read_the_record(world):
 
 
 def test_a_call_that_is_repeated_after_lost_answers_signs_nothing_new(world):
-    ucr, link = world.lodged()[0], Link("/statements", lose)
+    ucr, link = world.lodged()[0], AlteringTransport("/statements", lose)
     officer = connected(world, OFFICER, transport=link, retry=Retry(attempts=2))
     with pytest.raises(Unreachable):
         officer.declaration(ucr).note(kind="remark", note="once")
@@ -192,7 +192,7 @@ def test_a_statement_signed_offline_reports_what_came_after_it(world):
 def test_the_proof_of_another_statement_is_refused(world):
     ucr = world.lodged()[0]
     other = connected(world, OFFICER).declaration(ucr).note(kind="remark", note="other").proof
-    lied_to = connected(world, OFFICER, transport=Link("/proof", lambda _: other)).declaration(ucr)
+    lied_to = connected(world, OFFICER, transport=AlteringTransport("/proof", lambda _: other)).declaration(ucr)
     with pytest.raises(UntrueAnswer):
         lied_to.register()
     with pytest.raises(UntrueAnswer):
@@ -202,7 +202,7 @@ def test_the_proof_of_another_statement_is_refused(world):
 @pytest.mark.parametrize(("ending", "serial"), [("/status-proof", 3), ("/certificate", 5)])
 def test_an_altered_or_stale_file_is_refused(world, ending, serial):
     mrn, seen = world.trip(serial, "plan"), []
-    link = Link(ending, lambda body: seen.append(body) or body)
+    link = AlteringTransport(ending, lambda body: seen.append(body) or body)
     officer = connected(world, OFFICER, transport=link, timeout_s=0.5)
     read = officer.movement(mrn).get if ending == "/status-proof" else officer.movement(mrn).certificate
     read()
@@ -236,7 +236,7 @@ def test_lists_and_figures_are_typed(world):
 
 
 def test_bad_arguments_are_refused_before_anything_is_sent(world):
-    link = Link("", bytes)
+    link = AlteringTransport("", bytes)
     gate = connected(world, KZ_GATE, transport=link).movement(c.MRN)
     with pytest.raises(PayloadError, match=r"mass_g: expected an integer, got a float: convert it to the field's unit"):
         gate.load(containers=[], mass_g=45e6)

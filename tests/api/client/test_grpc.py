@@ -16,7 +16,7 @@ from comity._api.client.exchange import NotFound, Overloaded, Receipt, Unreachab
 from comity._api.client.grpc import DeviceClient
 from comity._api.proto import gateway_pb2 as wire
 from comity._api.protocol.problems import type_of
-from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.waiting import PATIENCE_S
 
 GATEWAY = "gateway.x.invalid:7007"

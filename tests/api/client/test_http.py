@@ -50,9 +50,9 @@ from comity._ledger.tlog.receipt import format_transparent
 from tests.api.client.http_support import signer
 from tests.support.clock import Clock
 from tests.support.contracts.corridor import MRN
+from tests.support.gateway.fake_validator import pass_at, signed_statement
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import pass_at, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.harnesses.signed_chain import crossed
 from tests.support.ledger import corridor
 from tests.support.proofs.proving import started
@@ -476,7 +476,7 @@ def test_importing_the_client_needs_neither_grpc_nor_fastapi() -> None:
     assert done.stdout.strip() == "[]"
 
 
-def test_a_token_is_cached_until_shortly_before_it_expires(running: Running) -> None:
+def test_a_token_is_cached_until_shortly_before_it_expires(running: ServedGateway) -> None:
     now_s = 1_000.0
     tokens = signer(running, "kz/truck/t-001", lambda: now_s)
     first = tokens.token()
@@ -486,7 +486,7 @@ def test_a_token_is_cached_until_shortly_before_it_expires(running: Running) -> 
     assert tokens.token() != first
 
 
-def test_a_token_is_renewed_after_the_clock_is_set_back(running: Running) -> None:
+def test_a_token_is_renewed_after_the_clock_is_set_back(running: ServedGateway) -> None:
     now_s = 1_000_000.0
     tokens = signer(running, "kz/truck/t-001", lambda: now_s)
     first = tokens.token()
@@ -497,12 +497,12 @@ def test_a_token_is_renewed_after_the_clock_is_set_back(running: Running) -> Non
 
 
 @pytest.fixture
-async def client(running: Running) -> AsyncIterator[AsyncClient]:
+async def client(running: ServedGateway) -> AsyncIterator[AsyncClient]:
     async with AsyncClient(running.url, signer=signer(running, "kz-kgd/officer"), retry=Retry(attempts=4)) as client:
         yield client
 
 
-async def test_every_operation_through_the_async_client(running: Running, client: AsyncClient) -> None:
+async def test_every_operation_through_the_async_client(running: ServedGateway, client: AsyncClient) -> None:
     statement = signed_statement()
     receipt = await client.submit(statement.raw, wait="final")
     assert (receipt.id, receipt.index, receipt.final) == (statement.id_hex, 1, True)
@@ -525,7 +525,7 @@ async def test_every_operation_through_the_async_client(running: Running, client
         await client.movement("26KZBBBBBBBBBBBBK1")
 
 
-async def test_every_operation_through_the_blocking_client(running: Running) -> None:
+async def test_every_operation_through_the_blocking_client(running: ServedGateway) -> None:
     statement = signed_statement()
     put_movement(running.ledger, movement(MRNS[0]))
 
@@ -549,7 +549,7 @@ async def test_every_operation_through_the_blocking_client(running: Running) -> 
     await asyncio.to_thread(work)
 
 
-async def test_an_outage_only_delays_the_client(running: Running, client: AsyncClient, clock: Clock) -> None:
+async def test_an_outage_only_delays_the_client(running: ServedGateway, client: AsyncClient, clock: Clock) -> None:
     running.ledger.missing = ("cn-gacc",)
     submitting = asyncio.create_task(client.submit(signed_statement().raw))
     await until(lambda: running.ledger.submissions)
@@ -563,7 +563,7 @@ async def test_an_outage_only_delays_the_client(running: Running, client: AsyncC
 
 
 async def test_the_event_iterator_resumes_without_gap_or_repetition_when_streams_are_cut(
-    running: Running, client: AsyncClient
+    running: ServedGateway, client: AsyncClient
 ) -> None:
     raws = [signed_statement().raw for _ in range(40)]
     seen = []

@@ -12,10 +12,10 @@ from comity._api.client.sdk import plans
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity.client import ClientError, Malformed, Misuse, PayloadError, Retry, UnsealedWarning, connect_async
 from comity.verify import verify
-from tests.api.client.connection_support import Link, command, connected, lose
+from tests.api.client.connection_support import AlteringTransport, command, connected, lose
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, ConnectorNetwork
 
 pytestmark = pytest.mark.processes
 OFFICER = "kz-kgd/officer"
@@ -24,7 +24,7 @@ CARRIER = "kz/carrier/steppe"
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world"), corridor=pilot_corridor().text()).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world"), corridor=pilot_corridor().text()).running() as running:
         yield running
 
 
@@ -76,7 +76,7 @@ def test_a_dictionary_is_sealed_and_its_openings_are_saved_before_anything_is_se
 
 def test_lodging_again_after_a_lost_answer_lodges_once_and_another_price_is_refused(world, tmp_path):
     with (
-        connected(world, TRADER, transport=Link("/statements", lose), retry=Retry(attempts=1)) as trader,
+        connected(world, TRADER, transport=AlteringTransport("/statements", lose), retry=Retry(attempts=1)) as trader,
         pytest.raises(ClientError),
     ):
         trader.lodge(priced(), ucr="A-3", out=tmp_path)
@@ -174,7 +174,7 @@ def test_a_complete_plan_gets_no_defaults_and_asks_for_none(world):
     fields = c.plan(declarations=[], containers=[], empty=True, partner=CN)
     fields |= pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT")
     del fields["receiver"], fields["limit_to_destination_s"]
-    officer = connected(world, OFFICER, transport=Link("/parameters", lambda _: pytest.fail("it asked")))
+    officer = connected(world, OFFICER, transport=AlteringTransport("/parameters", lambda _: pytest.fail("it asked")))
     assert officer.movement(c.make_mrn(2)).plan(**fields).statement.payload == fields
 
 

@@ -129,7 +129,7 @@ class InBetween:
         return self._gateway.put_attachment(media_type, data)
 
 
-class World:
+class DeviceModel:
     """A device, its disks one after the other, and what it was promised."""
 
     def __init__(self, root: Path) -> None:
@@ -206,7 +206,7 @@ ACTIONS = st.one_of(
 def test_every_signed_statement_is_on_the_log_once_or_refused_and_every_kept_fix_in_one_batch(
     actions: list[tuple[tuple[Any, ...], int | None]], fates: list[str], tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    world = World(tmp_path_factory.mktemp("device"))
+    world = DeviceModel(tmp_path_factory.mktemp("device"))
     gateway = Gateway(itertools.chain(fates, itertools.repeat("there")))
     for action, cut_at in actions:
         if cut_at is None:
@@ -242,7 +242,7 @@ def test_every_signed_statement_is_on_the_log_once_or_refused_and_every_kept_fix
 
 
 def test_positions_of_a_sent_batch_are_not_batched_again_after_a_power_cut(tmp_path: Path) -> None:
-    world, gateway = World(tmp_path), always("there")
+    world, gateway = DeviceModel(tmp_path), always("there")
     for action in (("record", 3), ("batch",), ("send",), ("power",), ("batch",), ("send",)):
         world.act(action, gateway)
     (statement,) = gateway.log
@@ -506,7 +506,7 @@ def test_a_batch_that_does_not_fit_on_disk_leaves_no_file_and_its_positions_go_i
 
 @pytest.mark.parametrize("kept", [0, 1, 5, 19, 20, 39, 40])
 def test_a_zeroed_track_tail_is_dropped_after_a_power_cut(tmp_path: Path, kept: int) -> None:
-    world = World(tmp_path)
+    world = DeviceModel(tmp_path)
     world.act(("record", 3), always("there"))
     world.act(("flush",), always("there"))
     track = world.disk / "kz~truck~t-001.track"

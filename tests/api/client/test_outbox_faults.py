@@ -23,8 +23,8 @@ from comity._api.client.sender.tally import try_lock
 from comity._api.protocol.problems import Problem
 from comity.client import OnboardDevice, OutboxDamaged, OutboxLocked, PrivateKey
 from tests.api.client.outbox_support import flip_bit, no_space
-from tests.api.client.sender_support import MRN, TRUCK, Ledger
-from tests.support.harnesses.fake_validator import signed_statement
+from tests.api.client.sender_support import MRN, TRUCK, FakeSenderGateway
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses.validator_processes import sources_in
 from tests.support.releases.networks import sources
 from tests.support.waiting import PATIENCE_S
@@ -165,7 +165,7 @@ def test_a_device_reports_damage_once_and_sends_the_rest(tmp_path):
     path = next(tmp_path.glob("*.outbox"))
     path.write_bytes(bytes(PAGE_BYTES) + path.read_bytes()[PAGE_BYTES:])
     with closing(OnboardDevice(TRUCK, key, tmp_path, clock_s=time.time)) as device:
-        (report,) = device.send(ledger := Ledger()).refusals
+        (report,) = device.send(ledger := FakeSenderGateway()).refusals
         assert (list(ledger.log), report.error.code, device.send(ledger).refusals) == (signed, "outbox_damaged", [])
     assert {each.stat().st_mode & 0o777 for each in (report.batch, *tmp_path.glob("*.track"))} == {0o600}
     assert b"3 statements and files were saved, and 0 lost" in report.batch.read_bytes()
@@ -201,7 +201,7 @@ def test_a_device_sends_an_incident_that_it_could_not_store(tmp_path, monkeypatc
         for _ in range(2):
             with pytest.raises(OSError, match="only in memory"):
                 device.sign("escort.incident", MRN, {"code": "accident"})
-        sent = device.send(ledger := Ledger())
+        sent = device.send(ledger := FakeSenderGateway())
     assert ([each.kind for each in ledger.log], sent.final, sent.waiting) == (["escort.incident"], 1, 0)
 
 

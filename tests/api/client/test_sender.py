@@ -50,9 +50,9 @@ from comity.client import (
     Retry,
     UntrueAnswer,
 )
-from tests.api.client.sender_support import MRN, TRUCK, Ledger
+from tests.api.client.sender_support import MRN, TRUCK, FakeSenderGateway
 from tests.support.contracts.corridor import make_mrn
-from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.ledger import corridor
 from tests.support.ledger.periods import three_periods
 
@@ -106,8 +106,8 @@ async def test_subjects_keep_their_order_past_a_dead_gateway_and_a_statement_tha
     statements = [signed_statement(kind="escort.load", sub=rng.choice("ABCDE")) for _ in range(40)]
     for each in (blocked, *statements):
         queue.add(each)
-    ledger = Ledger(fault)
-    links = [Ledger(lambda _: DOWN), ledger]
+    ledger = FakeSenderGateway(fault)
+    links = [FakeSenderGateway(lambda _: DOWN), ledger]
     dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), links, (), lambda _: None, attempt_s=10, rng=rng)
     dispatcher.start()
     await clock.advance_until(lambda: len(ledger.log) == len(statements), step_s=1)
@@ -121,7 +121,7 @@ async def test_a_photo_is_sent_again_after_a_temporary_failure(clock, problem):
     statement = signed_statement(kind="escort.offer", payload={"photo_sha256": hashlib.sha256(b"photo").digest()})
     queue = Queue(None)
     queue.add(with_files(statement, [b"photo"]))
-    ledger = Ledger()
+    ledger = FakeSenderGateway()
     ledger.put_attachment = Mock(side_effect=[error_of(Problem(problem).document()), None])
     dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), [ledger], [ledger], lambda _: None, attempt_s=10)
     dispatcher.start()
@@ -131,7 +131,7 @@ async def test_a_photo_is_sent_again_after_a_temporary_failure(clock, problem):
 
 
 async def test_gateways_that_are_only_slow_get_longer_at_the_second_attempt(clock):
-    queue, ledger = Queue(None), Ledger()
+    queue, ledger = Queue(None), FakeSenderGateway()
     queue.add(signed_statement())
     links = [SimpleNamespace(submit=lambda raw, **_: asyncio.sleep(5, ledger.submit(raw))) for _ in range(2)]
     dispatcher = Dispatcher(Sender(queue), AsyncRuntime(), links, (), lambda _: None, attempt_s=10, first_attempt_s=1)
@@ -142,7 +142,7 @@ async def test_gateways_that_are_only_slow_get_longer_at_the_second_attempt(cloc
 
 def test_a_command_keeps_the_order_of_its_file_and_sends_nothing_behind_a_statement_without_a_verdict():
     statements = [signed_statement(kind="escort.load", sub=each) for each in "AABCCB"]
-    ledger = Ledger(lambda each: DOWN if each == statements[3] else None)
+    ledger = FakeSenderGateway(lambda each: DOWN if each == statements[3] else None)
     results = send_in_order(ledger, [each.raw for each in statements])
     assert (list(ledger.log), results[3:5]) == ([*statements[:3], statements[5]], [DOWN, DOWN])
 
@@ -154,11 +154,11 @@ def test_an_incident_overtakes_positions_and_follows_the_steps_before_it(tmp_pat
         urgent = [device.sign("escort.reach_border", MRN, {})]
         backlog.append(device.sign("escort.position", MRN, fix))
         urgent.append(device.sign("escort.incident", MRN, {"code": "accident"}))
-        device.send(ledger := Ledger())
+        device.send(ledger := FakeSenderGateway())
     assert list(ledger.log) == urgent + backlog
 
 
-class ThinLink(Ledger):
+class ThinLink(FakeSenderGateway):
     """Requests share `rate` bytes a second. As a gateway does, it waits ten seconds for a body."""
 
     def __init__(self, rate, most_bytes):
@@ -204,7 +204,7 @@ async def test_a_thin_link_is_kept_busy_and_an_incident_does_not_wait_for_the_ba
 def test_one_proof_and_a_tile_verify_many_statements_but_no_forged_one(tmp_path, forged):
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time, policy=corridor.policy_text("kz"))) as device:
         ids = [device.sign("escort.arrive", MRN, {}).id for _ in range(9)]
-        leaves, ledger, proofs = b"".join(ids if forged is None else [*ids[:-1], bytes(32)]), Ledger(), []
+        leaves, ledger, proofs = b"".join(ids if forged is None else [*ids[:-1], bytes(32)]), FakeSenderGateway(), []
         checkpoint = Checkpoint(corridor.ORIGIN, 9, root_from_tiles(9, lambda *_: leaves))
 
         def proof(statement_id):
@@ -219,7 +219,7 @@ def test_one_proof_and_a_tile_verify_many_statements_but_no_forged_one(tmp_path,
 
 
 def test_only_an_incident_overtakes_and_the_wait_is_bounded_across_a_restart(tmp_path):
-    ledger = Ledger(lambda each: EARLY if each.kind == "escort.arrive" else None)
+    ledger = FakeSenderGateway(lambda each: EARLY if each.kind == "escort.arrive" else None)
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
         early = [device.sign("escort.arrive", MRN, {}) for _ in range(2)]
         behind = device.sign("escort.reach_border", MRN, {})
@@ -235,7 +235,7 @@ def test_threads_lose_nothing_and_finished_statements_are_deleted(tmp_path, monk
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device, ThreadPoolExecutor(4) as pool:
         signed = set(pool.map(lambda _: device.sign("escort.arrive", MRN, {}), range(60)))
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
-        device.send(ledger := Ledger())
+        device.send(ledger := FakeSenderGateway())
     assert (set(ledger.log), len(open_queue(tmp_path, TRUCK).signed())) == (signed, 6)
 
 
@@ -259,7 +259,7 @@ def test_an_old_outbox_is_migrated_whole_even_if_the_power_fails(tmp_path, monke
         patch.setattr(Path, "unlink", lambda path: allowed.pop()(path))
         open_queue(tmp_path, TRUCK)
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
-        assert device.send(ledger := Ledger()).waiting == 0
+        assert device.send(ledger := FakeSenderGateway()).waiting == 0
     assert (list(ledger.log), sorted(ledger.files)) == ([waiting, last], sorted(batches))
     (refusal,) = open_queue(tmp_path, TRUCK).refusals()
     assert (refusal.statement, refusal.error.outcome) == (refused, "report_too_late")

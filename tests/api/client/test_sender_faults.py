@@ -44,11 +44,11 @@ from comity.client import (
     connect_async,
     private_key,
 )
-from tests.api.client.faults_support import FAULTS, Link, photo_of, proxy
+from tests.api.client.faults_support import FAULTS, ProxyLimits, photo_of, proxy
 from tests.api.client.outbox_support import flip_bit, no_space
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.connector_network import CN, KZ, World, side_of
+from tests.support.harnesses.connector_network import CN, KZ, ConnectorNetwork, side_of
 from tests.support.harnesses.scripted_lane import JPEG, PHOTO, PLATE, Barrier
 from tests.support.releases import installed_typescript
 from tests.support.waiting import PATIENCE_S, until, wait_until
@@ -63,7 +63,7 @@ _serials = itertools.count(500)
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world")).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world")).running() as running:
         yield running
 
 
@@ -317,7 +317,7 @@ sys.exit(any([os.waitpid(each, 0)[1] for each in children]))
 
 def test_a_photo_resumes_after_lost_answers_and_a_restart(world, tmp_path, monkeypatch):
     monkeypatch.setattr("comity._api.client.sender.gateways.PAUSE_MAX_S", 0.01)
-    mrn, link, answers = started(world), Link(most_bytes=20_000), itertools.cycle([None, "lost answer"])
+    mrn, link, answers = started(world), ProxyLimits(most_bytes=20_000), itertools.cycle([None, "lost answer"])
     photo, cuts = photo_of(mrn, 1, 300_000), [200_000]
 
     def uploaded_bytes():
@@ -464,7 +464,7 @@ def test_on_a_bad_link_and_a_bad_card_only_damage_loses_anything_and_that_is_rep
 ):
     monkeypatch.setattr("comity._api.client.sender.gateways.PAUSE_MAX_S", 0.05)
     monkeypatch.setattr("comity._api.client.sender.dispatcher.PAUSE_MAX_S", 0.05)
-    rng, link_rng, who, link = random.Random(seed), random.Random(seed), enrolled(world, "truck"), Link()
+    rng, link_rng, who, link = random.Random(seed), random.Random(seed), enrolled(world, "truck"), ProxyLimits()
     mrn, folder, accepted, photos, at_risk = started(world, who), tmp_path / "0", set(), {}, set()
     faults = ["thin link", "size limit", "full disk", "flipped bit", "copied folder"] * 2
     with proxy(world.urls[KZ], lambda _: link_rng.choice(FAULTS) if link_rng.random() < 0.1 else None, link) as url:
@@ -555,7 +555,7 @@ def test_what_was_accepted_is_on_the_ledger_once_in_order_and_with_its_files(tmp
     monkeypatch.setattr("comity._api.client.sender.dispatcher.PAUSE_MAX_S", 0.1)
     rng, link_rng, accepted = random.Random(SEED), random.Random(SEED), set()
     with (
-        World(tmp_path).running() as world,
+        ConnectorNetwork(tmp_path).running() as world,
         proxy(world.urls[KZ], lambda _: link_rng.choice(FAULTS) if link_rng.random() < 0.25 else None) as faulty,
     ):
         who, mrns, streamed = enrolled(world, "terminal"), [started(world) for _ in range(3)], started(world)

@@ -19,7 +19,7 @@ from comity.client import Misuse, PayloadError, UnsealedWarning, connect_async
 from tests.api.client.connection_support import connected
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, World
+from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, ConnectorNetwork
 from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
@@ -38,7 +38,7 @@ SEALING = {
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world"), corridor=pilot_corridor().text()).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world"), corridor=pilot_corridor().text()).running() as running:
         yield running
 
 

@@ -33,7 +33,7 @@ from tests.api.tables.postgres_support import running_postgres
 from tests.support.commands import run_command
 from tests.support.connectors.receiver import SECRET, receiver
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.connector_network import BASIS, CN, EXAMPLES, KZ, TRADER, World, responds
+from tests.support.harnesses.connector_network import BASIS, CN, EXAMPLES, KZ, TRADER, ConnectorNetwork, responds
 from tests.support.ports import free_port
 from tests.support.waiting import PATIENCE_S, wait_until
 
@@ -48,7 +48,7 @@ SINGLE_WINDOW = f'{INBOX}amend = true\ndeclarants = {{ "000140000017" = "{TRADER
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world")).running() as running:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world")).running() as running:
         # The shortest time limit is a minute, which passes while the other tests run.
         running.trip(LATE_TRIP, "start", limit_to_border_s=60)
         yield running

@@ -28,7 +28,7 @@ async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch, kno
     expected = [(each, post.last.id_hex) for each in sorted(own)]
     # The fake validators add a block's height to this, and must give the ruling its true time.
     monkeypatch.setattr(
-        "tests.support.harnesses.fake_validator.BLOCK_TIME_MS", post.book.time_ms - post.book.chain.height
+        "tests.support.gateway.fake_validator.BLOCK_TIME_MS", post.book.time_ms - post.book.chain.height
     )
     loop = asyncio.get_running_loop()
     events = []

@@ -23,8 +23,8 @@ from comity._contracts.declaration.record import content_of
 from comity._contracts.registry.envelope_keys import EnvelopeKeys, envelope_keys_key
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from tests.support.contracts.samples import wheat
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
 from tests.support.gateway.people import UCR, declaration, enrol, enrol_people, participant, put_declaration
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
 from tests.support.harnesses.served_gateway import bearer, settled
 from tests.support.waiting import PATIENCE_S
 
@@ -48,7 +48,7 @@ def sha(data):
 class Side:
     """One running gateway."""
 
-    corridor: Corridor
+    corridor: DocumentGateways
     gateway: Gateway
     url: str
     http: httpx.AsyncClient
@@ -91,7 +91,7 @@ class Lodged:
         return f"/v1/declarations/{self.statement.sub}/documents/{self.documents[number].sha256.hex()}"
 
 
-class Corridor:
+class DocumentGateways:
     def __init__(self, ledger, validators, clock, directory, monkeypatch):
         self.clock = clock
         self.ledger, self.directory, self._validators, self._monkeypatch = ledger, directory, validators, monkeypatch
@@ -182,7 +182,7 @@ class Corridor:
 
 @pytest.fixture
 def corridor(ledger, validators, clock, tmp_path, monkeypatch):
-    return Corridor(ledger, validators[:1], clock, tmp_path, monkeypatch)
+    return DocumentGateways(ledger, validators[:1], clock, tmp_path, monkeypatch)
 
 
 @pytest.fixture

@@ -22,7 +22,7 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import gateway_pb2 as wire
 from comity._api.protocol.problems import type_of
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
 from tests.support.waiting import PATIENCE_S
 
 ALERTS = Path(comity.__file__).parents[1] / "docker" / "watch" / "alerts.yaml"

@@ -20,9 +20,9 @@ from comity._ledger.errors import Malformed
 from comity._ledger.statement import sign_statement
 from tests.support.gateway.attachments_http import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
 from tests.support.gateway.erasures_http import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 __all__ = ["people"]  # a fixture
 MRN, OTHER_MRN = MRNS[0], MRNS[1]
@@ -32,7 +32,7 @@ PICTURE = b"\xff\xd8\xff picture"
 YEARS_S = 3_650 * 86_400
 
 
-def name(running: Running, mrn: str, data: bytes) -> None:
+def name(running: ServedGateway, mrn: str, data: bytes) -> None:
     """Append the statement that links telemetry or a photo to a movement."""
     kind, payload = "escort.seen", {"photo_sha256": hashlib.sha256(data).digest()}
     if data != PICTURE:
@@ -40,50 +40,50 @@ def name(running: Running, mrn: str, data: bytes) -> None:
     running.ledger.append(signed_statement(running.people[TRUCK], kind=kind, sub=mrn, payload=payload).raw)
 
 
-async def say(running: Running, who: str, raw: bytes) -> tuple[int, str]:
+async def say(running: ServedGateway, who: str, raw: bytes) -> tuple[int, str]:
     response = await running.http.post("/v1/holds", content=raw, headers={**running.auth(who), **COSE})
     return response.status_code, "" if response.status_code == 200 else code_of(response.json()["type"])
 
 
-def placed(running: Running, subject: str = MRN, who: str = OFFICER, **changes: Any) -> bytes:
+def placed(running: ServedGateway, subject: str = MRN, who: str = OFFICER, **changes: Any) -> bytes:
     said = {"iss": who, "subject": subject, "authority": "kz-kgd", "reason": "order 12", "now_s": int(time.time())}
     return sign_hold(running.people[who], **{**said, **changes}).raw
 
 
-def lifted(running: Running, *holds: bytes, subject: str = MRN) -> bytes:
+def lifted(running: ServedGateway, *holds: bytes, subject: str = MRN) -> bytes:
     ids = [parse_hold(each).statement.id for each in holds]
     said = {"iss": OFFICER, "subject": subject, "authority": "kz-kgd", "reason": "case closed"}
     return sign_lift(running.people[OFFICER], lifts=ids, now_s=int(time.time()), **said).raw
 
 
-async def shown(running: Running, who: str = OFFICER, **query: str) -> list[Any]:
+async def shown(running: ServedGateway, who: str = OFFICER, **query: str) -> list[Any]:
     response = await running.http.get("/v1/holds", headers=running.auth(who), params=query)
     assert response.status_code == 200, response.text
     return HoldPage.model_validate(response.json()).holds
 
 
-async def delete(running: Running, data: bytes) -> tuple[int, str]:
+async def delete(running: ServedGateway, data: bytes) -> tuple[int, str]:
     response = await running.http.delete(f"/v1/attachments/{sha(data)}", headers=running.auth(OFFICER))
     return response.status_code, response.json().get("detail", "")
 
 
 @pytest.fixture
-def later(people: Running, monkeypatch: pytest.MonkeyPatch) -> Running:
+def later(people: ServedGateway, monkeypatch: pytest.MonkeyPatch) -> ServedGateway:
     """Make the cosigners report a time ten years in the future."""
     at_s = int(time.time()) + YEARS_S
     monkeypatch.setattr("comity._api.gateway.files.service._cosigned_at_s", lambda _: at_s)
     return people
 
 
-def age(running: Running) -> None:
+def age(running: ServedGateway) -> None:
     running.gateway.attaching.store._clock = lambda: time.time() + YEARS_S
 
 
-def kept(running: Running, *files: bytes) -> list[bool]:
+def kept(running: ServedGateway, *files: bytes) -> list[bool]:
     return [running.gateway.attaching.store.entry(hashlib.sha256(each).digest()) is not None for each in files]
 
 
-async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_restart(later: Running) -> None:
+async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_restart(later: ServedGateway) -> None:
     put_movement(later.ledger, movement(MRN))
     for mrn, data in ((MRN, BATCH), (OTHER_MRN, OTHER_BATCH)):
         assert (await put(later, TRUCK, data)).status_code == 201
@@ -106,7 +106,7 @@ async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_rest
     assert await later.gateway.attaching.sweep() == 3
 
 
-async def test_an_erasure_is_refused_with_the_reason_until_the_hold_is_lifted(people: Running) -> None:
+async def test_an_erasure_is_refused_with_the_reason_until_the_hold_is_lifted(people: ServedGateway) -> None:
     put_movement(people.ledger, movement(MRN))
     await put(people, TRUCK, BATCH)
     name(people, MRN, BATCH)
@@ -129,7 +129,7 @@ async def test_an_erasure_is_refused_with_the_reason_until_the_hold_is_lifted(pe
         assert (second.stands, second.reason, second.lifts) == (False, "case closed", [first.id])
 
 
-async def test_a_hold_on_a_participant_covers_its_declarations_and_journeys(later: Running) -> None:
+async def test_a_hold_on_a_participant_covers_its_declarations_and_journeys(later: ServedGateway) -> None:
     publish_keys(later)
     put_declaration(later.ledger, declaration())
     put_movement(later.ledger, movement(MRN))
@@ -149,7 +149,7 @@ async def test_a_hold_on_a_participant_covers_its_declarations_and_journeys(late
 
 
 async def test_nothing_is_deleted_while_the_held_files_cannot_be_determined(
-    later: Running, monkeypatch: pytest.MonkeyPatch
+    later: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     put_movement(later.ledger, movement(MRN))
     await put(later, TRUCK, BATCH)
@@ -165,7 +165,7 @@ async def test_nothing_is_deleted_while_the_held_files_cannot_be_determined(
     assert ((await delete(later, BATCH))[0], kept(later, BATCH)) == (503, [True])
 
 
-async def test_only_this_authoritys_officers_may_place_holds_and_only_on_known_subjects(people: Running) -> None:
+async def test_only_this_authoritys_officers_may_place_holds_and_only_on_known_subjects(people: ServedGateway) -> None:
     put_movement(people.ledger, movement(MRN))
     for who, raw, expected in (
         (TRUCK, placed(people, who=TRUCK), (404, "not_found")),
@@ -181,7 +181,7 @@ async def test_only_this_authoritys_officers_may_place_holds_and_only_on_known_s
     assert (await people.http.get("/v1/holds", headers=people.auth(TRUCK))).status_code == 404
 
 
-async def test_a_lift_must_name_every_active_hold(people: Running) -> None:
+async def test_a_lift_must_name_every_active_hold(people: ServedGateway) -> None:
     put_movement(people.ledger, movement(MRN))
     first, second = placed(people), placed(people, reason="another court")
     assert await say(people, OFFICER, first) == (200, "")
@@ -211,7 +211,7 @@ def test_only_the_known_kinds_in_canonical_form_are_accepted() -> None:
 
 
 @pytest.mark.parametrize("what", ["holding", "erasing"])
-async def test_a_full_disk_is_reported(people: Running, monkeypatch: pytest.MonkeyPatch, what: str) -> None:
+async def test_a_full_disk_is_reported(people: ServedGateway, monkeypatch: pytest.MonkeyPatch, what: str) -> None:
     put_movement(people.ledger, movement(MRN))
 
     def full(*_: Any) -> bool:
@@ -223,7 +223,7 @@ async def test_a_full_disk_is_reported(people: Running, monkeypatch: pytest.Monk
 
 
 async def test_a_deletion_that_fails_on_a_full_disk_is_reported_and_keeps_the_file(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert (await put(running, TRUCK, BATCH)).status_code == 201
 

@@ -2,13 +2,13 @@
 
 import pytest
 
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.signed_chain import registrar_of
 
 
 @pytest.fixture(params=["kz-kgd", "cn-gacc"])
 def post(request):
-    with local_post(request.param) as post:
+    with local_gateway(request.param) as post:
         post.list_scales({post.terminal: 4000})
         yield post
 

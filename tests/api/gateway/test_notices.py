@@ -19,7 +19,7 @@ from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
 from comity._ledger.algorithms import ES256, PrivateKey
-from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.gateway.fake_validator import ORIGIN
 
 PERSON, TERMINAL = "kz-kgd/officer-17", "kz/terminal/gate-1"
 KEYS = [PrivateKey.generate(ES256).public for _ in range(4)]

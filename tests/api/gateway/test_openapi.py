@@ -22,10 +22,10 @@ from comity._api.protocol.problems import (
     type_of,
 )
 from comity._contracts.kernel.outcome import Outcome
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 from tests.support.gateway.schema import closed, openapi
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 
@@ -105,7 +105,7 @@ async def test_every_operation_is_described_and_those_that_need_a_token_say_so(d
     assert "HTTPValidationError" not in json.dumps(description)
 
 
-async def test_every_operation_answers_as_described(running: Running, description: dict[str, Any]) -> None:
+async def test_every_operation_answers_as_described(running: ServedGateway, description: dict[str, Any]) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     put_declaration(running.ledger, declaration())
@@ -132,17 +132,17 @@ async def test_every_operation_answers_as_described(running: Running, descriptio
     assert len(exercised) == len(operations(description)) > 15
 
 
-async def test_the_description_is_served(running: Running) -> None:
+async def test_the_description_is_served(running: ServedGateway) -> None:
     assert (await running.http.get("/openapi.json")).json()["info"]["title"] == "Comity gateway"
 
 
-async def test_no_page_is_served_that_would_load_scripts_from_elsewhere(running: Running) -> None:
+async def test_no_page_is_served_that_would_load_scripts_from_elsewhere(running: ServedGateway) -> None:
     for path in ("/redoc", "/docs/oauth2-redirect"):
         assert (await running.http.get(path)).status_code == 404, path
     assert re.findall(r"<script[^>]*>", (await running.http.get("/docs")).text) == ['<script defer src="docs/page.js">']
 
 
-async def test_metrics_are_served_only_at_their_own_address(running: Running) -> None:
+async def test_metrics_are_served_only_at_their_own_address(running: ServedGateway) -> None:
     response = await running.http.get(running.metrics_url)
     assert response.status_code == 200
     assert "comity_gateway_in_flight_bytes 0.0" in response.text
@@ -153,7 +153,7 @@ async def test_metrics_are_served_only_at_their_own_address(running: Running) ->
     assert (await running.http.post(running.metrics_url)).status_code == 405
 
 
-async def test_an_unknown_path_gives_a_problem_document(running: Running) -> None:
+async def test_an_unknown_path_gives_a_problem_document(running: ServedGateway) -> None:
     for method, path, code in (
         ("GET", "/nothing", "not_found"),
         ("DELETE", "/v1/statements", "method_not_allowed"),
@@ -164,7 +164,7 @@ async def test_an_unknown_path_gives_a_problem_document(running: Running) -> Non
         assert response.json()["type"] == type_of(code)
 
 
-async def test_the_state_of_the_network_is_named_in_plain_words(running: Running) -> None:
+async def test_the_state_of_the_network_is_named_in_plain_words(running: ServedGateway) -> None:
     status = NetworkStatus.model_validate((await running.http.get("/v1/status")).json())
     assert (status.ready, status.state) == (True, "ready")
     assert [(each.name, each.state) for each in status.validators] == [("kz-kgd-1", "ready"), ("kz-kgd-2", "ready")]

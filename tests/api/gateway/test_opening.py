@@ -39,8 +39,8 @@ from tests.api.gateway.document_support import (
     problem,
 )
 from tests.support.contracts.samples import import_figures, usd, wheat
+from tests.support.gateway.fake_validator import ORIGIN
 from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import ORIGIN
 
 __all__ = ["corridor", "home"]  # fixtures
 CONTENT, FILES = f"/v1/declarations/{UCR}/content", f"/v1/declarations/{UCR}/documents"

@@ -17,7 +17,7 @@ from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem
 from tests.support.gateway.people import MRNS
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, STEPPE
 from tests.support.lanes.lane_status import status_of
 
@@ -26,7 +26,7 @@ HOLD = {"code": "customs_hold"}
 
 @pytest.fixture(params=["kz-kgd", "cn-gacc"])
 def post(request):
-    with local_post(request.param) as post:
+    with local_gateway(request.param) as post:
         yield post
 
 

@@ -1,13 +1,13 @@
 import pytest
 
-from tests.support.harnesses.connector_network import World
+from tests.support.harnesses.connector_network import ConnectorNetwork
 from tests.support.ports import free_port
 
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
     """A running network whose gateways serve metrics too. `metrics` has the address of every node's."""
-    world = World(tmp_path_factory.mktemp("world"))
+    world = ConnectorNetwork(tmp_path_factory.mktemp("world"))
     world.metrics = [str(each.http_address) for each in world.network.validators]
     for gateway in world.network.gateways:
         address = f"127.0.0.1:{free_port()}"

@@ -24,8 +24,8 @@ from comity._api.proto import validator_pb2_grpc as service
 from comity._api.runtime.proxies import is_loopback, open_url
 from comity._nodes.setup.doctor.gateway import _check_source
 from comity._nodes.validator.transport.grpc_calls import _CHANNEL_OPTIONS
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import PATIENCE_S, until
 
 FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
@@ -62,7 +62,7 @@ def proxied(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     thread.join(PATIENCE_S)
 
 
-async def test_connections_to_nodes_and_loopback_bypass_the_proxy(running: Running, proxied: list[str]) -> None:
+async def test_connections_to_nodes_and_loopback_bypass_the_proxy(running: ServedGateway, proxied: list[str]) -> None:
     validator = running.validators[0]
     endpoint = ValidatorEndpoint(validator.name, "127.0.0.1", validator.port)
     async with channel_to(endpoint, None) as channel:

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.contracts.corridor import make_cn_number
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
 from tests.support.paths import ROOT
 from tests.support.tables.log import built
@@ -27,7 +27,7 @@ def value_of(tonnes):
     ],
 )
 def test_goods_count_once_in_masses_and_in_values(tmp_path, imports, counted_t):
-    border = ChainedBorder(5)
+    border = IndexedPost(5)
     ucr = border.declare(30, value={"amount": 1, "currency": "USD"})
     for serial, (mark, tonnes) in enumerate(map(str.split, imports.split(", ")), 900):
         item = {"hs": MACHINES, "mass_g": grams(int(tonnes))} | ({} if mark == "release" else {"extension": mark})

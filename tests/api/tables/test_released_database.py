@@ -12,7 +12,7 @@ from comity._api.tables.schema import ADDED_TABLES, LAYOUT
 from comity._contracts.queries.figures.shares import ShareOutOfRange
 from tests.support.contracts.corridor import make_cn_number
 from tests.support.harnesses.chained_post import eventful_day, use_released_contracts
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN_SYSTEM, MACHINES, grams
 from tests.support.harnesses.validator_processes import sources_in
 from tests.support.plugins.contained_errors import expected
@@ -59,7 +59,7 @@ def test_the_tables_of_an_earlier_release_get_the_added_ones(tmp_path, monkeypat
 
 
 def test_an_upgrade_counts_the_imports_again_and_drops_what_it_sets_aside(tmp_path):
-    border = ChainedBorder(5)
+    border = IndexedPost(5)
     absurd = [{"quantities": [{"amount": "30000000", "unit": "TNE"}]}]
     stored = [{"mass_g": grams(30), "extension": mark} for mark in ("WHSE", "XWHS")]
     for items in (absurd, stored):

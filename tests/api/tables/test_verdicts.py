@@ -10,14 +10,14 @@ from comity._api.tables.schema import TABLES
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import dismissed_shortage, second_answers
 from tests.support.contracts.documents import PLANTS
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN, KZ
 from tests.support.tables.log import archive, built, everything, rows
 
 
 @pytest.fixture
 def border():
-    return ChainedBorder(8, phytosanitary="10")
+    return IndexedPost(8, phytosanitary="10")
 
 
 @pytest.fixture

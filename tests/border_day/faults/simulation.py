@@ -18,7 +18,7 @@ from tests.border_day.outage import PassGate
 from tests.border_day.road import Drive
 from tests.border_day.round_trips import OFFICERS, skip_proofs_and_uploads
 from tests.support.contracts.freight import EMPTY
-from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, Gate, Ledger, PassLedger
+from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, LaneOnContracts, LanePost, PassPost
 from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, WHY, grams
 from tests.support.lanes.single_trucks import trip
 from tests.support.lanes.trucks import misread, plates_of
@@ -76,7 +76,7 @@ class Simulation:
         self.log = []
         self.violation = None
         self._has_cut = any(incident.what == "cut" for incident in story.incidents)
-        self.ledger = PassLedger() if self._has_cut else Ledger()
+        self.ledger = PassPost() if self._has_cut else LanePost()
         self._officer = OFFICERS[story.side]
         self.trucks = [self._start_trip(arrival) for arrival in story.arrivals]
         self.portal = Portal(self)
@@ -91,7 +91,7 @@ class Simulation:
     def _gate(self, folder, name):
         story = self.story
         has_sensor = story.equipment != "scale"
-        return (PassGate if self._has_cut else Gate)(
+        return (PassGate if self._has_cut else LaneOnContracts)(
             self.ledger,
             folder,
             EXIT if story.side == "kz" else ENTRY,

@@ -17,7 +17,7 @@ from typing import Final
 from comity._nodes.exit_status import EXIT_UNAVAILABLE
 from tests.chaos.cluster import Cluster
 from tests.chaos.link import Link
-from tests.chaos.operators import Operators
+from tests.chaos.operators import ChaosOperators
 
 ENDS_WITHIN_S: Final = 3.0
 
@@ -45,12 +45,12 @@ class Hands:
         self.starved: set[str] = set()
         self._links: dict[int, Mapping[tuple[str, str], Link]] = {}
         self._next = 0
-        self._operators: Operators | None = None
+        self._operators: ChaosOperators | None = None
 
-    def operators(self) -> Operators:
+    def operators(self) -> ChaosOperators:
         """Return the operators. One instance serves the whole run, because it tracks the membership."""
         if self._operators is None:
-            self._operators = Operators(self.cluster)
+            self._operators = ChaosOperators(self.cluster)
         return self._operators
 
     def lay(self, links: Mapping[tuple[str, str], Link]) -> int:

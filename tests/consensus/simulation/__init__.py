@@ -15,7 +15,7 @@ The commit and the seed are printed first; together they reproduce the run exact
 `weather` has the topologies and fault rates, `world` the invariants, and `run` the nodes, network and faults.
 """
 
-from tests.consensus.simulation.run import DEFAULT_STEPS, Simulation
+from tests.consensus.simulation.run import DEFAULT_STEPS, RaftSimulation
 from tests.consensus.simulation.world import Violation
 
-__all__ = ["DEFAULT_STEPS", "Simulation", "Violation"]
+__all__ = ["DEFAULT_STEPS", "RaftSimulation", "Violation"]

@@ -7,7 +7,7 @@ import subprocess
 
 import click
 
-from tests.consensus.simulation import DEFAULT_STEPS, Simulation, Violation
+from tests.consensus.simulation import DEFAULT_STEPS, RaftSimulation, Violation
 
 
 def commit_id() -> str:
@@ -29,7 +29,7 @@ def main(seed: int | None, seeds: int, steps: int) -> None:
     click.echo(f"commit {commit_id()}, seeds {seed}..{seed + seeds - 1}, {steps} steps each")
     totals: dict[str, int] = {}
     for number in range(seed, seed + seeds):
-        simulation = Simulation(number)
+        simulation = RaftSimulation(number)
         try:
             simulation.run(steps)
         except Violation as violation:

@@ -9,15 +9,15 @@ from __future__ import annotations
 
 from comity._consensus import ChangeAction, ChangeStep, ConfigurationChange, Membership
 from comity._consensus.storage import MemoryStorage
-from tests.consensus.simulation.run import Simulation
-from tests.consensus.simulation.world import Node
+from tests.consensus.simulation.run import RaftSimulation
+from tests.consensus.simulation.world import RaftNode
 from tests.support.nodes import membership_oracle
 
 # The part of the steps at which somebody is given the recovery.
 GIVING = 0.02
 
 
-class RecoverySimulation(Simulation):
+class RecoverySimulation(RaftSimulation):
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
         # Who comes gets everything from a leader that has committed nothing yet.
@@ -31,7 +31,7 @@ class RecoverySimulation(Simulation):
         self.signed: tuple[Membership, ConfigurationChange] | None = None
         self.given: set[str] = set()
 
-    def start(self, node: Node) -> None:
+    def start(self, node: RaftNode) -> None:
         if node.id in getattr(self, "dead", ()):
             return
         super().start(node)
@@ -61,17 +61,17 @@ class RecoverySimulation(Simulation):
                 self.dead.add(node.id)
         for number in (21, 22):
             name = f"{self.side}-{number}"
-            node = self.nodes[name] = Node(name, MemoryStorage(self.genesis))
+            node = self.nodes[name] = RaftNode(name, MemoryStorage(self.genesis))
             self.start(node)
 
     # What people do.
 
-    def _left(self) -> list[Node]:
+    def _left(self) -> list[RaftNode]:
         """Who had a vote, and is of another side."""
         return [node for node in self.nodes.values() if node.id.partition("-")[0] != self.side]
 
-    def _longest(self) -> Node:
-        def end(node: Node) -> tuple[int, int]:
+    def _longest(self) -> RaftNode:
+        def end(node: RaftNode) -> tuple[int, int]:
             last = node.storage.last_index()
             return node.storage.term(last), last
 
@@ -101,7 +101,7 @@ class RecoverySimulation(Simulation):
             if other.id in self.given and other.raw is not None:
                 self._give(other)
 
-    def _give(self, node: Node) -> None:
+    def _give(self, node: RaftNode) -> None:
         if self.signed is None or node.raw is None:
             return
         self.given.add(node.id)

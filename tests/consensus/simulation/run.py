@@ -24,7 +24,7 @@ from comity._consensus import (
 )
 from comity._consensus.storage import MemoryStorage
 from tests.consensus.simulation.weather import FAIR, FAULTS, SPARES, TOPOLOGIES, Weather
-from tests.consensus.simulation.world import Node, Violation, World
+from tests.consensus.simulation.world import RaftHistory, RaftNode, Violation
 from tests.support.harnesses.raft_group import allow
 from tests.support.nodes import membership_oracle
 
@@ -36,7 +36,7 @@ MAX_QUIET_ROUNDS = 500
 TRACE_EVENTS = 60
 
 
-class Simulation:
+class RaftSimulation:
     def __init__(self, seed: int) -> None:
         self.rng = random.Random(seed)
         self.seed = seed
@@ -52,7 +52,8 @@ class Simulation:
             "max_uncommitted_bytes": self.rng.choice((40, 100_000)),
         }
         self.nodes = {
-            member: Node(member, MemoryStorage(self.genesis)) for member in sorted(self.genesis.members | set(spares))
+            member: RaftNode(member, MemoryStorage(self.genesis))
+            for member in sorted(self.genesis.members | set(spares))
         }
         self.network: list[Message] = []
         self.blocked: set[tuple[str, str]] = set()
@@ -61,14 +62,14 @@ class Simulation:
         self.step_number = 0
         self.proposed = 0
         self.asked = 0
-        self.world = World(self.genesis, self.nodes)
+        self.world = RaftHistory(self.genesis, self.nodes)
         self.waiting: dict[tuple[str, int, int], bytes] = {}  # proposer, term, index
         for node in self.nodes.values():
             self.start(node)
 
     # One node's life.
 
-    def start(self, node: Node) -> None:
+    def start(self, node: RaftNode) -> None:
         node.starts += 1
         machine = node.machine
         machine.applied, machine.digest = machine.durable
@@ -96,7 +97,7 @@ class Simulation:
         node.seen_commit, node.seen_term, node.seen_leading = 0, 0, None
         self.world.inspect_membership(node)
 
-    def crash(self, node: Node) -> None:
+    def crash(self, node: RaftNode) -> None:
         """Everything in memory is gone. Of what was not synced, anything that the contract allows may be there."""
         ready = node.outstanding
         if ready is not None and not node.synced:
@@ -118,7 +119,7 @@ class Simulation:
         self.world.forget_reads(node)
         node.raw = node.outstanding = None
 
-    def take(self, node: Node) -> None:
+    def take(self, node: RaftNode) -> None:
         raw = node.raw
         if raw is None or not raw.has_ready():
             return
@@ -131,7 +132,7 @@ class Simulation:
             on_disk = entry.index <= node.storage.last_index() and node.storage.term(entry.index) == entry.term
             self.world.check(on_disk, "applied from the own disk", f"{node.id} is to apply {entry}, not on its disk")
 
-    def sync(self, node: Node) -> None:
+    def sync(self, node: RaftNode) -> None:
         ready = node.outstanding
         if ready is None or node.synced:
             return
@@ -145,7 +146,7 @@ class Simulation:
             node.durable_hard_state = node.storage.hard_state
         node.synced = True
 
-    def finish(self, node: Node) -> None:
+    def finish(self, node: RaftNode) -> None:
         ready, raw = node.outstanding, node.raw
         if ready is None or raw is None or not node.synced:
             return
@@ -163,7 +164,7 @@ class Simulation:
         self.world.inspect(node)
         self.seize(node, led)
 
-    def apply(self, node: Node, entry: Entry) -> None:
+    def apply(self, node: RaftNode, entry: Entry) -> None:
         self.world.note_apply(node, entry)
         data = self.waiting.pop((node.id, entry.term, entry.index), None)
         if data is not None:
@@ -250,7 +251,7 @@ class Simulation:
         elif node.raw is not None:
             self.nudge(kind, node, node.raw)
 
-    def cut(self, node: Node, kind: str | None = None) -> None:
+    def cut(self, node: RaftNode, kind: str | None = None) -> None:
         members = list(self.nodes)
         kind = kind or self.rng.choice(("one", "authority", "half", "link"))
         if kind == "link":
@@ -267,7 +268,7 @@ class Simulation:
                 if (one in island) != (other in island):
                     self.blocked.add((one, other))
 
-    def nudge(self, kind: str, node: Node, raw: RawNode) -> None:
+    def nudge(self, kind: str, node: RaftNode, raw: RawNode) -> None:
         rng = self.rng
         if kind == "compact":
             index = node.machine.durable[0]
@@ -293,12 +294,12 @@ class Simulation:
             raw.campaign()
         self.world.inspect(node)
 
-    def seize(self, node: Node, led: tuple[int, int, int] | None) -> None:
+    def seize(self, node: RaftNode, led: tuple[int, int, int] | None) -> None:
         """A new leader may be asked for a change before it has committed anything."""
         if led is None and node.seen_leading is not None and self.rng.random() < self.weather.change:
             self.change(node)
 
-    def change(self, node: Node) -> None:
+    def change(self, node: RaftNode) -> None:
         """Whoever leads is asked for a change, mostly a sensible one: a spare learns, a learner votes, a voter goes."""
         if node.raw is None:
             return
@@ -337,7 +338,7 @@ class Simulation:
             return self.rng.choice((vote, vote, ChangeStep(ChangeAction.REMOVE, member)))
         return self.rng.choice((ChangeStep(ChangeAction.ADD_LEARNER, member), ChangeStep(ChangeAction.REMOVE, member)))
 
-    def read(self, node: Node) -> None:
+    def read(self, node: RaftNode) -> None:
         if node.raw is None:
             return
         context = b"read %d" % self.asked
@@ -349,7 +350,7 @@ class Simulation:
             self.world.reads.pop((node.id, context))
         self.world.inspect(node)
 
-    def propose(self, node: Node) -> bool:
+    def propose(self, node: RaftNode) -> bool:
         if node.raw is None:
             return False
         data = b"entry %d" % self.proposed
@@ -413,7 +414,7 @@ class Simulation:
             return
         self.fault()
 
-    def work(self, node: Node) -> None:
+    def work(self, node: RaftNode) -> None:
         """The next part of the contract of one node; sometimes all of them."""
         parts = 3 if self.rng.random() < 0.5 else 1
         for _ in range(parts):

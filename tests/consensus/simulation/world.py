@@ -46,7 +46,7 @@ class Machine:
 
 
 @dataclass
-class Node:
+class RaftNode:
     id: str
     storage: MemoryStorage
     machine: Machine = field(default_factory=Machine)
@@ -64,8 +64,8 @@ class Node:
     passive: bool = False
 
 
-class World:
-    def __init__(self, genesis: Membership, nodes: dict[str, Node]) -> None:
+class RaftHistory:
+    def __init__(self, genesis: Membership, nodes: dict[str, RaftNode]) -> None:
         self.nodes = nodes
         self.genesis = membership_oracle.halves_of(genesis)
         self.leaders: dict[int, str] = {}
@@ -95,7 +95,7 @@ class World:
         known = self.votes.setdefault((voter, term), candidate)
         self.check(known == candidate, "one vote a term", f"{voter} voted for {known} and {candidate} in term {term}")
 
-    def note_entries(self, node: Node, entries: tuple[Entry, ...]) -> None:
+    def note_entries(self, node: RaftNode, entries: tuple[Entry, ...]) -> None:
         """Log matching: an index and a term mean one entry, and one predecessor."""
         if node.raw is None:
             return
@@ -107,7 +107,7 @@ class World:
         if entries:
             self.inspect_membership(node)
 
-    def note_apply(self, node: Node, entry: Entry) -> None:
+    def note_apply(self, node: RaftNode, entry: Entry) -> None:
         machine = node.machine
         self.check(
             entry.index == machine.applied + 1, "order", f"{node.id} applies {entry.index} after {machine.applied}"
@@ -121,7 +121,7 @@ class World:
         known = self.digests.setdefault(machine.applied, machine.digest)
         self.check(known == machine.digest, "state machine safety", f"{node.id} differs at {machine.applied}")
 
-    def note_install(self, node: Node, snapshot: Snapshot) -> None:
+    def note_install(self, node: RaftNode, snapshot: Snapshot) -> None:
         digest, metadata = int(snapshot.data), snapshot.metadata
         self.check(
             self.digests.get(metadata.index) == digest,
@@ -137,10 +137,10 @@ class World:
 
     # Reads.
 
-    def note_read(self, node: Node, context: bytes) -> None:
+    def note_read(self, node: RaftNode, context: bytes) -> None:
         self.reads[node.id, context] = len(self.committed) - 1
 
-    def note_answers(self, node: Node, ready: Ready) -> None:
+    def note_answers(self, node: RaftNode, ready: Ready) -> None:
         for state in ready.read_states:
             asked = self.reads.pop((node.id, state.context), None)
             self.check(asked is not None, "one answer to a read", f"{node.id} got {state} which it did not ask for")
@@ -155,13 +155,13 @@ class World:
             self.check(asked is not None, "one answer to a read", f"{node.id} got {dropped} which it did not ask for")
             self.counts["reads dropped"] += 1
 
-    def forget_reads(self, node: Node) -> None:
+    def forget_reads(self, node: RaftNode) -> None:
         """It crashed: nobody waits any more."""
         self.reads = {key: asked for key, asked in self.reads.items() if key[0] != node.id}
 
     # What every node has to be like.
 
-    def inspect(self, node: Node) -> None:
+    def inspect(self, node: RaftNode) -> None:
         if node.raw is None:
             return
         raft = node.raw._raft
@@ -182,7 +182,7 @@ class World:
             self.inspect_commit(node, leading=node.seen_leading is not None)
             node.seen_commit = log.committed
 
-    def inspect_leader(self, node: Node) -> None:
+    def inspect_leader(self, node: RaftNode) -> None:
         if node.raw is None:
             return
         raft = node.raw._raft
@@ -202,7 +202,7 @@ class World:
             self.check(kept, "leader append-only", f"{node.id} lost index {seen[1]} of term {seen[2]}")
         node.seen_leading = (raft.term, log.last_index, log.last_term)
 
-    def inspect_commit(self, node: Node, *, leading: bool) -> None:
+    def inspect_commit(self, node: RaftNode, *, leading: bool) -> None:
         if node.raw is None:
             return
         raft = node.raw._raft
@@ -252,7 +252,7 @@ class World:
             raise Violation(f"changes that may be: {entry} after {halves}")
         return changed
 
-    def membership_of(self, node: Node) -> membership_oracle.Halves:
+    def membership_of(self, node: RaftNode) -> membership_oracle.Halves:
         """What its log says, from what was committed before it begins."""
         if node.raw is None:
             return self.genesis
@@ -262,7 +262,7 @@ class World:
             halves = self.after(halves, entry)
         return halves
 
-    def inspect_membership(self, node: Node) -> None:
+    def inspect_membership(self, node: RaftNode) -> None:
         """The log of `node` has changed: what is in force follows, whatever of it is committed."""
         if node.raw is None or node.id in self.lost:
             return

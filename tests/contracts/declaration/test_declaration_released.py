@@ -20,12 +20,14 @@ STATEMENT_ID = re.compile(rb"\x58\x20.{32}", re.DOTALL)
 EVENTS = {**s.STATUS_EVENTS, **s.RECOGNITION_EVENTS}
 
 
-def digest(ledger: c.Ledger) -> str:
+def digest(ledger: c.MemoryLedger) -> str:
     raw = ledger.state.records.get(declaration_key(c.UCR), b"")
     return sha256(STATEMENT_ID.sub(b"", raw)).hexdigest()[:16]
 
 
-def decided(at: Callable[[str], c.Ledger], states: tuple[str, ...], events: Mapping[str, s.Event]) -> Iterator[str]:
+def decided(
+    at: Callable[[str], c.MemoryLedger], states: tuple[str, ...], events: Mapping[str, s.Event]
+) -> Iterator[str]:
     for state in states:
         start = at(state)
         for name, event in events.items():

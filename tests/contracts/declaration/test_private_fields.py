@@ -28,7 +28,7 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_signable
 from comity._contracts.views import declaration_view
 from comity._ledger.errors import Misuse, Untrue
-from tests.support.contracts.corridor import UCR, Ledger, content
+from tests.support.contracts.corridor import UCR, MemoryLedger, content
 
 DECLARANT = "kz/declarant/agro"
 INVOICE = {"kind": "invoice", "number": "INV-7", "sha256": bytes(32)}
@@ -103,7 +103,7 @@ def test_concealed_fields_are_absent_from_the_record_and_fully_restored_by_revea
 
 
 def test_a_fully_committed_declaration_is_accepted_and_its_record_round_trips() -> None:
-    ledger = Ledger.of_corridor()
+    ledger = MemoryLedger.of_corridor()
     concealed, openings = private()
     ledger.must("declaration.lodge", DECLARANT, UCR, lodged(concealed))
     record = ledger.declaration(UCR)
@@ -118,7 +118,7 @@ def test_a_fully_committed_declaration_is_accepted_and_its_record_round_trips() 
 
 
 def test_an_open_value_is_kept_and_shown() -> None:
-    ledger = Ledger.of_corridor()
+    ledger = MemoryLedger.of_corridor()
     ledger.must("declaration.lodge", DECLARANT, UCR, lodged(rich_content()))
     shown = declaration_view(ledger.declaration(UCR))["content"]
     assert shown["value"] == {"amount": 7_500_000, "currency": "USD"}
@@ -146,14 +146,14 @@ def test_inconsistent_fields_are_rejected(what: str, more: dict[str, Any], names
     payload = content(**more)
     if names:
         payload["commitments"] = [_commitment(name) for name in names]
-    assert Ledger.of_corridor().send("declaration.lodge", DECLARANT, UCR, lodged(payload)) is outcome
+    assert MemoryLedger.of_corridor().send("declaration.lodge", DECLARANT, UCR, lodged(payload)) is outcome
 
 
 @pytest.mark.parametrize("gone", ["consignor", "consignee", "description"])
 def test_a_field_that_is_neither_open_nor_committed_is_rejected(gone: str) -> None:
     payload = content()
     del (payload["goods"][0] if gone == "description" else payload)[gone]
-    ledger = Ledger.of_corridor()
+    ledger = MemoryLedger.of_corridor()
     outcome = ledger.send("declaration.lodge", DECLARANT, UCR, lodged(payload))
     assert outcome is Outcome.FIELD_NEITHER_OPEN_NOR_COMMITTED
     path = f"content.{'goods[0].' if gone == 'description' else ''}{gone}"
@@ -163,7 +163,7 @@ def test_a_field_that_is_neither_open_nor_committed_is_rejected(gone: str) -> No
 
 
 def test_amendments_and_corrections_follow_the_same_rules() -> None:
-    ledger = Ledger.of_corridor()
+    ledger = MemoryLedger.of_corridor()
     ledger.must("declaration.lodge", DECLARANT, UCR, lodged(content()))
     ledger.must("declaration.register", "kz-kgd/officer", UCR)
     bad, (good, openings) = content(**{ENVELOPE: bytes(32)}), private()

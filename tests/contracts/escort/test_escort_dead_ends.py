@@ -112,7 +112,7 @@ def said(record: m.Movement, number: int) -> Iterator[tuple[str, str, dict[str, 
 OFFICER = {"kz": b.KZ, "cn": b.CN}
 
 
-def over(ledger: c.Ledger, away: str) -> bool:
+def over(ledger: c.MemoryLedger, away: str) -> bool:
     record = ledger.movement(c.MRN)
     kept = any(key.startswith("container/") for key in ledger.state.records)
     if kept or (record.plan.declarations and b.goods(ledger)[0]):
@@ -124,7 +124,7 @@ def over(ledger: c.Ledger, away: str) -> bool:
 Steps = dict[Place, set[tuple[str, str, Place]]]  # who takes it, which event, where it leads
 
 
-def _next(ledger: c.Ledger, number: int) -> Iterator[tuple[str, str, c.Ledger]]:
+def _next(ledger: c.MemoryLedger, number: int) -> Iterator[tuple[str, str, c.MemoryLedger]]:
     """Every step from a ledger: who, event, the ledger after it."""
     for event, side, payload in said(ledger.movement(c.MRN), number):
         after = ledger.copy()
@@ -143,7 +143,7 @@ def _next(ledger: c.Ledger, number: int) -> Iterator[tuple[str, str, c.Ledger]]:
 
 
 @cache
-def explored() -> tuple[dict[Place, c.Ledger], Steps]:
+def explored() -> tuple[dict[Place, c.MemoryLedger], Steps]:
     """Every place that can be reached from a start, and the steps between them."""
     places = {place(ledger.movement(c.MRN)): ledger for ledger in starts()}
     steps: Steps = {}
@@ -161,7 +161,7 @@ def explored() -> tuple[dict[Place, c.Ledger], Steps]:
     return places, steps
 
 
-def starts() -> Iterator[c.Ledger]:
+def starts() -> Iterator[c.MemoryLedger]:
     """Plans of every sort, and what began under version 2 and stands anywhere when version 3 comes into force."""
     for planned in (
         b.plan(),

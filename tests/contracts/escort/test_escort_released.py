@@ -23,12 +23,12 @@ OTHER_VEHICLE = {"code": "vehicle_changed", "vehicle": "fleet/BKT-0002"}
 RESEALED = {"seals": [s.NEW_SEAL]}
 
 
-def digest(ledger: c.Ledger) -> str:
+def digest(ledger: c.MemoryLedger) -> str:
     raw = ledger.state.records.get(movement_key(c.MRN), b"")
     return sha256(STATEMENT_ID.sub(b"", raw)).hexdigest()[:16]
 
 
-def senders(event: s.Event, ledger: c.Ledger, state: str) -> tuple[str, ...]:
+def senders(event: s.Event, ledger: c.MemoryLedger, state: str) -> tuple[str, ...]:
     """Those who may, and whoever of customs stands on either side."""
     return tuple(dict.fromkeys((*event.senders_at(state), "kz-kgd/officer", "cn-gacc/officer")))
 

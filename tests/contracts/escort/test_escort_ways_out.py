@@ -20,11 +20,11 @@ NEW_BOX = c.make_container(7)
 NEW_VEHICLE = {"vehicle": "fleet/BKT-0002", "truck": "kz/truck/t-002"}
 
 
-def _send(ledger: c.Ledger, event: str, iss: str, **payload: Any) -> Outcome:
+def _send(ledger: c.MemoryLedger, event: str, iss: str, **payload: Any) -> Outcome:
     return ledger.send(f"escort.{event}", iss, c.MRN, payload)
 
 
-def _container_rows(ledger: c.Ledger) -> set[str]:
+def _container_rows(ledger: c.MemoryLedger) -> set[str]:
     return {key.partition("/")[2] for key in ledger.state.records if key.startswith("container/")}
 
 
@@ -65,7 +65,7 @@ def test_a_terminal_cannot_accept_goods_that_are_no_longer_recognised(event: str
         assert _send(ledger, "accept", FAR_GATE, **answer) is Outcome.ACCEPTED
 
 
-def _disputed_over_a_seal(state: str = "broken") -> c.Ledger:
+def _disputed_over_a_seal(state: str = "broken") -> c.MemoryLedger:
     ledger = s.movement_at(e.OFFERED)
     seals = [*c.readings(c.SEAL), *c.readings(c.ESEAL_ID, state=state)]
     ledger.must("escort.accept_with_differences", FAR_GATE, c.MRN, {"seals": seals, "mass_g": c.MASS})
@@ -126,7 +126,7 @@ def test_at_the_border_neither_side_ends_what_is_in_the_custody_of_the_other(sta
     assert _send(s.movement_at(state), "incident", HOME, **lost) is Outcome.ACCEPTED
 
 
-def _transferred(state: str = e.STARTED) -> c.Ledger:
+def _transferred(state: str = e.STARTED) -> c.MemoryLedger:
     ledger = s.movement_at(state)
     ledger.must("escort.incident", TRUCK, c.MRN, {"code": "goods_transferred"})
     return ledger
@@ -237,7 +237,7 @@ def test_what_was_offered_before_the_vehicle_changed_must_be_offered_again() -> 
 # Recovery and discharge.
 
 
-def _aborted(after: str, officer: str) -> c.Ledger:
+def _aborted(after: str, officer: str) -> c.MemoryLedger:
     ledger = s.movement_at(after)
     ledger.must("escort.incident", officer, c.MRN, {"code": "goods_destroyed"})
     assert ledger.movement(c.MRN).state == e.ABORTED

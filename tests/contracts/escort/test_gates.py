@@ -17,13 +17,13 @@ from tests.support.contracts import corridor as c
 SECOND, FAR_SECOND = "kz/terminal/second", "cn/terminal/second"
 
 
-def enrol_gate(ledger: c.Ledger, gate: str, **more: Any) -> None:
+def enrol_gate(ledger: c.MemoryLedger, gate: str, **more: Any) -> None:
     registrar = "kz-kgd/registrar" if gate.startswith("kz/") else "cn-gacc/registrar"
     payload = {"key": c.key_of(gate).cose_key, "roles": ["terminal"], **more}
     ledger.must("registry.enrol", registrar, gate, payload)
 
 
-def say(ledger: c.Ledger, event: str, gate: str, payload: dict[str, Any] | None = None) -> Outcome:
+def say(ledger: c.MemoryLedger, event: str, gate: str, payload: dict[str, Any] | None = None) -> Outcome:
     return ledger.send(f"escort.{event}", gate, c.MRN, payload or {}, key=c.key_of(gate))
 
 
@@ -70,7 +70,7 @@ def test_officers_leave_no_gate_on_record() -> None:
 BAKHTY, ELSEWHERE = "KZ/BAKHTY@46660000,82750000", "KZ/DOSTYK@45250000,82480000"
 
 
-def at_border_with_gate(post: str, state: str = "started", **more: Any) -> c.Ledger:
+def at_border_with_gate(post: str, state: str = "started", **more: Any) -> c.MemoryLedger:
     ledger = b.at(state).under("registry", 3)
     enrol_gate(ledger, SECOND, post=post, **more)
     return ledger
@@ -106,7 +106,8 @@ def test_the_entry_post_and_places_on_the_route_count_too() -> None:
 
 def test_after_a_reroute_only_the_terminal_of_the_new_post_may_sign() -> None:
     ledger = c.to_declaration(
-        c.Ledger.of_corridor(posts="KZ/BAKHTY CNBKT KZ/DOSTYK").under("escort", 3).under("registry", 3), "recognise"
+        c.MemoryLedger.of_corridor(posts="KZ/BAKHTY CNBKT KZ/DOSTYK").under("escort", 3).under("registry", 3),
+        "recognise",
     )
     c.to_movement(ledger, "started")
     enrol_gate(ledger, "kz/terminal/old", post=BAKHTY)

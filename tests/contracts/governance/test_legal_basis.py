@@ -26,9 +26,9 @@ from tests.support.contracts.governing import CN, KZ, Governed
 AGREEMENT, ARTICLE, EFFECTIVE = c.BASIS["agreement"], c.BASIS["article"], c.BASIS["effective"]
 
 
-def accepted(*entries: tuple[str, str, str]) -> c.Ledger:
+def accepted(*entries: tuple[str, str, str]) -> c.MemoryLedger:
     """A declaration that waits for its recognition, and a register with these entries."""
-    ledger = c.to_declaration(c.Ledger.of_corridor(), "accept")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor(), "accept")
     working = WorkingSet(ledger.state)
     for entry in entries:
         put_legal_basis(working, *entry)
@@ -36,7 +36,7 @@ def accepted(*entries: tuple[str, str, str]) -> c.Ledger:
     return ledger
 
 
-def recognise(ledger: c.Ledger) -> Outcome:
+def recognise(ledger: c.MemoryLedger) -> Outcome:
     payload = c.decision(1, number=c.make_cn_number(1))
     return ledger.send("declaration.recognise", "cn-gacc/officer", c.UCR, payload)
 

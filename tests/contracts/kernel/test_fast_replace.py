@@ -14,7 +14,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 from tests.support.contracts import corridor as c
 
-_LEDGER = c.to_declaration(c.Ledger.of_corridor(), "recognise")
+_LEDGER = c.to_declaration(c.MemoryLedger.of_corridor(), "recognise")
 DECLARATION = _LEDGER.declaration(c.UCR)
 MOVEMENT = c.to_movement(_LEDGER, "sealed").movement(c.MRN)
 PARTICIPANT = load_participant(WorkingSet(_LEDGER.state), MOVEMENT.truck)

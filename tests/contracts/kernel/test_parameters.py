@@ -15,7 +15,7 @@ def test_only_the_first_parameters_have_a_record_at_genesis_unless_it_names_othe
 
 
 def test_a_parameter_without_a_record_has_its_default() -> None:
-    state = c.Ledger.of_corridor().state
+    state = c.MemoryLedger.of_corridor().state
     assert p.read_parameters(state.get).proposal_lapse_s == p.PARAMETERS["proposal_lapse_s"].default
     assert p.parameter_value(state.get, "effect_lead_blocks") == p.PARAMETERS["effect_lead_blocks"].default
     state.records[p.parameter_key("proposal_lapse_s")] = p.encode_parameter(3_600)

@@ -110,7 +110,7 @@ def test_incidents_in_the_record_are_bounded() -> None:
 
 
 def test_replaced_bytes_are_evicted_and_decode_to_the_same_record_again() -> None:
-    state = c.Ledger.of_corridor().state
+    state = c.MemoryLedger.of_corridor().state
     key = "registry/kz/truck/t-001"
     memory = RecordCache()
     working = WorkingSet(state, memory)

@@ -17,9 +17,9 @@ from tests.support.releases.history import Checkout
 
 WRITE = """
 import pathlib, pickle
-from tests.support.lots.lot import Lot
-from tests.support.lots.readers import readers_of
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.contracts.lots.lot_support import Lot
+from tests.contracts.lots.readers_support import readers_of
+from tests.figures.ledger_support import ChainedBorder
 lot = Lot(post=ChainedBorder(9))
 lot.declare(1, "cancel")
 lot.declare(2, "release", tonnes=60)

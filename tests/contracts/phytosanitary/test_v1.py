@@ -27,14 +27,14 @@ from tests.support.contracts import stages as s
 from tests.support.contracts.governing import Governed, contract
 
 
-def _with_contract(ledger: c.Ledger) -> c.Ledger:
+def _with_contract(ledger: c.MemoryLedger) -> c.MemoryLedger:
     ledger = ledger.copy()
     ledger.state.write({contract_key("phytosanitary"): encode([1])})
     return ledger
 
 
 @cache
-def _started() -> c.Ledger:
+def _started() -> c.MemoryLedger:
     """A movement of the declared goods is on its way."""
     return _with_contract(s.movement_at("started"))
 
@@ -50,7 +50,7 @@ TO: dict[str, tuple[tuple[str, str, dict[str, Any]], ...]] = {
 }
 
 
-def _at(state: str) -> c.Ledger:
+def _at(state: str) -> c.MemoryLedger:
     """A certificate in a state; beside it another one for the same goods, issued."""
     ledger = _started().copy()
     if state == ABSENT:
@@ -65,7 +65,7 @@ def _at(state: str) -> c.Ledger:
     return ledger
 
 
-def _certificate(ledger: c.Ledger, number: str = NUMBER) -> p.Certificate:
+def _certificate(ledger: c.MemoryLedger, number: str = NUMBER) -> p.Certificate:
     record = p.PHYTOSANITARY.record.load(WorkingSet(ledger.state), number)
     assert isinstance(record, p.Certificate)
     return record
@@ -91,7 +91,7 @@ PAYLOADS: dict[str, dict[str, Any]] = {
 }
 
 
-def _send(ledger: c.Ledger, event: str, sender: str) -> Outcome:
+def _send(ledger: c.MemoryLedger, event: str, sender: str) -> Outcome:
     payload = _payload(ledger) if event == "issue" else PAYLOADS.get(event, REASON)
     return ledger.send(f"phytosanitary.{event}", sender, NUMBER, payload)
 

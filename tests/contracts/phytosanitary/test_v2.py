@@ -19,7 +19,7 @@ T = 1_000_000
 SECOND, THIRD = c.make_mrn(2), c.make_mrn(3)
 
 
-def recognised(version: int = 2) -> c.Ledger:
+def recognised(version: int = 2) -> c.MemoryLedger:
     """A certificate for 24 t that the importing side relies on; two trucks carry goods of its declaration."""
     ledger = s.movement_at("started").copy().under("phytosanitary", version)
     raw = ledger.state.records[f"escort/{c.MRN}"]
@@ -30,13 +30,13 @@ def recognised(version: int = 2) -> c.Ledger:
     return ledger
 
 
-def certificate(ledger: c.Ledger) -> p.DivisibleCertificate:
+def certificate(ledger: c.MemoryLedger) -> p.DivisibleCertificate:
     record = p.PHYTOSANITARY_2.record.load(WorkingSet(ledger.state), NUMBER)
     assert isinstance(record, p.DivisibleCertificate)
     return record
 
 
-def says(ledger: c.Ledger, who: str, event: str, payload: dict[str, Any]) -> Outcome:
+def says(ledger: c.MemoryLedger, who: str, event: str, payload: dict[str, Any]) -> Outcome:
     return ledger.send(f"phytosanitary.{event}", who, NUMBER, payload)
 
 
@@ -121,7 +121,7 @@ def test_a_mistaken_decision_can_be_reverted_until_the_last_day(
 
 def test_goods_that_were_unloaded_first_use_their_certificate_though_the_truck_has_driven_on() -> None:
     ledger = groupage("arrived").under("phytosanitary", 2)
-    assert isinstance(ledger, c.Ledger)
+    assert isinstance(ledger, c.MemoryLedger)
     closed = {"seals": c.readings("HS0", "HS1", "HS2"), "new_seals": [{"id": "HS9", "class": "H"}]}
     ledger.must("escort.unload", CN, c.MRN, {"as_declared": True, "declarations": UCRS[:1], **closed})
     for number, ucr in ((NUMBER, UCRS[0]), (OTHER, UCRS[1])):

@@ -12,7 +12,7 @@ REASON = {"reason": "because"}
 DAY_S = 86_400
 
 
-def _payload(ledger: c.Ledger, ucr: str = c.UCR) -> dict[str, Any]:
+def _payload(ledger: c.MemoryLedger, ucr: str = c.UCR) -> dict[str, Any]:
     return {
         "ucr": ucr,
         "ephyto_sha256": bytes(range(32)),

@@ -33,7 +33,7 @@ from tests.support.harnesses.signed_chain import (
     OTHER,
     POLICY,
     START_MS,
-    RealLedger,
+    SignedChain,
     crossed,
     left_out,
     with_new_log_key,
@@ -45,7 +45,7 @@ GOLDEN = Path(__file__).parents[1] / "crossing.golden"
 
 
 @cache
-def ledger() -> RealLedger:
+def ledger() -> SignedChain:
     return crossed()
 
 
@@ -231,7 +231,7 @@ def test_entries_at_other_indexes_or_in_each_others_place_are_refused() -> None:
 def test_a_forged_statement_of_the_same_words_is_refused() -> None:
     certificate = parse_certificate(made())
     index, accept = next((i, s) for i, s in certificate.statements if s.kind == "escort.accept")
-    forged = RealLedger().sign(accept.kind, accept.iss, accept.sub, {str(k): v for k, v in accept.payload.items()}).raw
+    forged = SignedChain().sign(accept.kind, accept.iss, accept.sub, {str(k): v for k, v in accept.payload.items()}).raw
     entries = tuple((at, forged if at == index else raw) for at, raw in certificate.raw_entries)
     assert failing(check(replace(certificate, raw_entries=entries).encode())) == ["inclusion"]
 
@@ -292,7 +292,7 @@ def test_a_cosigned_tree_with_decreasing_times_is_refused() -> None:
         assert (failing(report), says in report.checks[6].detail) == (["blocks"], True)
 
 
-def cosigned_tree(entries: dict[int, bytes], book: RealLedger) -> bytes:
+def cosigned_tree(entries: dict[int, bytes], book: SignedChain) -> bytes:
     """A certificate under a checkpoint that both cosign, of a tree with these entries in it."""
     from comity._ledger.tlog.checkpoint import Checkpoint
 

@@ -32,7 +32,7 @@ class Telling:
     """A corridor that replays each accepted statement into a history."""
 
     def __init__(self, version: int = 2) -> None:
-        self.ledger = c.Ledger.of_corridor().under("escort", version)
+        self.ledger = c.MemoryLedger.of_corridor().under("escort", version)
         self.accepted: list[Accepted] = []
         self._story = CrossingHistory(c.MRN)
 
@@ -211,7 +211,7 @@ def test_goods_taken_off_at_the_border_without_a_weighing_appear_with_the_new_of
 
 def test_a_rerouted_movement_shows_its_new_posts_until_that_is_undone() -> None:
     telling = Telling()
-    telling.ledger = c.Ledger.of_corridor(posts="CNBKT KZ/BAKHTY CNKHG KZ/DOSTYK").under("escort", 3)
+    telling.ledger = c.MemoryLedger.of_corridor(posts="CNBKT KZ/BAKHTY CNKHG KZ/DOSTYK").under("escort", 3)
     telling.declared()
     for _, event, iss, payload in c.ESCORT_STEPS[:4]:
         telling.must(f"escort.{event}", iss, c.MRN, payload)

@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
 from tests.support.contracts.documents import WHEAT
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import KZ, MACHINES, WHY
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.lot import Lot
@@ -14,7 +14,7 @@ from tests.support.lots.readers import readers_of
 
 @pytest.fixture
 def readers(tmp_path):
-    with readers_of(ChainedBorder(9, phytosanitary="10"), tmp_path) as found:
+    with readers_of(IndexedPost(9, phytosanitary="10"), tmp_path) as found:
         yield found
 
 

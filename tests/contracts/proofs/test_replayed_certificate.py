@@ -10,7 +10,7 @@ from comity._contracts.proofs.certificate import Abridgement
 from comity._contracts.proofs.certificate_check import time_text_ms
 from comity._ledger.tlog.entry import parse_entry
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.proofs.certificate import parts_of
 from tests.support.proofs.replay import REACHED, move, until
 
@@ -46,7 +46,7 @@ def test_a_truck_that_is_not_unloaded_is_not_closed_and_an_old_record_has_no_acc
 
 def test_a_truck_that_was_turned_back_and_discharged_has_not_crossed():
     steps = [*until("at_border"), move("turn_back", reason="refused"), move("discharge", reason="unloaded at home")]
-    assessment = assess_certificate(parts_of(RealLedger(3).send(*steps)).check())
+    assessment = assess_certificate(parts_of(SignedChain(3).send(*steps)).check())
     assert not assessment.crossings[0].is_closed
     assert ("movement", "returned") in [(each.topic, each.value) for each in assessment.remarks]
 
@@ -68,7 +68,7 @@ def test_the_check_of_the_blocks_names_the_times_of_the_first_and_the_last_state
 
 def test_a_new_route_after_an_undone_start_is_replayed_as_the_contract_recorded_it():
     steps = until("started")
-    ledger = RealLedger(3).send(*steps)
+    ledger = SignedChain(3).send(*steps)
     start = parse_entry(ledger.chain.entry(ledger.size - 2))
     posts = {name: c.plan()[name] for name in ("exit_post", "entry_post")}
     ledger.send(REACHED[0], move("undo", statement=start.id, reason="wrong truck"))

@@ -10,8 +10,8 @@ from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger import cbor
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, WHY, MemoryPost, T, bolt, intact
-from tests.support.harnesses.signed_chain import RealLedger
-from tests.support.proofs.certificate import Parts
+from tests.support.harnesses.signed_chain import SignedChain
+from tests.support.proofs.certificate import CertificateParts
 
 
 class RecordingPost(MemoryPost):
@@ -30,11 +30,11 @@ class RecordingPost(MemoryPost):
 
     def format(self, mrn):
         """The maker chooses it from the statements and the record, and verifies nothing."""
-        book = RealLedger(is_empty=True)
+        book = SignedChain(is_empty=True)
         signed = (book.sign(each.statement.kind, each.statement.iss, mrn, each.payload) for each in self.events[5:])
         log = (book.chain.entry(0), *(each.raw for each in signed))
         record = (self.state.records[movement_key(mrn)], b"")
-        return int(cbor.decode(Parts(mrn, log, range(len(log)), record, ()).encode())[0][-1])
+        return int(cbor.decode(CertificateParts(mrn, log, range(len(log)), record, ()).encode())[0][-1])
 
 
 def sealing(by, name="A1"):

@@ -9,16 +9,16 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import AllowedAction, allowed_actions
 from comity._contracts.reference.json_schema import payload_schemas
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, RealLedger, crossed
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, SignedChain, crossed
 
 BROKEN = ("escort.incident", "kz/eseal/e-1", c.MRN, {"code": "01", "seal": c.ESEAL_ID})
 
 
-def offered(book: RealLedger, who: str, contract: str, subject: str) -> dict[str, Outcome | None]:
+def offered(book: SignedChain, who: str, contract: str, subject: str) -> dict[str, Outcome | None]:
     return {each.kind: each.refused for each in offers(book, who, contract, subject)}
 
 
-def offers(book: RealLedger, who: str, contract: str, subject: str) -> list[AllowedAction]:
+def offers(book: SignedChain, who: str, contract: str, subject: str) -> list[AllowedAction]:
     in_force = book.genesis.contracts[contract]
     declared, raw = contract_of(contract, in_force), book.chain.state.get(f"{contract}/{subject}")
     issuer = book.chain.state.get(f"registry/{who}")
@@ -29,7 +29,7 @@ def offers(book: RealLedger, who: str, contract: str, subject: str) -> list[Allo
 
 
 def test_every_accepted_statement_was_offered_to_its_signer() -> None:
-    book = RealLedger()
+    book = SignedChain()
     taken = 0
     for kind, iss, sub, payload in (*DECLARED, *CROSSED):
         contract = kind.partition(".")[0]
@@ -50,7 +50,7 @@ def test_decisions_on_a_stopped_truck_are_offered_to_the_officer_of_the_side_wit
 
 def test_each_key_of_a_participant_can_be_suspended_and_resumed() -> None:
     """The payload names the key, so what can be done to any of them is offered."""
-    book, registrar, who = RealLedger(), "kz-kgd/registrar", "kz/truck/t-001"
+    book, registrar, who = SignedChain(), "kz-kgd/registrar", "kz/truck/t-001"
     about_a_key = {"registry.suspend", "registry.resume", "registry.revoke"}
     assert about_a_key <= {kind for kind, refused in offered(book, registrar, "registry", who).items() if not refused}
     assert about_a_key.isdisjoint(offered(book, "cn-gacc/registrar", "registry", who))
@@ -74,7 +74,7 @@ def test_each_action_names_an_existing_schema() -> None:
 
 
 def test_creating_a_record_is_offered_only_to_allowed_senders() -> None:
-    book = RealLedger()
+    book = SignedChain()
     begun = {}
     for who in ("kz-kgd/officer", "cn-gacc/officer", "kz/declarant/agro", "kz/truck/t-001"):
         issuer = read_record("registry", book.chain.state.get(f"registry/{who}"))[1]

@@ -14,9 +14,9 @@ from comity._contracts.queries.audit_figures import OTHERS, AuditStatistics, Dur
 from comity._contracts.queries.dwell import DAY_MS, nearest_rank
 from comity._ledger.audit.chunks import SIGNATURE_VALID, CheckedBundle, ParsedEntry
 from comity._ledger.tlog.entry import BlockRecord
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
-WORLD = World()
+WORLD = ToyChain()
 START_DAY = 20_000
 PLAN = {"exit_post": "KZ/BAKHTY@46660000,82750000", "entry_post": "CNBKT", "truck": "kz-kgd/registrar"}
 

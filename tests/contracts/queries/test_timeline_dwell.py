@@ -12,7 +12,7 @@ from comity._nodes.cli.archives.report.collector import ReportCollector
 from comity._nodes.validator.indexes.log_index import AT, PREFIX, LogIndex
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import CN, FAR, T1
-from tests.support.harnesses.signed_chain import BLOCK_MS, POLICY, RealLedger
+from tests.support.harnesses.signed_chain import BLOCK_MS, POLICY, SignedChain
 
 
 def measured(post, size=0):
@@ -87,7 +87,7 @@ def test_a_validator_a_rebuilt_index_and_an_archive_agree_at_every_size():
 
 def test_an_audit_report_counts_each_interval_of_the_executed_archive_once(tmp_path):
     post, _ = eventful_day()
-    RealLedger.export_for_audit(post.book, tmp_path / "archive")
+    SignedChain.export_for_audit(post.book, tmp_path / "archive")
     collector = ReportCollector(None)
     statistics = collector.statistics
     report = audit_archive(tmp_path / "archive", POLICY, ObservedReplay(collector), observe=statistics.observe)

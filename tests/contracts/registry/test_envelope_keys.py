@@ -27,18 +27,18 @@ def publish(number: int, authority: str = "kz-kgd") -> dict[str, Any]:
     return {"authority": authority, "key": key(number)}
 
 
-def keys_of(ledger: c.Ledger, authority: str = "kz-kgd") -> EnvelopeKeys | None:
+def keys_of(ledger: c.MemoryLedger, authority: str = "kz-kgd") -> EnvelopeKeys | None:
     return load_envelope_keys(WorkingSet(ledger.state), authority)
 
 
 def test_no_record_exists_before_the_first_key() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     assert keys_of(ledger) is None
     assert not any(name.startswith("envelope_keys/") for name in ledger.state.records)
 
 
 def test_the_newest_key_is_current_and_the_previous_one_is_kept_with_its_end_time() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(1))
     first_ms = ledger.now_ms - 1000
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(2))
@@ -57,14 +57,14 @@ def test_the_newest_key_is_current_and_the_previous_one_is_kept_with_its_end_tim
 
 
 def test_the_registrars_own_record_is_not_touched() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     before = ledger.state.get(f"registry/{REGISTRAR}")
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(1))
     assert ledger.state.get(f"registry/{REGISTRAR}") == before
 
 
 def test_nobody_publishes_for_the_other_side() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     other = "cn-gacc/registrar"
     assert ledger.send(KIND, other, REGISTRAR, publish(1)) is Outcome.SIDE_NOT_ALLOWED
     assert ledger.send(KIND, other, other, publish(1)) is Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY
@@ -73,13 +73,13 @@ def test_nobody_publishes_for_the_other_side() -> None:
 
 
 def test_the_subject_must_be_the_authoritys_registrar() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     refusal = ledger.send(KIND, REGISTRAR, "kz-kgd/officer", publish(1))
     assert refusal is Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY
 
 
 def test_a_replaced_key_cannot_be_published_again() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(1))
     assert ledger.send(KIND, REGISTRAR, REGISTRAR, publish(1)) is Outcome.ENVELOPE_KEY_ALREADY_PUBLISHED
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(2))
@@ -87,7 +87,7 @@ def test_a_replaced_key_cannot_be_published_again() -> None:
 
 
 def test_the_record_is_bounded() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     for number in range(1, MAX_KEPT_KEYS + 4):
         ledger.must(KIND, REGISTRAR, REGISTRAR, publish(number))
     record = keys_of(ledger)
@@ -97,6 +97,6 @@ def test_the_record_is_bounded() -> None:
 
 
 def test_a_key_of_another_length_is_refused() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     payload = {"authority": "kz-kgd", "key": bytes(31)}
     assert ledger.send(KIND, REGISTRAR, REGISTRAR, payload) is Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS

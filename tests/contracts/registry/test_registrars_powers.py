@@ -20,7 +20,7 @@ HOUR_MS = 3_600_000
 
 @pytest.fixture(params=[2, 5])
 def ledger(request):
-    return c.Ledger.of_corridor().under("registry", request.param)
+    return c.MemoryLedger.of_corridor().under("registry", request.param)
 
 
 def rotate(ledger, participant, seed, **fields):
@@ -125,7 +125,7 @@ def test_an_article_is_void_until_each_authority_that_struck_it_restores_it():
     ],
 )
 def test_roles_and_steps_decide_whose_reading_prevails(roles, steps, standing):
-    ledger = c.Ledger.of_corridor().under("registry", 5)
+    ledger = c.MemoryLedger.of_corridor().under("registry", 5)
     enrolment = {"key": c.key_of("scale").cose_key, "roles": roles} | ({"steps": steps} if steps else {})
     ledger.must("registry.enrol", CN, "cn/scale", enrolment)
     assert standing_of(WorkingSet(ledger.state), "cn/scale") is standing
@@ -134,7 +134,7 @@ def test_roles_and_steps_decide_whose_reading_prevails(roles, steps, standing):
 @pytest.mark.parametrize("kinds", [(), ("permit",)])
 @pytest.mark.parametrize("steps", [(), ("load", "seal")])
 def test_kinds_of_document_and_steps_are_read_back_apart(kinds, steps):
-    record = c.Ledger.of_corridor().participant(TRUCK).amended(document_kinds=kinds, steps=steps)
+    record = c.MemoryLedger.of_corridor().participant(TRUCK).amended(document_kinds=kinds, steps=steps)
     assert decode_participant(record.encode()) == record
 
 

@@ -12,13 +12,13 @@ TRUCK = "kz/truck/t-001"
 LOST = {"reason": "stolen at the depot"}
 
 
-def _two_keys() -> c.Ledger:
-    ledger = c.Ledger.of_corridor()
+def _two_keys() -> c.MemoryLedger:
+    ledger = c.MemoryLedger.of_corridor()
     ledger.must("registry.rotate", REGISTRAR, TRUCK, {"key": c.key_of("second").cose_key})
     return ledger
 
 
-def _states(ledger: c.Ledger) -> list[str]:
+def _states(ledger: c.MemoryLedger) -> list[str]:
     return [key.state for key in ledger.participant(TRUCK).keys]
 
 
@@ -56,7 +56,7 @@ def test_an_already_suspended_key_keeps_its_record() -> None:
 
 
 def test_roles_count_from_the_change_on_and_not_before() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     officer = "kz-kgd/officer"
     c.to_declaration(ledger, "accept")
     ledger.must("registry.change_roles", REGISTRAR, officer, {"roles": ["auditor"], "reason": "moved to audit"})
@@ -71,7 +71,7 @@ def test_roles_count_from_the_change_on_and_not_before() -> None:
 
 @pytest.mark.parametrize("event", ["suspend_all", "revoke_all", "change_roles"])
 def test_only_a_registrar_of_the_same_authority_may_send_these_events(event: str) -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     payload = {**LOST, "roles": ["truck"]} if event == "change_roles" else LOST
     assert ledger.send(f"registry.{event}", OTHER_REGISTRAR, TRUCK, payload) is Outcome.SIDE_NOT_ALLOWED
     assert ledger.send(f"registry.{event}", "kz-kgd/officer", TRUCK, payload) is Outcome.ROLE_NOT_ALLOWED
@@ -81,7 +81,7 @@ def test_only_a_registrar_of_the_same_authority_may_send_these_events(event: str
 
 @pytest.mark.parametrize("event", ["suspend_all", "revoke_all", "change_roles"])
 def test_an_authoritys_own_registrar_is_not_locked_out(event: str) -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     ledger.must("registry.rotate", REGISTRAR, REGISTRAR, {"key": c.key_of("spare").cose_key})
     payload = {**LOST, "roles": ["customs.officer"]} if event == "change_roles" else LOST
     assert ledger.send(f"registry.{event}", REGISTRAR, REGISTRAR, payload) is Outcome.LAST_REGISTRAR_KEY
@@ -90,7 +90,7 @@ def test_an_authoritys_own_registrar_is_not_locked_out(event: str) -> None:
 
 
 def test_another_registrar_of_the_authority_can_be_stopped_at_once() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     second = "kz-kgd/registrar-2"
     enrol = {"key": c.key_of("second").cose_key, "roles": ["customs.registrar"]}
     ledger.must("registry.enrol", REGISTRAR, second, enrol)

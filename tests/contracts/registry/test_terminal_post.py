@@ -15,8 +15,8 @@ REGISTRAR, GATE = "kz-kgd/registrar", "kz/terminal/second"
 POST = "KZ/BAKHTY@46660000,82750000"
 
 
-def enrol(version: int = 3, **more: Any) -> tuple[c.Ledger, Outcome]:
-    ledger = c.Ledger.of_corridor().under("registry", version)
+def enrol(version: int = 3, **more: Any) -> tuple[c.MemoryLedger, Outcome]:
+    ledger = c.MemoryLedger.of_corridor().under("registry", version)
     payload = {"key": c.key_of("gate").cose_key, "roles": ["terminal"], **more}
     return ledger, ledger.send("registry.enrol", REGISTRAR, GATE, payload)
 

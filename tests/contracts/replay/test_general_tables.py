@@ -24,17 +24,17 @@ from comity._contracts.kernel import identifiers
 from comity._contracts.kernel import machine
 from comity._contracts.kernel import reasons
 from comity._ledger import algorithms
-from tests.contracts import corridor as c
+from tests.support.contracts import corridor as c
 
 assert "UZ" in identifiers.NATIONAL_NUMBERS and "broker" in machine.ROLES and "weather" in reasons.REASON_CODES
 print(planted.frozen_difference() or "frozen")
 key = algorithms.PrivateKey.generate(-47).public.cose_key
 for version in (1, 2, 3):
-    ledger = c.to_declaration(c.Ledger.of_corridor().under("declaration", version), "register")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor().under("declaration", version), "register")
     for number in ("26.001.7", "NOT-KAZAKH"):
         print(ledger.send("declaration.accept", "kz-kgd/system", c.UCR, {"number": number}).fact)
 for version in (1, 2, 3, 4):
-    ledger = c.Ledger.of_corridor().under("registry", version)
+    ledger = c.MemoryLedger.of_corridor().under("registry", version)
     print(ledger.send("registry.enrol", "kz-kgd/registrar", "kz/new", {"key": key, "roles": ["carrier"]}).fact)
 """
 

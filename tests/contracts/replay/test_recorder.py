@@ -14,7 +14,7 @@ from tests.contracts.replay.record import SCRIPTS
 from tests.support.contracts import mistyped_lot as lot
 from tests.support.contracts.corridor import KEYS
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.plugins import contained_errors
 
 DAY_MS = 86_400_000
@@ -45,7 +45,7 @@ def input_of(recorder, kind, signer, subject, payload):
 
 
 def at_the_far_gate(amount):
-    ledger = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
+    ledger = IndexedPost(ESCORT_WITH_MISTYPED_MASSES)
     for step in (*lot.released(amount), *lot.TO_THE_FAR_GATE):
         ledger.must(*step)
     return ledger

@@ -11,7 +11,7 @@ from comity._ledger.archive.export import archive_paths, export_archive
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.tiles import entries_path, tile_path
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.ledger.archives import entries_of, flip, write_archive
 from tests.support.ledger.export import files
 
@@ -31,7 +31,7 @@ class Directory:
 class Source:
     """A chain that counts requests, fails on demand, and may return wrong data."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: ToyChain) -> None:
         self.world = world
         self.asked: list[str] = []
         self.fail_after: int | None = None
@@ -45,19 +45,19 @@ class Source:
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(60, 9)
     return grown
 
 
-def at_size(world: World, height: int) -> bytes:
+def at_size(world: ToyChain, height: int) -> bytes:
     record = world.chain.block(height)
     size = record.first + record.count + 1
     return world.note(Checkpoint(ORIGIN, size, world.chain.root_at(size)))
 
 
-def test_an_archive_is_exactly_what_the_tiled_log_of_its_entries_is(world: World, tmp_path: Path) -> None:
+def test_an_archive_is_exactly_what_the_tiled_log_of_its_entries_is(world: ToyChain, tmp_path: Path) -> None:
     steps: list[tuple[int, int]] = []
     report = export_archive(world.chain, tmp_path / "a", world.policy(), world.note(), lambda *step: steps.append(step))
     write_archive(tmp_path / "b", entries_of(world), world)
@@ -68,7 +68,7 @@ def test_an_archive_is_exactly_what_the_tiled_log_of_its_entries_is(world: World
     assert {*archive_paths(world.chain.size), "checkpoint", "policy"} == files(tmp_path / "a").keys()
 
 
-def test_exporting_again_fetches_only_what_is_new_and_removes_what_is_outgrown(world: World, tmp_path: Path) -> None:
+def test_exporting_again_fetches_only_what_is_new_and_removes_what_is_outgrown(world: ToyChain, tmp_path: Path) -> None:
     source = Source(world)
     export_archive(source, tmp_path / "a", world.policy(), at_size(world, 40))
     source.asked.clear()
@@ -85,7 +85,7 @@ def test_exporting_again_fetches_only_what_is_new_and_removes_what_is_outgrown(w
 
 @pytest.mark.parametrize("fail_after", range(7))
 def test_an_interrupted_export_leaves_the_former_archive_and_can_be_resumed(
-    world: World, tmp_path: Path, fail_after: int
+    world: ToyChain, tmp_path: Path, fail_after: int
 ) -> None:
     export_archive(world.chain, tmp_path, world.policy(), at_size(world, 20))
     before = files(tmp_path)
@@ -103,7 +103,7 @@ def test_an_interrupted_export_leaves_the_former_archive_and_can_be_resumed(
     assert {path: data for path, data in files(tmp_path).items() if not path.startswith("whole")} == expected
 
 
-def test_a_damaged_file_that_has_a_wrong_shape_is_fetched_again(world: World, tmp_path: Path) -> None:
+def test_a_damaged_file_that_has_a_wrong_shape_is_fetched_again(world: ToyChain, tmp_path: Path) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     before = files(tmp_path)
     (tmp_path / tile_path(0, 0)).write_bytes(b"")
@@ -114,7 +114,7 @@ def test_a_damaged_file_that_has_a_wrong_shape_is_fetched_again(world: World, tm
 
 @pytest.mark.parametrize("height", [40, 60])
 def test_a_file_that_lost_its_contents_in_a_power_cut_is_fetched_again(
-    world: World, tmp_path: Path, height: int
+    world: ToyChain, tmp_path: Path, height: int
 ) -> None:
     """The files are not synced: one may have its length, and zeros in the place of all or of a part."""
     export_archive(world.chain, tmp_path / "a", world.policy(), at_size(world, height))
@@ -126,14 +126,14 @@ def test_a_file_that_lost_its_contents_in_a_power_cut_is_fetched_again(
     assert files(tmp_path / "a") == files(tmp_path / "b")
 
 
-def test_a_checkpoint_that_is_not_final_is_not_exported(world: World, tmp_path: Path) -> None:
+def test_a_checkpoint_that_is_not_final_is_not_exported(world: ToyChain, tmp_path: Path) -> None:
     with pytest.raises(Untrue):
         export_archive(world.chain, tmp_path / "a", world.policy(), world.note(without=("cn-gacc-1", "cn-gacc-2")))
     assert not (tmp_path / "a").exists()
 
 
 @pytest.mark.parametrize("lie", [b"", b"x", bytes(8191), bytes(8193), bytes(100_000)])
-def test_a_source_that_returns_wrong_data_is_detected(world: World, tmp_path: Path, lie: bytes) -> None:
+def test_a_source_that_returns_wrong_data_is_detected(world: ToyChain, tmp_path: Path, lie: bytes) -> None:
     source = Source(world)
     source.lie = lie
     with pytest.raises(Malformed):
@@ -141,7 +141,7 @@ def test_a_source_that_returns_wrong_data_is_detected(world: World, tmp_path: Pa
     assert not (tmp_path / "checkpoint").exists()
 
 
-def test_an_archive_never_shrinks_and_never_becomes_one_of_another_log(world: World, tmp_path: Path) -> None:
+def test_an_archive_never_shrinks_and_never_becomes_one_of_another_log(world: ToyChain, tmp_path: Path) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     before = files(tmp_path)
     with pytest.raises(Misuse):
@@ -152,7 +152,7 @@ def test_an_archive_never_shrinks_and_never_becomes_one_of_another_log(world: Wo
     assert {**files(tmp_path), "checkpoint": before["checkpoint"]} == before
 
 
-def other_entries(world: World, differing: int) -> list[bytes]:
+def other_entries(world: ToyChain, differing: int) -> list[bytes]:
     """The same log but for one entry."""
     entries = entries_of(world)
     return [*entries[:differing], b"another entry", *entries[differing + 1 :]]
@@ -164,7 +164,7 @@ def other_entries(world: World, differing: int) -> list[bytes]:
 )
 @pytest.mark.parametrize("position", [0, 40, -1])
 def test_a_hash_or_entry_that_does_not_match_the_checkpoint_is_refused_before_it_is_written(
-    world: World, tmp_path: Path, path: str, position: int
+    world: ToyChain, tmp_path: Path, path: str, position: int
 ) -> None:
     class Liar(Source):
         def tile(self, asked: str) -> bytes:
@@ -185,7 +185,7 @@ def test_a_hash_or_entry_that_does_not_match_the_checkpoint_is_refused_before_it
 @pytest.mark.parametrize("differing", [1, 255, 256, 300, 511])
 @pytest.mark.parametrize("recheck", [True, False])
 def test_a_later_checkpoint_of_another_history_is_refused_and_what_was_there_stays(
-    world: World, tmp_path: Path, differing: int, recheck: bool
+    world: ToyChain, tmp_path: Path, differing: int, recheck: bool
 ) -> None:
     write_archive(tmp_path / "other", other_entries(world, differing), world)
     export_archive(
@@ -213,12 +213,12 @@ def test_a_later_checkpoint_of_another_history_is_refused_and_what_was_there_sta
     assert files(whole) == before
 
 
-def export_of(world: World, directory: Path, height: int) -> Path:
+def export_of(world: ToyChain, directory: Path, height: int) -> Path:
     export_archive(world.chain, directory, world.policy(), at_size(world, height))
     return directory
 
 
-def test_without_recheck_only_new_files_are_read(world: World, tmp_path: Path) -> None:
+def test_without_recheck_only_new_files_are_read(world: ToyChain, tmp_path: Path) -> None:
     source = Source(world)
     export_of(world, tmp_path / "a", 55)
     steps: list[tuple[int, int]] = []
@@ -234,7 +234,7 @@ def test_without_recheck_only_new_files_are_read(world: World, tmp_path: Path) -
 
 @pytest.mark.parametrize(("before", "after"), [(65_530, 65_536), (255, 65_800)])
 def test_a_tree_of_three_levels_of_tiles_grows_over_their_edges(
-    world: World, tmp_path: Path, before: int, after: int
+    world: ToyChain, tmp_path: Path, before: int, after: int
 ) -> None:
     entries = [number.to_bytes(3, "big") for number in range(after)]
     write_archive(tmp_path / "shorter", entries[:before], world)
@@ -250,7 +250,7 @@ def test_a_tree_of_three_levels_of_tiles_grows_over_their_edges(
     assert files(tmp_path / "a") == files(tmp_path / "longer")
 
 
-def test_an_archive_is_private_to_its_owner_until_the_folder_is_opened(world: World, tmp_path: Path) -> None:
+def test_an_archive_is_private_to_its_owner_until_the_folder_is_opened(world: ToyChain, tmp_path: Path) -> None:
     """It has the data of everybody on the ledger."""
     before = os.umask(0o022)
     try:

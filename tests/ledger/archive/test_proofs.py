@@ -14,25 +14,25 @@ from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof import format_proof, parse_proof, verify_proof
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(60, 9)
     return grown
 
 
 @pytest.fixture
-def folder(world: World, tmp_path: Path) -> ArchiveFolder:
+def folder(world: ToyChain, tmp_path: Path) -> ArchiveFolder:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     return ArchiveFolder(tmp_path)
 
 
 @pytest.mark.parametrize("index", [1, 2, 255, 256, 257, 511, 512, -2])
-def test_a_statement_is_proven_by_its_id_alone(world: World, folder: ArchiveFolder, index: int) -> None:
+def test_a_statement_is_proven_by_its_id_alone(world: ToyChain, folder: ArchiveFolder, index: int) -> None:
     raw = world.chain.entry(index % world.chain.size)
     policy = parse_policy(world.policy())
     proof, found = prove_statement(folder, folder.checkpoint(), policy, leaf_hash(raw))
@@ -40,7 +40,7 @@ def test_a_statement_is_proven_by_its_id_alone(world: World, folder: ArchiveFold
     assert verify_proof(parse_proof(format_proof(proof)), leaf_hash(raw), policy).size == world.chain.size
 
 
-def test_a_statement_that_is_not_in_the_log_is_not_proven(world: World, folder: ArchiveFolder) -> None:
+def test_a_statement_that_is_not_in_the_log_is_not_proven(world: ToyChain, folder: ArchiveFolder) -> None:
     policy = parse_policy(world.policy())
     with pytest.raises(Untrue, match="is not among"):
         prove_statement(folder, folder.checkpoint(), policy, leaf_hash(b"never sent"))
@@ -49,14 +49,16 @@ def test_a_statement_that_is_not_in_the_log_is_not_proven(world: World, folder: 
 
 
 def test_a_match_that_straddles_two_hashes_is_not_a_statement(
-    world: World, folder: ArchiveFolder, tmp_path: Path
+    world: ToyChain, folder: ArchiveFolder, tmp_path: Path
 ) -> None:
     tile = (tmp_path / "tile/0/000").read_bytes()
     with pytest.raises(Untrue, match="is not among"):
         prove_statement(folder, folder.checkpoint(), parse_policy(world.policy()), tile[16:48])
 
 
-def test_no_altered_file_yields_a_proof_of_something_else(world: World, folder: ArchiveFolder, tmp_path: Path) -> None:
+def test_no_altered_file_yields_a_proof_of_something_else(
+    world: ToyChain, folder: ArchiveFolder, tmp_path: Path
+) -> None:
     raw = world.chain.entry(300)
     policy = parse_policy(world.policy())
     note = folder.checkpoint()
@@ -72,13 +74,13 @@ def test_no_altered_file_yields_a_proof_of_something_else(world: World, folder: 
             (tmp_path / path).write_bytes(before)
 
 
-def test_a_checkpoint_of_one_side_alone_proves_nothing(world: World, folder: ArchiveFolder) -> None:
+def test_a_checkpoint_of_one_side_alone_proves_nothing(world: ToyChain, folder: ArchiveFolder) -> None:
     note = world.note(without=("cn-gacc-1", "cn-gacc-2"))
     with pytest.raises(Untrue):
         prove_statement(folder, note, parse_policy(world.policy()), leaf_hash(world.chain.entry(1)))
 
 
-def test_the_root_at_each_earlier_size_is_the_one_that_the_ledger_had(world: World, folder: ArchiveFolder) -> None:
+def test_the_root_at_each_earlier_size_is_the_one_that_the_ledger_had(world: ToyChain, folder: ArchiveFolder) -> None:
     size = world.chain.size
     for earlier in (0, 1, 2, 255, 256, 257, 512, size - 1, size):
         assert root_of_archive(folder, size, earlier) == world.chain.root_at(earlier)
@@ -86,7 +88,7 @@ def test_the_root_at_each_earlier_size_is_the_one_that_the_ledger_had(world: Wor
         root_of_archive(folder, size, size + 1)
 
 
-def test_only_plain_files_of_a_sane_size_are_read(world: World, folder: ArchiveFolder, tmp_path: Path) -> None:
+def test_only_plain_files_of_a_sane_size_are_read(world: ToyChain, folder: ArchiveFolder, tmp_path: Path) -> None:
     (tmp_path / "checkpoint").unlink()
     os.mkfifo(tmp_path / "checkpoint")
     with pytest.raises(Malformed, match="is not a plain file"):

@@ -8,12 +8,12 @@ from comity._ledger.archive import export
 from comity._ledger.archive.export import export_archive
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.recheck import next_slice
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, flip, write_archive
 from tests.support.ledger.export import files
 from tests.support.ledger.reading import counted_reads
 
-WORLD = World()
+WORLD = ToyChain()
 
 
 def source(folder, size):

@@ -17,7 +17,7 @@ from comity._ledger.tlog.membership import MembershipRegister, Step, StepAction,
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity._ledger.tlog.policy import Group, Witness, format_policy, parse_policy
 from comity._ledger.tlog.signed_changes import sign_change
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 
 JOINED = "kz-kgd-3"
 LEFT = "kz-kgd-2"
@@ -28,7 +28,7 @@ class Archive:
     """A log in which one validator joined, made a block and cosigned the end, and another was removed."""
 
     directory: Path
-    world: World
+    world: ToyChain
     policy: bytes
     notes: tuple[bytes, ...]
 
@@ -49,7 +49,7 @@ class Archive:
 
 
 def make_archive(directory: Path) -> Archive:
-    world = World()
+    world = ToyChain()
     signer = NoteSigner.generate()
     vkey = format_vkey(VerifierKey(JOINED, COSIGNATURE_V1, signer.public_key))
     register, notes = MembershipRegister.of_genesis(world.genesis), []

@@ -20,19 +20,19 @@ from comity._ledger.audit.chunks import (
 from comity._ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.tiles import ENTRIES, tile_path, tile_width
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(80, 4)
     return grown
 
 
 @pytest.mark.parametrize("damage", ["none", "an entry", "a length", "the tile is missing", "nobody is enrolled"])
-def test_a_chunk_round_trips_through_packing(world: World, tmp_path: Path, damage: str) -> None:
+def test_a_chunk_round_trips_through_packing(world: ToyChain, tmp_path: Path, damage: str) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     bundle = tmp_path / tile_path(ENTRIES, 0, tile_width(0, 0, world.chain.size))
     if damage == "an entry":
@@ -55,7 +55,7 @@ def test_a_chunk_round_trips_through_packing(world: World, tmp_path: Path, damag
                 ]
 
 
-def test_a_key_is_found_under_its_thumbprint_and_no_other_is(world: World, tmp_path: Path) -> None:
+def test_a_key_is_found_under_its_thumbprint_and_no_other_is(world: ToyChain, tmp_path: Path) -> None:
     export_archive(world.chain, tmp_path, world.policy(), world.note())
     cose_keys = collect_keys(BundleTask(str(tmp_path), 0, TILE_WIDTH))
     known = KnownKeys(cose_keys)

@@ -29,19 +29,19 @@ from comity._ledger.audit.dask import (
 from comity._ledger.audit.run import AuditReport, audit_archive
 from comity._ledger.audit.saved_states import SavedStates
 from comity._ledger.audit.segments import Segment
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, flip
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(100, 8)
     return grown
 
 
 @pytest.fixture
-def archive(world: World, tmp_path: Path) -> Path:
+def archive(world: ToyChain, tmp_path: Path) -> Path:
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note())
     return tmp_path / "archive"
 
@@ -75,7 +75,7 @@ class Synchronous:
         return future
 
 
-def audit(directory: Path, world: World, spread: Any = None) -> AuditReport:
+def audit(directory: Path, world: ToyChain, spread: Any = None) -> AuditReport:
     return audit_archive(directory, world.policy(), world.replay, 1, spread=spread)
 
 
@@ -88,7 +88,7 @@ def damaged(archive: Path) -> None:
 
 
 @pytest.mark.parametrize("lost", [frozenset(), frozenset({0, 2})], ids=["all come back", "workers die"])
-def test_a_cluster_finds_what_one_process_finds(world: World, archive: Path, lost: frozenset[int]) -> None:
+def test_a_cluster_finds_what_one_process_finds(world: ToyChain, archive: Path, lost: frozenset[int]) -> None:
     cluster = DaskRunner(Synchronous(lost))
     assert audit(archive, world, cluster) == audit(archive, world)
     assert cluster.done_here == len(lost)
@@ -109,7 +109,7 @@ def test_a_cluster_finds_what_one_process_finds(world: World, archive: Path, los
     ids=["nothing", "cut", "of another shape", "of another bundle"],
 )
 def test_an_unreadable_worker_result_is_recomputed_locally(
-    world: World, archive: Path, garbled: Callable[[bytes], bytes]
+    world: ToyChain, archive: Path, garbled: Callable[[bytes], bytes]
 ) -> None:
     client = Synchronous(garbled=garbled)
     cluster = DaskRunner(client)
@@ -118,7 +118,7 @@ def test_an_unreadable_worker_result_is_recomputed_locally(
 
 
 @pytest.fixture
-def states(world: World, archive: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def states(world: ToyChain, archive: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setattr(kept_states, "MIN_SEGMENT_ENTRIES", 100)
     audit_archive(archive, world.policy(), world.replay, kept=SavedStates(tmp_path / "states", pytest.fail))
     return tmp_path / "states"
@@ -126,7 +126,7 @@ def states(world: World, archive: Path, tmp_path: Path, monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize("lost", [frozenset(), frozenset({0, 5})], ids=["all come back", "workers die"])
 def test_a_cluster_executes_segments_and_finds_what_one_process_finds(
-    world: World, archive: Path, states: Path, lost: frozenset[int]
+    world: ToyChain, archive: Path, states: Path, lost: frozenset[int]
 ) -> None:
     told: list[str] = []
     client = Synchronous(lost)
@@ -168,14 +168,14 @@ def test_workers_of_another_release_are_refused_by_name_before_the_audit_begins(
         check_workers(Workers(one=source_digest(), two="00" * 32, older=older))
 
 
-def test_a_worker_of_another_release_that_joins_later_does_nothing(world: World, archive: Path) -> None:
+def test_a_worker_of_another_release_that_joins_later_does_nothing(world: ToyChain, archive: Path) -> None:
     task = with_contents(BundleTask(str(archive), 0, 256))
     assert process_remotely(task, "", {}, source_digest())
     with pytest.raises(ClusterUnavailable, match="another release"):
         process_remotely(task, "", {}, "00" * 32)
 
 
-def test_a_task_is_the_same_whether_its_files_are_read_or_come_with_it(world: World, archive: Path) -> None:
+def test_a_task_is_the_same_whether_its_files_are_read_or_come_with_it(world: ToyChain, archive: Path) -> None:
     damaged(archive)
     keys = {key.public.kid: key.public.cose_key for key in world.keys.values()}
     for index in range(5):
@@ -200,7 +200,7 @@ def scheduler() -> Iterator[str]:
 
 
 def test_a_cluster_of_processes_finds_what_one_process_finds(
-    world: World, archive: Path, states: Path, scheduler: str
+    world: ToyChain, archive: Path, states: Path, scheduler: str
 ) -> None:
     with on_cluster(scheduler) as cluster:
         assert audit(archive, world, cluster) == audit(archive, world)
@@ -212,7 +212,7 @@ def test_a_cluster_of_processes_finds_what_one_process_finds(
         assert cluster.done_here == 0
 
 
-def test_a_worker_that_is_killed_costs_time_and_nothing_else(world: World, archive: Path) -> None:
+def test_a_worker_that_is_killed_costs_time_and_nothing_else(world: ToyChain, archive: Path) -> None:
     distributed = pytest.importorskip("distributed")
     with (
         distributed.LocalCluster(

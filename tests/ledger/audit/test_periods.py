@@ -20,18 +20,18 @@ from comity._ledger.audit.run import AuditCheck, SaveTarget, audit_archive
 from comity._ledger.errors import Misuse, Untrue
 from comity._ledger.statement import parse_statement, sign_statement
 from comity._ledger.tlog.policy import parse_policy
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 from tests.support.ledger.reading import counted_reads
 
 TRUCK = "kz/truck/0"
 
 
-class Ledger:
+class MonthsChain:
     """A toy ledger of several months, whose authorities also sign and export the states of a dishonest log."""
 
     def __init__(self, folder, blocks=(40, 1, 50, 30), misdeed=lambda world, month, where: None):
-        self.world = world = World()
+        self.world = world = ToyChain()
         self.folder, self.archive, self.kept, self.ends = folder, folder / "archive", KeptStates(folder / "states"), []
         for month, count in enumerate(blocks):
             if month:
@@ -67,7 +67,7 @@ class Ledger:
 
 @pytest.fixture
 def ledger(tmp_path):
-    return Ledger(tmp_path)
+    return MonthsChain(tmp_path)
 
 
 def unchecked_block(world, statements, changes):
@@ -114,7 +114,7 @@ MISDEEDS = {
 @pytest.mark.parametrize("where", ["first", "inside", "last"])
 @pytest.mark.parametrize("name", MISDEEDS)
 def test_a_fault_fails_exactly_its_own_period_even_at_an_edge(tmp_path, name, where):
-    ledger = Ledger(tmp_path, (33, 2, 2), lambda world, *place: place == (1, where) and MISDEEDS[name](world))
+    ledger = MonthsChain(tmp_path, (33, 2, 2), lambda world, *place: place == (1, where) and MISDEEDS[name](world))
     reports, full = [ledger.period(*span) for span in ledger.spans], ledger.full()
     assert [each.holds for each in reports] == [True, False, True]
     assert reports[1].faults == full.faults[: len(reports[1].faults)] != ()
@@ -137,7 +137,7 @@ def test_a_repeated_cti_is_found_in_its_period_or_by_the_join(tmp_path, original
             other = sign_statement(world.keys[TRUCK], **claims, payload={"by": 1})
             world.append(sent.first if is_same_statement else other)
 
-    ledger = Ledger(tmp_path, (33, 2, 2, 2), misdeed)
+    ledger = MonthsChain(tmp_path, (33, 2, 2, 2), misdeed)
     reports, full = [ledger.period(*span) for span in ledger.spans], ledger.full()
     assert [fault.check for fault in full.faults] == [AuditCheck.UNIQUE]
     assert (reports[repeat] if original == repeat else ledger.join(ledger.spans)).faults == full.faults
@@ -174,7 +174,7 @@ WRONG_STATES = {
 
 @pytest.mark.parametrize("name", WRONG_STATES)
 def test_a_wrong_state_is_refused(tmp_path, name):
-    ledger = Ledger(tmp_path, (3, 2, 2))
+    ledger = MonthsChain(tmp_path, (3, 2, 2))
     WRONG_STATES[name](ledger, ledger.ends[1])
     with pytest.raises(WrongState):
         ledger.start(ledger.ends[1])
@@ -194,7 +194,7 @@ def test_a_state_that_only_an_altered_block_record_vouches_for_is_a_fault(ledger
 
 
 def test_entries_and_tiles_that_are_not_those_of_the_checkpoint_fail_the_period(tmp_path):
-    ledger = Ledger(tmp_path, (40, 100, 70))
+    ledger = MonthsChain(tmp_path, (40, 100, 70))
     first, end = ledger.spans[1]
     entries, other = entries_of(ledger.world), tmp_path / "other"
     entries[600], entries[601] = entries[601], entries[600]
@@ -210,7 +210,7 @@ def test_entries_and_tiles_that_are_not_those_of_the_checkpoint_fail_the_period(
 
 
 def test_a_missing_file_or_quorum_fails_a_period_and_a_stray_file_fails_the_join(tmp_path):
-    ledger = Ledger(tmp_path, (40, 100, 70))
+    ledger = MonthsChain(tmp_path, (40, 100, 70))
     (ledger.archive / "stray").touch()
     assert all(ledger.period(*span).holds for span in ledger.spans)
     assert ledger.join(ledger.spans).faults == ledger.full().faults != ()
@@ -222,7 +222,7 @@ def test_a_missing_file_or_quorum_fails_a_period_and_a_stray_file_fails_the_join
 
 @pytest.mark.parametrize("path", ["entries/000", "entries/002", "0/002"])
 def test_a_file_that_was_damaged_after_its_period_was_saved_fails_the_join(tmp_path, path):
-    ledger = Ledger(tmp_path, (40, 100, 70))
+    ledger = MonthsChain(tmp_path, (40, 100, 70))
     assert all(ledger.period(*span).holds for span in ledger.spans)
     edit(ledger.archive / "tile" / path, flip(5000))
     joined = ledger.join(ledger.spans)
@@ -240,7 +240,7 @@ def test_periods_that_overlap_are_damaged_or_belong_to_another_history_are_not_j
     with pytest.raises(Misuse, match="no period has entries 0 to"):
         ledger.join(ledger.spans[1:])
     (tmp_path / "other").mkdir()
-    other, name = Ledger(tmp_path / "other"), "{}-{}".format(*ledger.spans[0])
+    other, name = MonthsChain(tmp_path / "other"), "{}-{}".format(*ledger.spans[0])
     shutil.copy(tmp_path / name, other.folder / name)
     joined = other.join(other.spans[:1])
     assert ([fault.check for fault in joined.faults], joined.before) == ([AuditCheck.ROOT], 0)
@@ -255,7 +255,7 @@ def test_the_last_period_reads_as_much_with_ten_times_the_history(tmp_path):
     counts = []
     for blocks in (40, 40 + 32 * 12):
         (tmp_path / str(blocks)).mkdir()
-        ledger = Ledger(tmp_path / str(blocks), (blocks, 64))
+        ledger = MonthsChain(tmp_path / str(blocks), (blocks, 64))
         start = ledger.start(ledger.ends[0])
         with counted_reads(ledger.archive) as counted:
             assert audit_period(ledger.archive, ledger.world.policy(), ledger.world.replay, start).holds

@@ -10,12 +10,12 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB, _in_pool
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.merkle import TILE_WIDTH
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.waiting import PATIENCE_S
 
 
 def test_the_work_of_a_killed_process_is_still_done(tmp_path: Path) -> None:
-    world, archive = World(), tmp_path / "archive"
+    world, archive = ToyChain(), tmp_path / "archive"
     while world.chain.size < 4 * MAX_PENDING_BUNDLES_PER_JOB * TILE_WIDTH:  # more than two have on their way
         world.grow(10, 50)
     export_archive(world.chain, archive, world.policy(), world.note())

@@ -37,15 +37,15 @@ from comity._ledger.tlog.note import (
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.execution import executor as execution
 from tests.ledger.cached_signatures import remembered
-from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyBlock, World
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyBlock, ToyChain
 from tests.support.ledger.archives import edit, entries_of, entry_at, flip, naive_root, write_archive
 
 BLOCKS = 90
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(BLOCKS, 3)
     return grown
 
@@ -57,12 +57,12 @@ def signatures_checked_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def archive(world: World, tmp_path: Path) -> Path:
+def archive(world: ToyChain, tmp_path: Path) -> Path:
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note())
     return tmp_path / "archive"
 
 
-def audit(directory: Path, world: World, jobs: int = 1) -> AuditReport:
+def audit(directory: Path, world: ToyChain, jobs: int = 1) -> AuditReport:
     return audit_archive(directory, world.policy(), world.replay, jobs)
 
 
@@ -79,7 +79,7 @@ def entries(report: AuditReport, check: AuditCheck) -> list[int | None]:
 
 @pytest.mark.parametrize("authority", ["kz-kgd", "cn-gacc"])
 def test_a_valid_archive_passes_under_the_policy_of_either_authority(
-    world: World, archive: Path, authority: str
+    world: ToyChain, archive: Path, authority: str
 ) -> None:
     steps: list[tuple[int, int]] = []
     report = audit_archive(archive, world.policy(authority), world.replay, 1, lambda *step: steps.append(step))
@@ -93,7 +93,7 @@ def test_a_valid_archive_passes_under_the_policy_of_either_authority(
     assert steps[-1] == (world.chain.size, world.chain.size)
 
 
-def test_several_processes_find_what_one_finds(world: World, archive: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_several_processes_find_what_one_finds(world: ToyChain, archive: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(audit_processes, "MIN_PARALLEL_BUNDLES", 1)
     assert audit(archive, world, 2).holds
     edit(archive / "tile/entries/000", flip(9000))
@@ -104,7 +104,7 @@ def test_several_processes_find_what_one_finds(world: World, archive: Path, monk
     assert len(checks(found)) >= 3
 
 
-def test_one_missing_validator_is_reported_but_is_not_a_fault(world: World, archive: Path) -> None:
+def test_one_missing_validator_is_reported_but_is_not_a_fault(world: ToyChain, archive: Path) -> None:
     (archive / "checkpoint").write_bytes(world.note(without=("cn-gacc-2",)))
     report = audit(archive, world)
     assert report.holds
@@ -112,19 +112,19 @@ def test_one_missing_validator_is_reported_but_is_not_a_fault(world: World, arch
 
 
 def test_a_log_with_only_its_genesis_passes(tmp_path: Path) -> None:
-    world = World()
+    world = ToyChain()
     write_archive(tmp_path, entries_of(world), world)
     assert audit(tmp_path, world).holds
 
 
-def test_a_log_without_a_genesis_fails_whoever_signed_it(world: World, tmp_path: Path) -> None:
+def test_a_log_without_a_genesis_fails_whoever_signed_it(world: ToyChain, tmp_path: Path) -> None:
     write_archive(tmp_path, [], world)
     empty = Checkpoint(ORIGIN, 0, naive_root([]))
     (tmp_path / "checkpoint").write_bytes(world.note(empty, without=("cn-gacc",)))
     assert checks(audit(tmp_path, world)) == {AuditCheck.GENESIS}
 
 
-def test_the_report_can_be_given_as_json(world: World, archive: Path) -> None:
+def test_the_report_can_be_given_as_json(world: ToyChain, archive: Path) -> None:
     edit(archive / "tile/entries/000", flip(5000))
     found = audit(archive, world).as_dict()
     assert found["holds"] is False
@@ -132,7 +132,7 @@ def test_the_report_can_be_given_as_json(world: World, archive: Path) -> None:
     assert all("entry" in each for each in found["faults"])  # type: ignore[attr-defined]
 
 
-def test_auditing_a_missing_directory_is_a_usage_error(world: World, tmp_path: Path) -> None:
+def test_auditing_a_missing_directory_is_a_usage_error(world: ToyChain, tmp_path: Path) -> None:
     for directory, jobs in ((tmp_path / "no", 1), (tmp_path, 0), (tmp_path, 1000)):
         with pytest.raises(Misuse):
             audit_archive(directory, world.policy(), world.replay, jobs)
@@ -142,7 +142,7 @@ def test_auditing_a_missing_directory_is_a_usage_error(world: World, tmp_path: P
 # --- one altered byte ------------------------------------------------------------------------------------------------
 
 
-def test_a_flipped_byte_in_any_file_is_a_fault_and_in_a_bundle_names_its_entry(world: World, archive: Path) -> None:
+def test_a_flipped_byte_in_any_file_is_a_fault_and_in_a_bundle_names_its_entry(world: ToyChain, archive: Path) -> None:
     chooser = random.Random(11)
     for path in sorted(each for each in archive.rglob("*") if each.is_file()):
         name = str(path.relative_to(archive))
@@ -160,7 +160,7 @@ def test_a_flipped_byte_in_any_file_is_a_fault_and_in_a_bundle_names_its_entry(w
     assert audit(archive, world).holds
 
 
-def test_an_altered_length_in_a_bundle_is_reported_for_that_entry_only(world: World, archive: Path) -> None:
+def test_an_altered_length_in_a_bundle_is_reported_for_that_entry_only(world: ToyChain, archive: Path) -> None:
     path = archive / "tile/entries/000"
     data = path.read_bytes()
     start = 0
@@ -173,7 +173,7 @@ def test_an_altered_length_in_a_bundle_is_reported_for_that_entry_only(world: Wo
         start += 2 + int.from_bytes(data[start : start + 2], "big")
 
 
-def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: World, archive: Path) -> None:
+def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: ToyChain, archive: Path) -> None:
     first, second = archive / "tile/entries/000", next(archive.glob("tile/entries/001.p/*"))
     position = len(first.read_bytes()) // 2
     entry = entry_at(first.read_bytes(), position)
@@ -188,7 +188,7 @@ def test_one_flip_gives_few_faults_and_later_faults_are_still_reported(world: Wo
     assert {fault.entry for fault in both.faults} == {entry, later}
 
 
-def test_an_altered_tile_is_distinguished_from_an_altered_entry(world: World, archive: Path) -> None:
+def test_an_altered_tile_is_distinguished_from_an_altered_entry(world: ToyChain, archive: Path) -> None:
     edit(archive / "tile/0/000", flip(32 * 10))
     report = audit(archive, world)
     assert [(fault.check, fault.entry, fault.file) for fault in report.faults] == [(AuditCheck.TILES, 10, "tile/0/000")]
@@ -198,7 +198,7 @@ def test_an_altered_tile_is_distinguished_from_an_altered_entry(world: World, ar
 
 
 def test_an_entry_altered_together_with_its_tile_shows_in_the_hash_above_and_in_the_root(
-    world: World, archive: Path
+    world: ToyChain, archive: Path
 ) -> None:
     forged = entries_of(world)
     victim = next(index for index in range(100, 200) if isinstance(parse_entry(forged[index]), Statement))
@@ -214,7 +214,7 @@ def test_an_entry_altered_together_with_its_tile_shows_in_the_hash_above_and_in_
 # --- files -----------------------------------------------------------------------------------------------------------
 
 
-def test_every_missing_file_is_reported(world: World, archive: Path) -> None:
+def test_every_missing_file_is_reported(world: ToyChain, archive: Path) -> None:
     for path in sorted(each for each in archive.rglob("*") if each.is_file()):
         data = path.read_bytes()
         path.unlink()
@@ -223,7 +223,7 @@ def test_every_missing_file_is_reported(world: World, archive: Path) -> None:
         path.write_bytes(data)
 
 
-def test_every_truncated_or_extended_file_is_reported(world: World, archive: Path) -> None:
+def test_every_truncated_or_extended_file_is_reported(world: ToyChain, archive: Path) -> None:
     for path in sorted(each for each in archive.rglob("*") if each.is_file()):
         data = path.read_bytes()
         for wrong in (b"", data[:-1], data + b"\x00", data + data):
@@ -233,7 +233,7 @@ def test_every_truncated_or_extended_file_is_reported(world: World, archive: Pat
 
 
 def test_a_run_of_missing_bundles_is_one_fault_and_the_rest_is_still_audited(tmp_path: Path) -> None:
-    world = World()
+    world = ToyChain()
     world.grow(3, 255)
     write_archive(tmp_path, entries_of(world), world)
     (tmp_path / "tile/entries/000").unlink()
@@ -251,7 +251,7 @@ def test_a_run_of_missing_bundles_is_one_fault_and_the_rest_is_still_audited(tmp
     assert AuditCheck.ROOT in checks(audit(tmp_path, world))
 
 
-def test_unexpected_files_are_reported_and_never_waited_for(world: World, archive: Path) -> None:
+def test_unexpected_files_are_reported_and_never_waited_for(world: ToyChain, archive: Path) -> None:
     (archive / "extra").write_bytes(b"")
     (archive / "tile/0/009").write_bytes(bytes(8192))
     (archive / "tile/0/000.p").mkdir()
@@ -282,13 +282,13 @@ def test_unexpected_files_are_reported_and_never_waited_for(world: World, archiv
     ],
 )
 def test_a_checkpoint_without_the_required_signers_is_reported(
-    world: World, archive: Path, without: tuple[str, ...], expected: set[AuditCheck]
+    world: ToyChain, archive: Path, without: tuple[str, ...], expected: set[AuditCheck]
 ) -> None:
     (archive / "checkpoint").write_bytes(world.note(without=without))
     assert checks(audit(archive, world)) == expected
 
 
-def test_a_checkpoint_saved_with_a_byte_order_mark_is_reported_as_such(world: World, archive: Path) -> None:
+def test_a_checkpoint_saved_with_a_byte_order_mark_is_reported_as_such(world: ToyChain, archive: Path) -> None:
     """Otherwise the report would wrongly say that no log of the policy had signed it."""
     edit(archive / "checkpoint", lambda data: b"\xef\xbb\xbf" + data)
     (fault,) = audit(archive, world).faults
@@ -296,7 +296,9 @@ def test_a_checkpoint_saved_with_a_byte_order_mark_is_reported_as_such(world: Wo
     assert "an editor or a mail program has changed the file: it begins with a byte order mark" in fault.message
 
 
-def test_cosigners_that_are_not_validators_count_if_the_auditors_policy_names_them(world: World, archive: Path) -> None:
+def test_cosigners_that_are_not_validators_count_if_the_auditors_policy_names_them(
+    world: ToyChain, archive: Path
+) -> None:
     """A validator's ML-DSA key, which the genesis record has not, and a third party's witness, named with its URL."""
     quantum_safe, third = MlDsaCosigner(bytes(32)), NoteSigner(bytes(range(32)))
     vkeys = (quantum_safe.verifier("kz-kgd-1"), third.verifier("witness.example/w1", COSIGNATURE_V1))
@@ -327,7 +329,7 @@ def test_cosigners_that_are_not_validators_count_if_the_auditors_policy_names_th
     }
 
 
-def test_a_validator_cannot_have_cosigned_before_the_last_block(world: World, archive: Path) -> None:
+def test_a_validator_cannot_have_cosigned_before_the_last_block(world: ToyChain, archive: Path) -> None:
     earliest_s = (world.time_ms - MAX_AHEAD_MS) // 1000
     for time_s, fault in ((earliest_s, False), (earliest_s - 1, True), (1, True)):
         (archive / "checkpoint").write_bytes(world.note(time_s=time_s))
@@ -341,7 +343,7 @@ def test_a_validator_cannot_have_cosigned_before_the_last_block(world: World, ar
     assert AuditCheck.SIGNATURE_LINES not in checks(audit(archive, world))
 
 
-def test_a_time_long_after_the_last_block_is_a_remark_and_not_a_fault(world: World, archive: Path) -> None:
+def test_a_time_long_after_the_last_block_is_a_remark_and_not_a_fault(world: ToyChain, archive: Path) -> None:
     for late_s, remarks in ((LATE_S, 0), (LATE_S + 1, 4), (1 << 61, 4)):
         (archive / "checkpoint").write_bytes(world.note(time_s=world.time_ms // 1000 + late_s))
         report = audit(archive, world)
@@ -355,9 +357,9 @@ def test_an_audit_lets_a_clock_be_as_far_behind_a_block_as_a_validator_does() ->
     assert MAX_AHEAD_MS == execution.MAX_AHEAD_MS
 
 
-def test_unknown_repeated_or_invalid_signature_lines_are_reported(world: World, archive: Path) -> None:
+def test_unknown_repeated_or_invalid_signature_lines_are_reported(world: ToyChain, archive: Path) -> None:
     note = parse_note(world.note())
-    stranger = parse_note(World(seed="strangers").note()).signatures[0]
+    stranger = parse_note(ToyChain(seed="strangers").note()).signatures[0]
     bad = replace(note.signatures[3], signature=note.signatures[4].signature)
     for signatures in ((*note.signatures, stranger), (*note.signatures, note.signatures[0]), (*note.signatures, bad)):
         (archive / "checkpoint").write_bytes(format_note(Note(note.text, signatures)))
@@ -365,7 +367,7 @@ def test_unknown_repeated_or_invalid_signature_lines_are_reported(world: World, 
 
 
 def test_a_checkpoint_of_another_size_or_root_is_reported_and_a_huge_size_terminates(
-    world: World, archive: Path
+    world: ToyChain, archive: Path
 ) -> None:
     wrong = [
         Checkpoint(ORIGIN, world.chain.size - 1, world.chain.root_at(world.chain.size - 1)),
@@ -385,8 +387,8 @@ def test_a_checkpoint_of_another_size_or_root_is_reported_and_a_huge_size_termin
         assert not audit(archive, world).holds
 
 
-def test_a_policy_that_is_not_the_auditors_is_reported(world: World, archive: Path) -> None:
-    other = World(seed="other")
+def test_a_policy_that_is_not_the_auditors_is_reported(world: ToyChain, archive: Path) -> None:
+    other = ToyChain(seed="other")
     (archive / "policy").write_bytes(archive_policy(parse_policy(other.policy())))
     assert checks(audit(archive, world)) == {AuditCheck.ARCHIVE_POLICY}
     report = audit_archive(archive, other.policy(), world.replay)
@@ -400,7 +402,9 @@ def test_a_policy_that_is_not_the_auditors_is_reported(world: World, archive: Pa
 # --- invalid logs whose hashes and checkpoint signatures are all correct ---
 
 
-def rewritten(world: World, tmp_path: Path, change: dict[int, bytes], insert: dict[int, bytes] | None = None) -> Path:
+def rewritten(
+    world: ToyChain, tmp_path: Path, change: dict[int, bytes], insert: dict[int, bytes] | None = None
+) -> Path:
     """The archive of the world's entries with some replaced and some put in, and everything above them made to fit."""
     forged: list[bytes] = []
     for index, raw in enumerate(entries_of(world)):
@@ -410,12 +414,12 @@ def rewritten(world: World, tmp_path: Path, change: dict[int, bytes], insert: di
     return tmp_path / "forged"
 
 
-def record_index(world: World, height: int) -> int:
+def record_index(world: ToyChain, height: int) -> int:
     record = world.chain.block(height)
     return record.first + record.count
 
 
-def test_a_statement_that_its_author_never_signed_is_reported(world: World, tmp_path: Path) -> None:
+def test_a_statement_that_its_author_never_signed_is_reported(world: ToyChain, tmp_path: Path) -> None:
     index = world.chain.block(30).first
     raw = world.chain.entry(index)
     report = audit(rewritten(world, tmp_path, {index: raw[:-1] + bytes((raw[-1] ^ 1,))}), world)
@@ -423,8 +427,8 @@ def test_a_statement_that_its_author_never_signed_is_reported(world: World, tmp_
     assert entries(report, AuditCheck.OUTCOMES) == [index]
 
 
-def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: World, tmp_path: Path) -> None:
-    outsider = World(seed="outside")
+def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: ToyChain, tmp_path: Path) -> None:
+    outsider = ToyChain(seed="outside")
     outsider.keys["kz/truck/0"] = PrivateKey.generate()
     index = world.chain.block(30).first
     report = audit(rewritten(world, tmp_path, {index: outsider.add("kz/truck/0", "c1").raw}), world)
@@ -433,7 +437,7 @@ def test_a_statement_of_a_key_that_nobody_enrolled_is_reported(world: World, tmp
 
 
 def test_a_statement_of_a_revoked_key_is_reported_only_after_the_revocation(tmp_path: Path) -> None:
-    world = World()
+    world = ToyChain()
     world.append(world.enrol("kz/truck/1"))
     world.append(world.add("kz/truck/1", "c1"))
     world.append(world.revoke("kz/truck/1"))
@@ -446,7 +450,7 @@ def test_a_statement_of_a_revoked_key_is_reported_only_after_the_revocation(tmp_
     assert AuditCheck.SIGNATURES not in checks(report)
 
 
-def test_a_duplicate_statement_is_reported(world: World, tmp_path: Path) -> None:
+def test_a_duplicate_statement_is_reported(world: ToyChain, tmp_path: Path) -> None:
     first, again = world.chain.block(20).first, world.chain.block(60).first
     report = audit(rewritten(world, tmp_path, {again: world.chain.entry(first)}), world)
     assert entries(report, AuditCheck.UNIQUE) == [again]
@@ -454,7 +458,7 @@ def test_a_duplicate_statement_is_reported(world: World, tmp_path: Path) -> None
 
 
 def test_a_reused_cti_is_reported(tmp_path: Path) -> None:
-    world = World()
+    world = ToyChain()
     world.append(world.enrol("kz/truck/1"))
     one = world.add("kz/truck/1", "c1")
     world._count -= 1
@@ -483,7 +487,7 @@ def test_a_reused_cti_is_reported(tmp_path: Path) -> None:
     ],
 )
 def test_any_error_in_a_block_record_is_reported_at_that_entry(
-    world: World, tmp_path: Path, member: str, value: object
+    world: ToyChain, tmp_path: Path, member: str, value: object
 ) -> None:
     index = record_index(world, 30)
     forged = replace(world.chain.block(30), **{member: value})  # type: ignore[arg-type]
@@ -494,7 +498,7 @@ def test_any_error_in_a_block_record_is_reported_at_that_entry(
 
 
 def test_only_the_first_differing_state_root_is_reported_but_later_forgeries_still_are(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     index, later = record_index(world, 30), world.chain.block(70).first
     raw = world.chain.entry(later)
@@ -505,7 +509,7 @@ def test_only_the_first_differing_state_root_is_reported_but_later_forgeries_sti
     assert entries(report, AuditCheck.SIGNATURES) == [later]
 
 
-def test_misplaced_entries_are_reported(world: World, tmp_path: Path) -> None:
+def test_misplaced_entries_are_reported(world: ToyChain, tmp_path: Path) -> None:
     raw = entries_of(world)
     cases = {
         "no genesis": raw[1:],
@@ -514,7 +518,7 @@ def test_misplaced_entries_are_reported(world: World, tmp_path: Path) -> None:
         "a block record left out": [each for index, each in enumerate(raw) if index != record_index(world, 40)],
         "a statement ahead of the enrolment that it needs": [raw[0], raw[5], *raw[2:5], raw[1], *raw[6:]],
         "rubbish": [*raw[:77], b"rubbish", *raw[78:]],
-        "a statement put in": [*raw[:50], World(seed="x").enrol("kz/truck/9").raw, *raw[50:]],
+        "a statement put in": [*raw[:50], ToyChain(seed="x").enrol("kz/truck/9").raw, *raw[50:]],
     }
     for name, forged in cases.items():
         shutil.rmtree(tmp_path / "forged", ignore_errors=True)
@@ -524,8 +528,8 @@ def test_misplaced_entries_are_reported(world: World, tmp_path: Path) -> None:
         assert len(report.faults) < 12, name
 
 
-def test_a_genesis_with_other_keys_is_reported(world: World, tmp_path: Path) -> None:
-    other = World(seed="other")
+def test_a_genesis_with_other_keys_is_reported(world: ToyChain, tmp_path: Path) -> None:
+    other = ToyChain(seed="other")
     genesis = parse_entry(entries_of(world)[0])
     assert isinstance(genesis, Genesis)
     forged = replace(genesis, authorities=other.genesis.authorities)
@@ -553,12 +557,12 @@ class Careless(Replay):
         return block
 
 
-def test_contracts_that_do_not_check_the_signature_are_reported(world: World, archive: Path) -> None:
+def test_contracts_that_do_not_check_the_signature_are_reported(world: ToyChain, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless())
     assert len(entries(report, AuditCheck.SIGNATURES)) == min(report.statements, MAX_FAULTS_PER_CHECK)
 
 
-def test_a_crashing_contract_stops_the_comparison_but_not_the_audit(world: World, archive: Path) -> None:
+def test_a_crashing_contract_stops_the_comparison_but_not_the_audit(world: ToyChain, archive: Path) -> None:
     report = audit_archive(archive, world.policy(), Careless(KeyError("planted")))
     assert entries(report, AuditCheck.OUTCOMES) == [1]
     assert (report.not_comparable_from, report.entries) == (1, world.chain.size)
@@ -573,7 +577,7 @@ class Exhausted(Replay):
 
 @pytest.mark.parametrize("error", [MemoryError, ImportError, RecursionError, OSError, SystemError, DeprecationWarning])
 def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(
-    world: World, archive: Path, error: type[Exception]
+    world: ToyChain, archive: Path, error: type[Exception]
 ) -> None:
     with pytest.raises(error):
         audit_archive(archive, world.policy(), Careless(error()))
@@ -589,7 +593,7 @@ def test_a_wrapped_failure_of_the_machine_is_not_a_fault_of_the_archive(world: W
 
 
 def test_a_folder_or_file_that_the_auditor_may_not_read_is_not_missing(
-    world: World, archive: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, archive: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """An archive that somebody else has copied: nothing could be read, so nobody may be accused."""
     scandir, access = os.scandir, os.access
@@ -608,7 +612,7 @@ def test_a_folder_or_file_that_the_auditor_may_not_read_is_not_missing(
         audit(archive, world)
 
 
-def test_faults_beyond_the_limit_are_counted(world: World, tmp_path: Path) -> None:
+def test_faults_beyond_the_limit_are_counted(world: ToyChain, tmp_path: Path) -> None:
     raw = entries_of(world)
     write_archive(tmp_path, [raw[0], *(b"rubbish %d" % number for number in range(1500))], world)
     report = audit(tmp_path, world)
@@ -616,6 +620,6 @@ def test_faults_beyond_the_limit_are_counted(world: World, tmp_path: Path) -> No
     assert report.uncounted == {AuditCheck.ENTRIES: 1500 - MAX_FAULTS_PER_CHECK}
 
 
-def test_the_naive_root_is_that_of_the_chain(world: World) -> None:
+def test_the_naive_root_is_that_of_the_chain(world: ToyChain) -> None:
     assert naive_root([leaf_hash(raw) for raw in entries_of(world)]) == world.chain.root
     assert BlockRecord.decode(entries_of(world)[-1]) == world.chain.last_block

@@ -17,19 +17,19 @@ from comity._ledger.audit.saved_audit import MAGIC, NUMBER_BYTES, NUMBERS, Saved
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import parse_statement
 from comity._ledger.store.interface import StoreUnavailable
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 PROGRAM = "comity 0 test"
 
 
-def world_of(blocks: int, statements: int = 3) -> World:
-    world = World()
+def world_of(blocks: int, statements: int = 3) -> ToyChain:
+    world = ToyChain()
     world.grow(blocks, statements)
     return world
 
 
-def audit(directory: Path, world: World, since: Path | None = None, save: Path | None = None) -> AuditReport:
+def audit(directory: Path, world: ToyChain, since: Path | None = None, save: Path | None = None) -> AuditReport:
     return audit_archive(
         directory,
         world.policy(),
@@ -39,7 +39,7 @@ def audit(directory: Path, world: World, since: Path | None = None, save: Path |
     )
 
 
-def exported(world: World, directory: Path) -> Path:
+def exported(world: ToyChain, directory: Path) -> Path:
     export_archive(world.chain, directory, world.policy(), world.note())
     return directory
 
@@ -133,7 +133,7 @@ def test_an_archive_that_rewrites_audited_entries_is_reported_and_audited_from_t
 
 
 def test_an_honest_archive_of_another_log_is_not_a_continuation(tmp_path: Path) -> None:
-    world, other = world_of(40), World(seed="other")
+    world, other = world_of(40), ToyChain(seed="other")
     audit(exported(world, tmp_path / "a"), world, save=tmp_path / "saved")
     other.grow(80)
     found = audit_archive(

@@ -34,7 +34,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.store.interface import MemoryStore
 from tests.ledger.cached_signatures import remembered
-from tests.support.harnesses.toy_chain import START_MS, World
+from tests.support.harnesses.toy_chain import START_MS, ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 ENTRIES = 100
@@ -46,22 +46,22 @@ def short_segments(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(audit_chunks, "verify_statement", remembered)
 
 
-def grown(blocks: int, statements: int = 7, seed: str = "toy") -> World:
-    world = World(seed=seed)
+def grown(blocks: int, statements: int = 7, seed: str = "toy") -> ToyChain:
+    world = ToyChain(seed=seed)
     world.grow(blocks, statements)
     return world
 
 
-def exported(world: World, directory: Path) -> Path:
+def exported(world: ToyChain, directory: Path) -> Path:
     export_archive(world.chain, directory, world.policy(), world.note())
     return directory
 
 
-def in_one_go(archive: Path, world: World) -> AuditReport:
+def in_one_go(archive: Path, world: ToyChain) -> AuditReport:
     return audit_archive(archive, world.policy(), world.replay)
 
 
-def with_states(archive: Path, world: World, folder: Path, **how: object) -> tuple[AuditReport, list[str]]:
+def with_states(archive: Path, world: ToyChain, folder: Path, **how: object) -> tuple[AuditReport, list[str]]:
     told: list[str] = []
     kept = SavedStates(folder, told.append)
     report = audit_archive(archive, world.policy(), world.replay, kept=kept, **how)  # type: ignore[arg-type]
@@ -78,7 +78,7 @@ def states(folder: Path) -> dict[str, bytes]:
 
 
 @pytest.fixture(scope="module")
-def made(tmp_path_factory: pytest.TempPathFactory) -> tuple[World, Path]:
+def made(tmp_path_factory: pytest.TempPathFactory) -> tuple[ToyChain, Path]:
     """A log, its archive, and the states that a first audit leaves."""
     world, folder = grown(90), tmp_path_factory.mktemp("made")
     exported(world, folder / "archive")
@@ -91,17 +91,17 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> tuple[World, Path]:
 
 
 @pytest.fixture
-def world(made: tuple[World, Path]) -> World:
+def world(made: tuple[ToyChain, Path]) -> ToyChain:
     return made[0]
 
 
 @pytest.fixture
-def archive(made: tuple[World, Path], tmp_path: Path) -> Path:
+def archive(made: tuple[ToyChain, Path], tmp_path: Path) -> Path:
     return Path(shutil.copytree(made[1] / "archive", tmp_path / "archive"))
 
 
 @pytest.fixture
-def folder(made: tuple[World, Path], tmp_path: Path) -> Path:
+def folder(made: tuple[ToyChain, Path], tmp_path: Path) -> Path:
     return Path(shutil.copytree(made[1] / "states", tmp_path / "states"))
 
 
@@ -133,7 +133,7 @@ def test_segments_are_long_enough_to_use_what_they_decode_and_short_enough_for_m
 
 
 def test_parallel_segments_give_the_report_of_a_sequential_audit(
-    world: World, archive: Path, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, archive: Path, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     begun = executed(monkeypatch)
     (folder / ".DS_Store").write_bytes(b"of a file manager")
@@ -151,7 +151,7 @@ def test_parallel_segments_give_the_report_of_a_sequential_audit(
 
 
 def test_the_last_state_is_read_while_segments_are_executed_and_not_after_them(
-    world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     begun, records, read_at = executed(monkeypatch), SavedStates.records, []
 
@@ -201,7 +201,7 @@ def test_a_longer_archive_reuses_the_saved_states_and_adds_to_them(
     ids=["empty", "cut", "longer", "flipped", "gone"],
 )
 def test_damaged_states_are_named_and_rebuilt(
-    world: World, archive: Path, folder: Path, name: str, damage: Callable[[bytes], bytes] | None
+    world: ToyChain, archive: Path, folder: Path, name: str, damage: Callable[[bytes], bytes] | None
 ) -> None:
     good = states(folder)
     path = folder / (name if name in good else sorted(good)[1])
@@ -219,7 +219,7 @@ def test_damaged_states_are_named_and_rebuilt(
     assert with_states(archive, world, folder) == (report, [])
 
 
-def test_exchanged_states_are_found(world: World, archive: Path, folder: Path) -> None:
+def test_exchanged_states_are_found(world: ToyChain, archive: Path, folder: Path) -> None:
     good = states(folder)
     one, other = sorted(good)[1:3]
     (folder / one).write_bytes(good[other])
@@ -236,7 +236,7 @@ def rehashed(data: bytes) -> bytes:
     return data[:-32] + sha256(data[:-32]).digest()
 
 
-def test_a_forged_full_state_with_a_correct_checksum_is_found(world: World, archive: Path, folder: Path) -> None:
+def test_a_forged_full_state_with_a_correct_checksum_is_found(world: ToyChain, archive: Path, folder: Path) -> None:
     good = states(folder)
     at = good["states"].index(b"counter/c7") + len(b"counter/c7") + 4 + 7
     edit(folder / "states", lambda data: rehashed(flip(at, 2)(data)))
@@ -252,7 +252,7 @@ def test_a_forged_full_state_with_a_correct_checksum_is_found(world: World, arch
 
 @pytest.mark.parametrize("by", [1, -1])
 def test_segments_that_do_not_begin_where_a_block_ends_are_found(
-    world: World, archive: Path, folder: Path, by: int
+    world: ToyChain, archive: Path, folder: Path, by: int
 ) -> None:
     good = states(folder)
     begin = int(sorted(good)[2][:12])
@@ -266,7 +266,7 @@ def test_segments_that_do_not_begin_where_a_block_ends_are_found(
     assert states(folder) == good
 
 
-def test_mismatched_segments_are_not_merged(world: World, archive: Path, folder: Path) -> None:
+def test_mismatched_segments_are_not_merged(world: ToyChain, archive: Path, folder: Path) -> None:
     """As when a file of the archive changes between two of them."""
     outcomes: list[SegmentResult] = []
 
@@ -310,7 +310,7 @@ def test_states_of_another_log_are_named_and_stay_as_they_are(tmp_path: Path, fo
     assert states(folder) == before
 
 
-def test_states_beyond_the_end_of_the_archive_are_not_used(tmp_path: Path, world: World, folder: Path) -> None:
+def test_states_beyond_the_end_of_the_archive_are_not_used(tmp_path: Path, world: ToyChain, folder: Path) -> None:
     before, entries = states(folder), entries_of(world)
     size = max(number for number in range(400) if entries[number][:1] != b"\xd2") + 1
     write_archive(tmp_path / "older", entries[:size], world)
@@ -320,7 +320,7 @@ def test_states_beyond_the_end_of_the_archive_are_not_used(tmp_path: Path, world
     assert states(folder) == before
 
 
-def test_states_of_a_rewritten_history_are_not_used(tmp_path: Path, world: World, folder: Path) -> None:
+def test_states_of_a_rewritten_history_are_not_used(tmp_path: Path, world: ToyChain, folder: Path) -> None:
     """The same genesis record and as many blocks, but different ones: each state is checked against the audited log."""
     other = copy.copy(world)
     other.keys = {name: key for name, key in world.keys.items() if name.endswith("registrar")}
@@ -363,7 +363,7 @@ def stranger(archive: Path) -> None:
     "damage", [damaged_entry, damaged_tile, damaged_upper_tile, missing_bundle, missing_tile, stranger]
 )
 def test_every_fault_of_an_archive_is_reported_as_in_a_sequential_audit(
-    world: World, archive: Path, folder: Path, damage: Callable[[Path], None]
+    world: ToyChain, archive: Path, folder: Path, damage: Callable[[Path], None]
 ) -> None:
     good = states(folder)
     damage(archive)
@@ -373,7 +373,7 @@ def test_every_fault_of_an_archive_is_reported_as_in_a_sequential_audit(
     assert states(folder) == good
 
 
-def test_an_invalid_block_is_reported_as_in_a_sequential_audit(tmp_path: Path, world: World, folder: Path) -> None:
+def test_an_invalid_block_is_reported_as_in_a_sequential_audit(tmp_path: Path, world: ToyChain, folder: Path) -> None:
     """Hashes and signatures are all in order: only executing it shows that it does not follow."""
     good = states(folder)
     forged = entries_of(world)
@@ -389,7 +389,7 @@ def test_an_invalid_block_is_reported_as_in_a_sequential_audit(tmp_path: Path, w
     assert states(folder) == good
 
 
-def test_entries_are_observed_once_and_in_order(world: World, archive: Path, folder: Path) -> None:
+def test_entries_are_observed_once_and_in_order(world: ToyChain, archive: Path, folder: Path) -> None:
     def shown(**how: object) -> list[object]:
         seen: list[object] = []
 
@@ -406,7 +406,7 @@ def test_entries_are_observed_once_and_in_order(world: World, archive: Path, fol
     assert shown(kept=SavedStates(folder, print)) == expected
 
 
-def test_an_audit_with_faults_leaves_no_states(tmp_path: Path, world: World, archive: Path) -> None:
+def test_an_audit_with_faults_leaves_no_states(tmp_path: Path, world: ToyChain, archive: Path) -> None:
     damaged_entry(archive)
     report, told = with_states(archive, world, tmp_path / "none")
     assert not report.holds
@@ -415,7 +415,7 @@ def test_an_audit_with_faults_leaves_no_states(tmp_path: Path, world: World, arc
 
 
 def test_several_processes_execute_segments(
-    world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     begun = executed(monkeypatch)
     report, told = with_states(archive, world, folder, jobs=2)
@@ -425,7 +425,7 @@ def test_several_processes_execute_segments(
 
 
 def test_a_state_that_decompresses_beyond_the_limit_is_refused(
-    world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     good = states(folder)
     monkeypatch.setattr(audit_segments, "MAX_PART_BYTES", 100_000)
@@ -436,7 +436,7 @@ def test_a_state_that_decompresses_beyond_the_limit_is_refused(
     assert states(folder) == good
 
 
-def test_a_pipe_among_the_states_is_not_waited_for(world: World, archive: Path, folder: Path) -> None:
+def test_a_pipe_among_the_states_is_not_waited_for(world: ToyChain, archive: Path, folder: Path) -> None:
     for name in ("states", sorted(states(folder))[2]):
         (folder / name).unlink()
         os.mkfifo(folder / name)

@@ -21,7 +21,7 @@ from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
 from comity._ledger.tlog.tiles import decode_entry_bundle, entries_path, tile_path
-from tests.support.harnesses.toy_chain import ORIGIN, START_MS, World
+from tests.support.harnesses.toy_chain import ORIGIN, START_MS, ToyChain
 
 
 def naive_root(leaves: list[bytes]) -> bytes:
@@ -71,7 +71,7 @@ def test_an_empty_store_needs_a_genesis_and_accepts_only_one() -> None:
     assert (chain.size, chain.height, chain.applied, chain.last_block) == (0, 0, 0, None)
     with pytest.raises(Misuse):
         _ = chain.genesis
-    world = World()
+    world = ToyChain()
     with pytest.raises(Misuse):
         world.chain.initialise(world.genesis, {})
     assert parse_entry(world.chain.entry(0)) == world.genesis == world.chain.genesis
@@ -79,7 +79,7 @@ def test_an_empty_store_needs_a_genesis_and_accepts_only_one() -> None:
 
 
 def test_a_block_consists_of_its_statements_and_a_block_record(store: Store) -> None:
-    world = World(store)
+    world = ToyChain(store)
     enrol = world.enrol("kz/truck/1")
     checkpoint = world.append(enrol, world.add("kz/truck/1", "c1", 5))
     chain = world.chain
@@ -104,7 +104,7 @@ def test_a_block_consists_of_its_statements_and_a_block_record(store: Store) -> 
 
 
 def test_tiles_and_proofs_agree_with_the_definition_at_every_size_across_tile_boundaries(store: Store) -> None:
-    world = World(store)
+    world = ToyChain(store)
     world.append(world.enrol("kz/truck/1"))
     leaves = [leaf_hash(world.chain.entry(index)) for index in range(world.chain.size)]
     roots: dict[int, bytes] = {}
@@ -139,7 +139,7 @@ def test_tiles_and_proofs_agree_with_the_definition_at_every_size_across_tile_bo
 
 
 def test_a_reopened_chain_resumes_where_it_stopped() -> None:
-    one, other = World(seed="same"), MemoryStore()
+    one, other = ToyChain(seed="same"), MemoryStore()
     again = Chain.open(other)
     again.initialise(one.genesis, one.replay.genesis_state(one.genesis))
     one.append(one.enrol("kz/truck/1"))
@@ -162,7 +162,7 @@ def test_a_reopened_chain_resumes_where_it_stopped() -> None:
 @pytest.mark.parametrize("step", ["initialise", "append", "advance", "note", "fill a tile"])
 def test_a_failed_write_leaves_the_chain_unchanged_and_the_store_consistent(step: str, persists: bool) -> None:
     store = FailingStore()
-    world = World(store)
+    world = ToyChain(store)
     world.append(world.enrol("kz/truck/1"))
     before = world.chain.head, contents(store)
     block = [world.add("kz/truck/1", f"c{n}") for n in range(300 if step == "fill a tile" else 3)]
@@ -202,9 +202,9 @@ def test_a_failed_write_leaves_the_chain_unchanged_and_the_store_consistent(step
 
 def test_a_full_disk_leaves_nothing_behind_and_the_same_block_can_be_tried_again() -> None:
     store = FailingStore()
-    world = World(store)
+    world = ToyChain(store)
     world.append(world.enrol("kz/truck/1"))
-    reference = World(seed="other")
+    reference = ToyChain(seed="other")
     block = [world.add("kz/truck/1", f"c{n}") for n in range(300)]
     changes = world.execute(block)
     before = world.chain.head, world.chain.state.root, contents(store)
@@ -220,7 +220,7 @@ def test_a_full_disk_leaves_nothing_behind_and_the_same_block_can_be_tried_again
 
 def test_a_block_and_its_signing_intent_are_one_write() -> None:
     store = FailingStore()
-    world = World(store)
+    world = ToyChain(store)
     writes = store.writes
     seen: list[Checkpoint] = []
 
@@ -241,7 +241,7 @@ def test_a_block_and_its_signing_intent_are_one_write() -> None:
 
 
 def test_a_rejected_block_advances_the_applied_index_and_leaves_the_log_unchanged() -> None:
-    world = World()
+    world = ToyChain()
     world.append(world.enrol("kz/truck/1"))
     head = world.chain.head
     world.chain.advance(7)
@@ -254,7 +254,7 @@ def test_a_rejected_block_advances_the_applied_index_and_leaves_the_log_unchange
 
 
 def test_invalid_arguments_are_usage_errors() -> None:
-    world = World()
+    world = ToyChain()
     statement = world.enrol("kz/truck/1")
     chain = world.chain
     with pytest.raises(Misuse, match="twice"):
@@ -278,7 +278,7 @@ def test_invalid_arguments_are_usage_errors() -> None:
 
 
 def test_final_notes_are_kept_by_size_so_that_a_proof_stays_the_same() -> None:
-    world = World()
+    world = ToyChain()
     assert world.chain.latest_final is None
     world.grow(4)
     for size in (3, 9):
@@ -292,7 +292,7 @@ def test_final_notes_are_kept_by_size_so_that_a_proof_stays_the_same() -> None:
 
 @pytest.mark.parametrize("thorough", [False, True])
 def test_an_inconsistent_store_does_not_open(thorough: bool) -> None:
-    world = World()
+    world = ToyChain()
     world.grow(70)
     size = world.chain.size
     chunk = next(world.store.iterate(CHUNK, CHUNK + b"\xff"))[0]
@@ -320,7 +320,7 @@ def test_an_inconsistent_store_does_not_open(thorough: bool) -> None:
 
 
 def test_missing_pieces_are_named_when_they_are_read() -> None:
-    world = World()
+    world = ToyChain()
     world.grow(70)
     world.store.write({numbered_key(ENTRY, 5): None, tile_key(0, 0): None, block_at_key(5 + 3): None})
     for ask in (
@@ -338,7 +338,7 @@ def test_missing_pieces_are_named_when_they_are_read() -> None:
 
 
 def test_a_concurrent_reader_can_detect_a_block_being_written() -> None:
-    world, seen = World(), list[tuple[int, int, bool]]()
+    world, seen = ToyChain(), list[tuple[int, int, bool]]()
     world.append(world.enrol("kz/truck/1"))
     write = world.store.write
 
@@ -355,7 +355,7 @@ def test_a_concurrent_reader_can_detect_a_block_being_written() -> None:
 
 
 def test_readers_in_other_threads_always_see_a_complete_block(tmp_path: Path) -> None:
-    world = World(LevelDBStore(tmp_path / "db"))
+    world = ToyChain(LevelDBStore(tmp_path / "db"))
     world.append(world.enrol("kz/truck/1"))
     stop, faults = threading.Event(), list[BaseException]()
 

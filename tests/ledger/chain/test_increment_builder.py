@@ -20,7 +20,7 @@ from comity._ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity._ledger.store.interface import Batch, MemoryStore
 from comity._ledger.store.overlay import OverlayStore
 from comity._ledger.tlog.policy import parse_policy
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import Piece, genesis_state_root, pieces_of, take
 
 BLOCKS_BEFORE = 40
@@ -30,7 +30,7 @@ class Away:
     """A network's world, and the store of a validator that was away since `BLOCKS_BEFORE`."""
 
     def __init__(self, blocks: int = 50, statements: int = 9) -> None:
-        self.world = World()
+        self.world = ToyChain()
         self.world.grow(BLOCKS_BEFORE, statements=statements)
         for number in range(3):
             self.world.append(self.world.enrol(f"kz/passing/{number}"))
@@ -76,7 +76,7 @@ def ledger_records(store: MemoryStore) -> dict[bytes, bytes]:
     }
 
 
-def check(ledger: MemoryStore, world: World) -> None:
+def check(ledger: MemoryStore, world: ToyChain) -> None:
     chain = Chain.open(ledger, thorough=True)
     assert (chain.size, chain.root, chain.applied) == (world.chain.size, world.chain.root, world.chain.applied)
     assert ledger_records(ledger) == ledger_records(world.store)  # type: ignore[arg-type]

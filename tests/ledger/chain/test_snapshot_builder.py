@@ -18,19 +18,19 @@ from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord
 from comity._ledger.tlog.tiles import decode_entry_bundle, encode_entry_bundle
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import Piece, make_builder, pieces_of, receive, take
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(60, statements=10)
     return grown
 
 
 @pytest.fixture(scope="module")
-def honest(world: World) -> list[Piece]:
+def honest(world: ToyChain) -> list[Piece]:
     return pieces_of(world)
 
 
@@ -46,7 +46,7 @@ def of_ledger(store: MemoryStore) -> dict[bytes, bytes]:
     return kept
 
 
-def test_the_ledger_built_is_the_senders_key_for_key(world: World, honest: list[Piece]) -> None:
+def test_the_ledger_built_is_the_senders_key_for_key(world: ToyChain, honest: list[Piece]) -> None:
     assert isinstance(world.store, MemoryStore)
     store = MemoryStore()
     chain = receive(world, honest, store)
@@ -61,7 +61,9 @@ def test_the_ledger_built_is_the_senders_key_for_key(world: World, honest: list[
     assert chain.latest_final == (world.chain.size, world.note())
 
 
-def test_a_copied_block_has_no_raft_log_index_and_a_later_executed_one_has(world: World, honest: list[Piece]) -> None:
+def test_a_copied_block_has_no_raft_log_index_and_a_later_executed_one_has(
+    world: ToyChain, honest: list[Piece]
+) -> None:
     chain = receive(world, honest)
     assert [world.chain.raft_index_of_block(height) for height in (0, 1, 5, world.chain.height + 1)] == [
         None,
@@ -77,13 +79,13 @@ def test_a_copied_block_has_no_raft_log_index_and_a_later_executed_one_has(world
 
 @pytest.mark.parametrize("blocks", [0, 1, 24, 25, 26, 51])
 def test_ledgers_near_a_bundle_boundary_are_built_and_can_grow(blocks: int) -> None:
-    world = World()
+    world = ToyChain()
     if blocks:
         world.grow(blocks - 1, statements=9)
     store = MemoryStore()
     chain = receive(world, pieces_of(world), store)
     assert chain.root == world.chain.root
-    again = World(store)
+    again = ToyChain(store)
     again.keys, again.genesis, again._count, again.time_ms = world.keys, world.genesis, world._count, world.time_ms
     statement = world.enrol("cn/truck/9")
     assert again.append(statement) == world.append(statement)
@@ -91,7 +93,7 @@ def test_ledgers_near_a_bundle_boundary_are_built_and_can_grow(blocks: int) -> N
 
 
 def test_a_log_of_exactly_full_bundles_is_built() -> None:
-    world = World()
+    world = ToyChain()
     world.append(*(world.enrol(f"kz/truck/{number}") for number in range(TILE_WIDTH - 2)))
     assert world.chain.size == TILE_WIDTH
     assert receive(world, pieces_of(world)).root == world.chain.root
@@ -100,7 +102,7 @@ def test_a_log_of_exactly_full_bundles_is_built() -> None:
 @pytest.mark.parametrize("restarted", [False, True])
 def test_a_log_of_exactly_full_bundles_is_built_after_an_interrupted_state_transfer(*, restarted: bool) -> None:
     """No bundle comes any more that would say that the entries are complete."""
-    full = World()
+    full = ToyChain()
     full.append(*(full.enrol(f"kz/truck/{number}") for number in range(TILE_WIDTH - 2)))
     assert full.chain.size == TILE_WIDTH
     store = MemoryStore()
@@ -113,7 +115,7 @@ def test_a_log_of_exactly_full_bundles_is_built_after_an_interrupted_state_trans
 
 
 def test_a_later_final_checkpoint_authenticates_an_earlier_size() -> None:
-    world = World()
+    world = ToyChain()
     world.grow(30)
     source = SnapshotSource(world.store)
     assert source.describe(world.chain) is None
@@ -138,7 +140,7 @@ def test_a_later_final_checkpoint_authenticates_an_earlier_size() -> None:
     assert chain.latest_final is None  # of a size that this ledger does not have yet
 
 
-def test_another_sender_resumes_the_bundles_after_an_interruption(world: World, honest: list[Piece]) -> None:
+def test_another_sender_resumes_the_bundles_after_an_interruption(world: ToyChain, honest: list[Piece]) -> None:
     store = MemoryStore()
     first = make_builder(world, store)
     bundles = [piece for piece in honest if piece.kind == "bundle"]
@@ -151,7 +153,7 @@ def test_another_sender_resumes_the_bundles_after_an_interruption(world: World, 
 
 
 def test_a_newer_snapshot_replaces_the_state_of_an_interrupted_one() -> None:
-    world = World()
+    world = ToyChain()
     world.grow(30)
     store = MemoryStore()
     old = pieces_of(world)
@@ -169,7 +171,7 @@ def test_a_newer_snapshot_replaces_the_state_of_an_interrupted_one() -> None:
     assert of_ledger(survivor) == of_ledger(world.store)
 
 
-def test_a_snapshot_older_than_the_stored_bundles_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_snapshot_older_than_the_stored_bundles_is_refused(world: ToyChain, honest: list[Piece]) -> None:
     store = MemoryStore()
     builder = make_builder(world, store)
     take(builder, [piece for piece in honest if piece.kind != "state"])
@@ -185,7 +187,7 @@ def code_of(error: LedgerError) -> str:
     return error.code if isinstance(error, Malformed | Untrue) else "misuse"
 
 
-def refused(world: World, pieces: list[Piece], store: MemoryStore | None = None) -> LedgerError:
+def refused(world: ToyChain, pieces: list[Piece], store: MemoryStore | None = None) -> LedgerError:
     """The error with which these pieces are refused; and whatever was written before is no ledger."""
     store = MemoryStore() if store is None else store
     try:
@@ -241,18 +243,18 @@ def test_a_missing_duplicated_or_moved_piece_is_refused(data: st.DataObject) -> 
 
 # Without these lines each of those that remain is needed: an altered one is not made good by another.
 SPARE = ("kz-kgd-2", "cn-gacc-2", "cn-gacc")
-_SMALL: list[tuple[World, list[Piece]]] = []
+_SMALL: list[tuple[ToyChain, list[Piece]]] = []
 
 
-def _small() -> tuple[World, list[Piece]]:
+def _small() -> tuple[ToyChain, list[Piece]]:
     if not _SMALL:
-        world = World(seed="small")
+        world = ToyChain(seed="small")
         world.grow(26, statements=9)
         _SMALL.append((world, pieces_of(world, without=SPARE)))
     return _SMALL[0]
 
 
-def test_a_checkpoint_that_one_authority_alone_cosigned_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_checkpoint_that_one_authority_alone_cosigned_is_refused(world: ToyChain, honest: list[Piece]) -> None:
     descriptor = SnapshotDescriptor.decode(honest[0].data)
     for missing in (("cn-gacc-1", "cn-gacc-2"), ("kz-kgd-1", "kz-kgd-2")):
         alone = replace(descriptor, note=world.note(without=missing))
@@ -260,27 +262,27 @@ def test_a_checkpoint_that_one_authority_alone_cosigned_is_refused(world: World,
         assert code_of(error) == "quorum_not_met"
 
 
-def test_a_snapshot_of_another_network_is_refused(world: World) -> None:
-    other = World(seed="other")
+def test_a_snapshot_of_another_network_is_refused(world: ToyChain) -> None:
+    other = ToyChain(seed="other")
     other.grow(60, statements=10)
     assert isinstance(refused(world, pieces_of(other)), Untrue)
 
 
-def test_a_checkpoint_of_another_log_with_our_keys_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_checkpoint_of_another_log_with_our_keys_is_refused(world: ToyChain, honest: list[Piece]) -> None:
     descriptor = SnapshotDescriptor.decode(honest[0].data)
     note = world.note(Checkpoint("another.example/log", descriptor.size, world.chain.root))
     error = refused(world, [Piece("descriptor", replace(descriptor, note=note).encode()), *honest[1:]])
     assert isinstance(error, Untrue)
 
 
-def test_a_size_beyond_the_final_checkpoint_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_size_beyond_the_final_checkpoint_is_refused(world: ToyChain, honest: list[Piece]) -> None:
     descriptor = SnapshotDescriptor.decode(honest[0].data)
     note = world.note(Checkpoint(world.genesis.origin, descriptor.size - 1, world.chain.root_at(descriptor.size - 1)))
     error = refused(world, [Piece("descriptor", replace(descriptor, note=note).encode()), *honest[1:]])
     assert code_of(error) == "snapshot_not_final"
 
 
-def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: World, honest: list[Piece]) -> None:
+def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: ToyChain, honest: list[Piece]) -> None:
     descriptor = SnapshotDescriptor.decode(honest[0].data)
     size = descriptor.size - 3
     final = Checkpoint(world.genesis.origin, descriptor.size, world.chain.root)
@@ -299,7 +301,9 @@ def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: World, h
     assert code_of(error) == "snapshot_within_a_block"
 
 
-def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(
+    world: ToyChain, honest: list[Piece]
+) -> None:
     descriptor = SnapshotDescriptor.decode(honest[0].data)
     for altered, code in (
         (replace(descriptor, height=descriptor.height - 1), "snapshot_height_differs"),
@@ -309,7 +313,7 @@ def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(worl
         assert code_of(error) == code
 
 
-def test_the_raft_log_index_is_accepted_unverified(world: World, honest: list[Piece]) -> None:
+def test_the_raft_log_index_is_accepted_unverified(world: ToyChain, honest: list[Piece]) -> None:
     """No hash covers it, so no check here can: `nodes.validator.statesync.fetch` has both authorities agree on it."""
     descriptor = replace(SnapshotDescriptor.decode(honest[0].data), applied=77)
     assert receive(world, [Piece("descriptor", descriptor.encode()), *honest[1:]]).applied == 77
@@ -317,7 +321,7 @@ def test_the_raft_log_index_is_accepted_unverified(world: World, honest: list[Pi
 
 def test_a_cosigned_log_with_an_invalid_structure_is_refused() -> None:
     """Both authorities would have to sign it; then they were both wrong, and we do not follow."""
-    world = World()
+    world = ToyChain()
     world.grow(3)
     head = world.chain.head
     forged = BlockRecord(
@@ -343,7 +347,7 @@ def test_a_cosigned_log_with_an_invalid_structure_is_refused() -> None:
     assert code_of(error) == "snapshot_not_a_log"
 
 
-def test_state_before_the_entries_are_complete_is_refused(world: World, honest: list[Piece]) -> None:
+def test_state_before_the_entries_are_complete_is_refused(world: ToyChain, honest: list[Piece]) -> None:
     builder = make_builder(world, MemoryStore())
     take(builder, honest[:1])
     with pytest.raises(Misuse):
@@ -352,7 +356,7 @@ def test_state_before_the_entries_are_complete_is_refused(world: World, honest: 
         builder.finish()
 
 
-def test_a_store_with_a_ledger_or_other_data_refuses_a_snapshot(world: World) -> None:
+def test_a_store_with_a_ledger_or_other_data_refuses_a_snapshot(world: ToyChain) -> None:
     with pytest.raises(Misuse, match="complete ledger"):
         make_builder(world, world.store)
     store = MemoryStore()
@@ -378,7 +382,7 @@ def test_a_descriptor_whose_parts_do_not_fit_is_malformed(honest: list[Piece], c
 
 
 def test_the_tail_of_a_longer_interrupted_snapshot_is_discarded() -> None:
-    world = World()
+    world = ToyChain()
     world.grow(30, statements=9)
     shorter = pieces_of(world)
     size = world.chain.size
@@ -404,7 +408,7 @@ def test_the_tail_of_a_longer_interrupted_snapshot_is_discarded() -> None:
 
 
 def test_a_statement_that_no_final_checkpoint_covers_is_fully_parsed() -> None:
-    world = World()
+    world = ToyChain()
     world.grow(2)
     chain = world.chain
     chain.put_cosigned(chain.size, world.note())

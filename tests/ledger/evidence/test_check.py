@@ -16,7 +16,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_sign
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, format_note, parse_note
 from comity._ledger.tlog.proof_check import Verdict
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.ledger.archives import entries_of
 from tests.support.ledger.bundles import (
     BEFORE,
@@ -145,7 +145,7 @@ def test_honest_heads_of_all_sizes_never_make_a_valid_bundle() -> None:
 
 @pytest.mark.parametrize("claim", sorted(set(Claim) - {Claim.TWO_ROOTS, Claim.INCONSISTENT_TREES}, key=str), ids=str)
 def test_no_two_entries_of_an_honest_log_prove_anything(claim: Claim) -> None:
-    world = World()
+    world = ToyChain()
     world.append(world.enrol("kz/truck/0"))
     world.append(world.add("kz/truck/0", "c1"), world.add("kz/truck/0", "c2"))
     world.append()
@@ -187,7 +187,7 @@ def test_an_entry_that_this_release_cannot_read_is_evidence_of_nothing() -> None
 
 
 def test_an_empty_block_and_the_first_block_are_not_violations() -> None:
-    world = World()
+    world = ToyChain()
     world.append()
     world.append()
     entries = list(world.chain.entries(0, world.chain.size))
@@ -208,7 +208,7 @@ def test_signatures_of_unknown_keys_prove_nothing() -> None:
 
 def test_a_head_signed_only_by_an_unknown_key_proves_nothing_against_the_other_signers() -> None:
     lie = Checkpoint(ORIGIN, WORLD.chain.size, bytes(range(32)))
-    strangers = World(seed="strangers")
+    strangers = ToyChain(seed="strangers")
     note = strangers.note(lie)
     evidence = conflicting_heads(SignedHead(WORLD.note()), SignedHead(note))
     assert evidence is not None

@@ -9,12 +9,12 @@ from comity._ledger.state.freshness_proof import changed_keys, make_freshness_pr
 from comity._ledger.state.stateproof import parse_state_proof, state_path, verify_state_proof
 from comity._ledger.state.status_proof import MAX_STATUS_VALUE_BYTES, parse_status_proof
 from tests.ledger.tlog.membership_support import refused
-from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.harnesses.signed_chain import SignedChain
 
 HELD = {"same": b"1", "changed": b"1", "absent": None}
 
 
-class TwoBlocks(RealLedger):
+class TwoBlocks(SignedChain):
     def __init__(self):
         super().__init__(is_empty=True)
         self.old = self.chain.append_block(1, self.time_ms, "kz-kgd-1", [], HELD)

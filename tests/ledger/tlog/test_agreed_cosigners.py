@@ -16,7 +16,7 @@ from comity._ledger.tlog.agreed_cosigners import (
 )
 from comity._ledger.tlog.note import ED25519, NoteSigner, format_vkey
 from comity._ledger.tlog.policy import Policy, format_policy, parse_policy
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.agreed_cosigners import DEMANDED, LINES, ed25519, gost, sm2
 
 
@@ -52,7 +52,7 @@ def test_an_invalid_list_of_cosigners_is_refused(text: str, why: str) -> None:
 
 
 def test_both_quorums_have_to_be_met() -> None:
-    members = parse_policy(World().policy())
+    members = parse_policy(ToyChain().policy())
     both = parse_policy(format_policy(with_agreed(members, parse_agreed(DEMANDED))))
     validators = {each.name for each in members.witnesses}
     assert members.quorum_met_by(validators)
@@ -63,7 +63,7 @@ def test_both_quorums_have_to_be_met() -> None:
 
 
 def test_a_validator_may_have_the_same_name_as_an_extra_cosigner() -> None:
-    members = parse_policy(World().policy())
+    members = parse_policy(ToyChain().policy())
     name = members.witnesses[0].name
     text = (
         f"witness {name} {gost(name)}\nwitness both {sm2('both')}\ngroup everybody all {name} both\nquorum everybody\n"
@@ -86,7 +86,7 @@ def own_key(policy: Policy, name: str) -> str:
 
 
 def test_a_validators_key_counts_once_and_not_as_an_extra_cosigner() -> None:
-    members = parse_policy(World().policy())
+    members = parse_policy(ToyChain().policy())
     name = members.witnesses[0].name
     text = own_key(members, name) + f"witness w {gost('w')}\ngroup further all {name} w\nquorum further\n"
     made = parse_policy(format_policy(with_agreed(members, parse_agreed(text))))
@@ -102,7 +102,7 @@ def test_a_validators_key_counts_once_and_not_as_an_extra_cosigner() -> None:
 
 
 def test_agreeing_only_on_validators_adds_no_requirement() -> None:
-    members = parse_policy(World().policy())
+    members = parse_policy(ToyChain().policy())
     name = members.witnesses[0].name
     assert with_agreed(members, parse_agreed(own_key(members, name) + f"quorum {name}\n")) == members
     grouped = own_key(members, name) + f"group further all {name}\nquorum further\n"

@@ -23,7 +23,7 @@ from comity._ledger.tlog.trust.history import FURTHER_COSIGNERS, HEADER, KeyHist
 from comity._ledger.tlog.trust.periods import UPDATE_ADVICE
 from comity._ledger.tlog.trust.signers import may_take_over
 from tests.ledger.tlog.membership_support import refused, remove
-from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.ledger.agreed_cosigners import ed25519
 from tests.support.ledger.periods import CN, KZ, Keys, Periods
 
@@ -32,7 +32,7 @@ PIN = Pin("voters/1", 3, bytes(32), 1000)
 
 @pytest.fixture
 def ledger():
-    return Periods(book=RealLedger(is_empty=True))
+    return Periods(book=SignedChain(is_empty=True))
 
 
 def agreement(name):

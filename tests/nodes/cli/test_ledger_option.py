@@ -10,10 +10,10 @@ from comity._nodes.cli.registrar.require_binding import extended_roles
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from tests.support.commands import run_command
 from tests.support.contracts.governing import parameter
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.nodes.two_ledgers import signed
 
-GENESIS = World().genesis
+GENESIS = MemoryValidators().genesis
 LEDGER = genesis_sha256_of(GENESIS.encode())
 
 

@@ -12,7 +12,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._ledger.tlog.policy_succession import succeeding_policies
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
-from tests.nodes.cli.archives.mirror_support import Gateway, answering
+from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering
 from tests.support.commands import run_command
 from tests.support.harnesses.toy_chain import ORIGIN, Replay
 from tests.support.ledger.exchanged import Exchanged
@@ -52,14 +52,14 @@ def replacement(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Replacement:
 
 
 @pytest.fixture
-def gateway(replacement: Replacement) -> Gateway:
-    found = Gateway(replacement.before)
+def gateway(replacement: Replacement) -> FakeMirrorGateway:
+    found = FakeMirrorGateway(replacement.before)
     found.changes = [note.decode() for note in replacement.exchanged.changes]
     return found
 
 
 @pytest.fixture
-def asking(replacement: Replacement, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]:
+def asking(replacement: Replacement, gateway: FakeMirrorGateway) -> Iterator[tuple[str | Path, ...]]:
     for url in answering(gateway):
         yield "--gateway", url, *replacement.options, "--as", "kz-kgd/registrar", "--key", replacement.key
 
@@ -103,7 +103,7 @@ def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(replacement
 
 @pytest.mark.parametrize("command", ["mirror", "export"])
 def test_an_archive_is_kept_up_to_date_across_the_replacement(
-    replacement: Replacement, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path, command: str
+    replacement: Replacement, gateway: FakeMirrorGateway, asking: tuple[str | Path, ...], tmp_path: Path, command: str
 ) -> None:
     mine = tmp_path / "mine"
     once = ("--once",) if command == "mirror" else ()
@@ -121,7 +121,7 @@ def test_an_archive_is_kept_up_to_date_across_the_replacement(
 
 
 def test_a_mirror_reloads_a_new_policy_file(
-    replacement: Replacement, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path
+    replacement: Replacement, gateway: FakeMirrorGateway, asking: tuple[str | Path, ...], tmp_path: Path
 ) -> None:
     def put_in_place(path: str) -> int | None:
         if path == "/v1/membership":

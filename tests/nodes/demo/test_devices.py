@@ -20,7 +20,7 @@ from comity._ledger.statement import Statement
 from comity._nodes.demo.delivery import PermanentFailure, Receipt, StatementDelivery, TemporaryFailure, latency
 from comity._nodes.demo.devices import DeliveryLog, Device
 from comity._nodes.demo.gateway_links import HttpSender, _meaning_of
-from tests.support.harnesses.fake_validator import signed_statement
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.waiting import until
 
 NAME = "kz/truck/t-001"

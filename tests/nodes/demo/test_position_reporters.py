@@ -35,13 +35,13 @@ from comity._nodes.demo.script_player import ScriptPlayer
 from comity._nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
 from tests.support.lanes.fleets import MAPS
-from tests.support.nodes.memory_ledger import MemoryLedger, make_stage
+from tests.support.nodes.memory_ledger import ScenarioLedger, make_stage
 
 
 class Bridge:
     """What `comity bridge fleet` is made of, without a broker. It signs and sends whenever its outbox is looked at."""
 
-    def __init__(self, folder: Path, keys: dict[str, PrivateKey], ledger: MemoryLedger) -> None:
+    def __init__(self, folder: Path, keys: dict[str, PrivateKey], ledger: ScenarioLedger) -> None:
         self.folder, self.keys, self.ledger = folder, keys, ledger
         self.vehicles = {name: SyntheticVehicle("ACME", name.replace("/", "-"), "road") for name in keys}
         self.now_ms = itertools.count(time.time_ns() // 1_000_000 - 3_600_000, 1000)
@@ -95,7 +95,7 @@ class Bridge:
 @dataclass
 class Played:
     stage: ScriptPlayer
-    ledger: MemoryLedger
+    ledger: ScenarioLedger
     keys: dict[str, PrivateKey]
     trucks: dict[str, ReportingTruck]
 

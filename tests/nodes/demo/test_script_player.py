@@ -24,7 +24,7 @@ from comity._nodes.demo.authoring.script import Script, write_script
 from comity._nodes.demo.authoring.tares import with_second_officers
 from comity._nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
-from tests.support.nodes.memory_ledger import MemoryLedger, make_stage
+from tests.support.nodes.memory_ledger import ScenarioLedger, make_stage
 from tests.support.waiting import until
 
 
@@ -33,7 +33,7 @@ def shipped() -> Scenario:
     return replace(load_scenario(shipped_scenario()), pace=AT_ONCE)
 
 
-async def _play_all(scenario: Scenario, outboxes: Path) -> tuple[Script, MemoryLedger]:
+async def _play_all(scenario: Scenario, outboxes: Path) -> tuple[Script, ScenarioLedger]:
     stage, ledger, keys = make_stage(with_second_officers(scenario), outboxes)
     await stage.enrol(keys)
     await stage.attest_tares()
@@ -47,7 +47,7 @@ async def _play_all(scenario: Scenario, outboxes: Path) -> tuple[Script, MemoryL
     return stage.script, ledger
 
 
-def _movement_states(ledger: MemoryLedger, script: Script) -> dict[str, tuple[str, str]]:
+def _movement_states(ledger: ScenarioLedger, script: Script) -> dict[str, tuple[str, str]]:
     found = {}
     for story in script.crossings:
         movement = decode_movement(ledger.state[f"escort/{story.subject}"])

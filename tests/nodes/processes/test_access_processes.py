@@ -9,9 +9,9 @@ import pytest
 
 from comity._nodes.docgen.tables import fill
 from tests.support.access.running import SOON_MS, RunningBook, end_the_story, prepare, running_gateways
-from tests.support.access.story import Story
+from tests.support.access.story import AccessStory
 from tests.support.access.table import NAME, PAGE, leave, rendered, table_of
-from tests.support.harnesses.validator_processes import Client, make_network, wait_ready
+from tests.support.harnesses.validator_processes import ValidatorClient, make_network, wait_ready
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 
@@ -24,9 +24,11 @@ async def test_a_running_network_answers_everybody_as_documented(tmp_path: Path)
     try:
         names = [each.name for each in processes.network.validators]
         await wait_ready(processes.network, names)
-        async with running_gateways(processes) as gateways, Client(processes.network, names[0]) as validator:
+        async with running_gateways(processes) as gateways, ValidatorClient(processes.network, names[0]) as validator:
             loop = asyncio.get_running_loop()
-            story = await asyncio.to_thread(lambda: Story(RunningBook(processes.network, validator, loop), SOON_MS))
+            story = await asyncio.to_thread(
+                lambda: AccessStory(RunningBook(processes.network, validator, loop), SOON_MS)
+            )
             await leave(gateways, story)
             await end_the_story(processes, story.book, gateways)
             table = await table_of(gateways, story)

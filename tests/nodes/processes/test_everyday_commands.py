@@ -14,7 +14,7 @@ from comity._nodes.cli import comity, connection
 from comity._nodes.cli.questions import lists
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from tests.support.commands import run_command
-from tests.support.harnesses.connector_network import World, side_of
+from tests.support.harnesses.connector_network import ConnectorNetwork, side_of
 from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
 
 pytestmark = pytest.mark.processes
@@ -41,7 +41,7 @@ def completed(line, typed):
 
 @pytest.fixture(scope="module")
 def world(tmp_path_factory):
-    with World(tmp_path_factory.mktemp("world")).running() as world, pytest.MonkeyPatch.context() as patch:
+    with ConnectorNetwork(tmp_path_factory.mktemp("world")).running() as world, pytest.MonkeyPatch.context() as patch:
         patch.setenv("COMITY_CONTEXTS", str(world.folder / "contexts"))
         patch.chdir(world.folder)
         for name, who in PEOPLE.items():

@@ -21,9 +21,9 @@ from tests.nodes.attesters import Network as Attesters
 from tests.support.commands import run_command
 from tests.support.contracts.corridor import MRN
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     accepted,
     all_final,
     make_network,
@@ -64,7 +64,7 @@ def into_token(token: SoftToken, config: Path) -> None:
     config.write_text(text)
 
 
-def readiness(processes: Processes) -> str:
+def readiness(processes: ValidatorProcesses) -> str:
     address = processes.validator(NAME).http_address
     try:
         with urllib.request.urlopen(f"http://{address}/readyz", timeout=PATIENCE_S) as answer:
@@ -93,7 +93,7 @@ async def test_finality_stops_while_the_token_is_offline_and_then_resumes(
     try:
         processes.start()
         await wait_ready(network, [NAME, "cn-gacc-1"])
-        async with Client(network, "cn-gacc-1") as client:
+        async with ValidatorClient(network, "cn-gacc-1") as client:
             await all_final(network, NAME, [await accepted(client, signer.enrol())])
             soft_token.take_away()
             waiting = await accepted(client, signer.enrol())

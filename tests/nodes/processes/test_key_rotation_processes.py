@@ -32,8 +32,8 @@ from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.transport import certificates
 from tests.nodes.validator.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
 from tests.support.harnesses.validator_processes import (
-    Border,
-    Client,
+    OperatedNetwork,
+    ValidatorClient,
     accepted,
     all_final,
     make_network,
@@ -50,7 +50,7 @@ PROPOSAL = "kz-kgd/keys"
 OVERLAP_S = 6
 
 
-class RotatingBorder(Border):
+class RotatingBorder(OperatedNetwork):
     """A border whose operators replace kz-kgd's log key and certificate authority by hand."""
 
     def __init__(self, directory: Path, *, validators_per_authority: int = 1) -> None:
@@ -104,7 +104,7 @@ class RotatingBorder(Border):
             payload=payload,
         )
 
-    async def decide(self, client: Client, *, ca: bool = True) -> None:
+    async def decide(self, client: ValidatorClient, *, ca: bool = True) -> None:
         authority = self.genesis.authorities[0]
         digest = certificates.certificate_sha256(self.ca.certificate_pem)
         both = {"authority": authority.name, "overlap_s": OVERLAP_S}
@@ -119,13 +119,13 @@ class RotatingBorder(Border):
     async def crossing(self) -> Statement:
         """Something that becomes final."""
         statement = self.signer.enrol()
-        async with Client(self.network, KZ) as client:
+        async with ValidatorClient(self.network, KZ) as client:
             await accepted(client, statement)
         await all_final(self.network, KZ, [statement.id])
         return statement
 
     async def proof(self, statement: Statement) -> bytes:
-        async with Client(self.network, KZ) as client:
+        async with ValidatorClient(self.network, KZ) as client:
             reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=statement.id), timeout=PATIENCE_S)
             return bytes(reply.proof)
 
@@ -162,7 +162,7 @@ async def test_log_key_and_ca_are_replaced_on_a_running_network(tmp_path: Path) 
         assert log_lines(proof_before, origin) == 2
         assert check_proof(border.old_policy, proof_before, before.raw).holds
         assert not check_proof(border.new_policy, proof_before, before.raw).holds
-        async with Client(network, CN) as client:
+        async with ValidatorClient(network, CN) as client:
             await border.decide(client)
         decided_s = time.monotonic()
         for _ in range(3):
@@ -205,14 +205,14 @@ async def refused_with_the_old_certificate(border: RotatingBorder) -> None:
         shutil.copy(border.home(KZ) / name, border.home(KZ) / f"new-{name}")
         shutil.copy(border.home(KZ) / f"old-{name}", border.home(KZ) / name)
     processes.start(KZ)
-    async with Client(network, CN) as client:
+    async with ValidatorClient(network, CN) as client:
 
         async def alone() -> bool:
             status = await client.status()
             return not status.ready and "waiting for kz-kgd" in status.state
 
         await until(alone, what="the old certificate is refused")
-    async with Client(network, KZ) as client:
+    async with ValidatorClient(network, KZ) as client:
 
         async def told() -> bool:
             return "certificate.pem is of the CA before" in (await client.status()).state
@@ -224,7 +224,7 @@ async def refused_with_the_old_certificate(border: RotatingBorder) -> None:
     processes.start(KZ)
     await wait_ready(network, [KZ, CN])
     last = border.signer.enrol()
-    async with Client(network, CN) as client:
+    async with ValidatorClient(network, CN) as client:
         await accepted(client, last)
     await all_final(network, CN, [last.id])
 
@@ -243,13 +243,13 @@ async def test_a_validator_offline_for_the_whole_overlap_recovers_by_a_snapshot_
         await wait_ready(network, processes.running)
         before = await border.crossing()
         processes.kill(away)
-        async with Client(network, CN) as client:
+        async with ValidatorClient(network, CN) as client:
             await border.decide(client, ca=False)
         decided_s = time.monotonic()
         for _ in range(3):
             await border.crossing()
         await asyncio.sleep(max(0.0, decided_s + OVERLAP_S + 1 - time.monotonic()))
-        async with Client(network, CN) as client:
+        async with ValidatorClient(network, CN) as client:
             for _ in range(2 * TAIL_ENTRIES):
                 await accepted(client, border.signer.enrol())
         for name in (KZ, CN, "cn-gacc-2"):
@@ -260,10 +260,10 @@ async def test_a_validator_offline_for_the_whole_overlap_recovers_by_a_snapshot_
         # Only with the one that came back is there anybody of its authority, and anybody with the new key.
         processes.kill(KZ)
         after = border.signer.enrol()
-        async with Client(network, CN) as client:
+        async with ValidatorClient(network, CN) as client:
             await accepted(client, after)
         await all_final(network, away, [before.id, after.id])
-        async with Client(network, away) as client:
+        async with ValidatorClient(network, away) as client:
             reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=after.id), timeout=PATIENCE_S)
             assert "log key" not in (await client.status()).state
         proof = bytes(reply.proof)

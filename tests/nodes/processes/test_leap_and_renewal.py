@@ -31,7 +31,7 @@ main()
 """
 
 
-class Border:
+class RenewedNetwork:
     def __init__(self, folder, processes):
         self.network = init_network(
             folder, origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1, base_port=free_base_port()
@@ -88,7 +88,7 @@ class Border:
 
 @pytest.fixture
 def border(tmp_path, processes):
-    border = Border(tmp_path / "net", processes)
+    border = RenewedNetwork(tmp_path / "net", processes)
     with border.http:
         yield border
 

@@ -8,7 +8,15 @@ import pytest
 
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.membership.member_policy import requires_several_cosigners
-from tests.support.harnesses.validator_processes import Client, Signer, accepted, all_final, running, until, wait_ready
+from tests.support.harnesses.validator_processes import (
+    Signer,
+    ValidatorClient,
+    accepted,
+    all_final,
+    running,
+    until,
+    wait_ready,
+)
 
 pytestmark = pytest.mark.processes
 
@@ -21,7 +29,7 @@ async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_n
         assert requires_several_cosigners(parse_policy(network.authorities[0].policy.read_bytes()))
         signer = Signer(network)
 
-        async with Client(network, "kz-kgd-1") as ours, Client(network, "cn-gacc-1") as theirs:
+        async with ValidatorClient(network, "kz-kgd-1") as ours, ValidatorClient(network, "cn-gacc-1") as theirs:
             processes.kill("kz-kgd-3")
             for client in (ours, theirs):
                 await all_final(network, "kz-kgd-1", [await accepted(client, signer.enrol())])
@@ -36,7 +44,7 @@ async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_n
             waiting = await accepted(theirs, signer.enrol())
             for client in (ours, theirs):
 
-                async def named(client: Client = client) -> bool:
+                async def named(client: ValidatorClient = client) -> bool:
                     state = (await client.status()).state
                     assert "cn-gacc" not in state
                     return "for the cosignature of kz-kgd (kz-kgd-2, kz-kgd-3 missing)" in state

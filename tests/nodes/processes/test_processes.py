@@ -21,9 +21,9 @@ from comity._ledger.tlog.proof import parse_proof, verify_proof
 from comity._nodes.validator.indexes.state_lists import SLICE_RECORDS
 from tests.nodes.processes_support import submit_until_accepted
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     all_final,
     make_network,
     running,
@@ -35,7 +35,7 @@ from tests.support.waiting import PATIENCE_S
 pytestmark = pytest.mark.processes
 
 
-def http(processes: Processes, name: str, path: str) -> tuple[int, str]:
+def http(processes: ValidatorProcesses, name: str, path: str) -> tuple[int, str]:
     address = processes.validator(name).http_address
     try:
         with urllib.request.urlopen(f"http://{address}{path}", timeout=PATIENCE_S) as reply:
@@ -44,8 +44,8 @@ def http(processes: Processes, name: str, path: str) -> tuple[int, str]:
         return error.code, error.read().decode()
 
 
-async def leader_of(processes: Processes, name: str) -> str:
-    async with Client(processes.network, name) as client:
+async def leader_of(processes: ValidatorProcesses, name: str) -> str:
+    async with ValidatorClient(processes.network, name) as client:
 
         async def leader() -> str:
             return str((await client.status()).leader)
@@ -58,7 +58,7 @@ async def test_statements_become_final_and_can_be_queried(tmp_path: Path) -> Non
         network = processes.network
         signer = Signer(network)
         statements = [signer.enrol() for _ in range(40)]
-        async with Client(network, "kz-kgd-1") as client, Client(network, "cn-gacc-2") as partner:
+        async with ValidatorClient(network, "kz-kgd-1") as client, ValidatorClient(network, "cn-gacc-2") as partner:
             await check_submission(client, partner, processes, statements)
             await check_proofs(client, processes, statements)
             await check_reading(client, statements)
@@ -74,7 +74,9 @@ async def test_statements_become_final_and_can_be_queried(tmp_path: Path) -> Non
         ] == []
 
 
-async def check_submission(client: Client, partner: Client, processes: Processes, statements: list[Statement]) -> None:
+async def check_submission(
+    client: ValidatorClient, partner: ValidatorClient, processes: ValidatorProcesses, statements: list[Statement]
+) -> None:
     results = await client.submit([statement.raw for statement in statements])
     assert {result.WhichOneof("outcome") for result in results} == {"accepted"}
     assert len({result.accepted.index for result in results}) == len(statements)
@@ -85,7 +87,7 @@ async def check_submission(client: Client, partner: Client, processes: Processes
         await all_final(processes.network, name, [statement.id for statement in statements])
 
 
-async def check_proofs(client: Client, processes: Processes, statements: list[Statement]) -> None:
+async def check_proofs(client: ValidatorClient, processes: ValidatorProcesses, statements: list[Statement]) -> None:
     reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=statements[7].id))
     assert reply.final
     for authority in processes.network.authorities:
@@ -104,7 +106,7 @@ async def check_proofs(client: Client, processes: Processes, statements: list[St
     assert not (await client.statement(bytes(32))).found
 
 
-async def check_reading(client: Client, statements: list[Statement]) -> None:
+async def check_reading(client: ValidatorClient, statements: list[Statement]) -> None:
     stub = client.stub
     status = await client.status()
     entries: list[Any] = []
@@ -136,7 +138,7 @@ async def check_reading(client: Client, statements: list[Statement]) -> None:
     assert error.value.code() is grpc.StatusCode.INVALID_ARGUMENT
 
 
-async def check_bad_statements(client: Client, signer: Signer, good: Statement) -> None:
+async def check_bad_statements(client: ValidatorClient, signer: Signer, good: Statement) -> None:
     forged = bytearray(signer.enrol().raw)
     forged[-1] ^= 1
     before = (await client.status()).size
@@ -156,7 +158,7 @@ async def test_without_one_authority_nothing_is_committed_and_everybody_says_whi
         network = processes.network
         signer = Signer(network)
         before, during = [signer.enrol() for _ in range(5)], [signer.enrol() for _ in range(5)]
-        async with Client(network, "kz-kgd-1") as client:
+        async with ValidatorClient(network, "kz-kgd-1") as client:
             await client.submit([statement.raw for statement in before])
             await all_final(network, "kz-kgd-1", [statement.id for statement in before])
             processes.kill("cn-gacc-1", "cn-gacc-2")
@@ -195,7 +197,7 @@ async def test_the_leader_is_killed_under_load_and_nothing_is_lost_or_doubled(tm
         side = "cn-gacc" if leader.startswith("kz") else "kz-kgd"
         signer = Signer(network, side)
         statements = [signer.enrol() for _ in range(300)]
-        async with Client(network, f"{side}-1") as client:
+        async with ValidatorClient(network, f"{side}-1") as client:
 
             async def device(part: list[Statement]) -> None:
                 for start in range(0, len(part), 5):
@@ -225,7 +227,7 @@ async def test_killed_at_any_moment_a_validator_starts_from_its_disk_and_signs_t
         network = processes.network
         signer = Signer(network)
         sent: list[Statement] = []
-        async with Client(network, "kz-kgd-1") as client:
+        async with ValidatorClient(network, "kz-kgd-1") as client:
             for _ in range(2):
                 batch = [signer.enrol() for _ in range(20)]
                 sent += batch
@@ -248,7 +250,7 @@ async def test_after_large_blocks_without_subscribers_the_first_list_has_every_r
     async with running(tmp_path / "net") as processes:
         network, signer = processes.network, Signer(processes.network)
         sent = [signer.enrol() for _ in range(2 * SLICE_RECORDS + 1)]
-        async with Client(network, "kz-kgd-1") as client:
+        async with ValidatorClient(network, "kz-kgd-1") as client:
             await submit_until_accepted(client, sent)
         for name in ("kz-kgd-1", "cn-gacc-2"):
             await all_final(network, name, [statement.id for statement in sent])
@@ -257,7 +259,7 @@ async def test_after_large_blocks_without_subscribers_the_first_list_has_every_r
         await wait_ready(network, ["cn-gacc-2"])
         facets = [validator_pb2.Facet(values=values) for values in ([ALL], ["truck"], [])]
         for name in ("kz-kgd-1", "cn-gacc-2"):
-            async with Client(network, name) as client:
+            async with ValidatorClient(network, name) as client:
                 reply = await client.stub.List(validator_pb2.ListedQuery(list=PARTICIPANTS, facets=facets))
                 assert [each.key for each in reply.records] == sorted(f"registry/{each.sub}" for each in sent)
                 for final_only, first in ((False, "grown"), (True, "final")):
@@ -265,9 +267,9 @@ async def test_after_large_blocks_without_subscribers_the_first_list_has_every_r
                     assert (await events.read()).WhichOneof("event") == first
 
 
-async def own_notes(processes: Processes, name: str) -> tuple[bytes, bytes]:
+async def own_notes(processes: ValidatorProcesses, name: str) -> tuple[bytes, bytes]:
     """The final checkpoint that a validator holds, and one of its proofs."""
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         async for event in client.stub.Follow(validator_pb2.FollowRequest()):
             if event.HasField("final"):
                 checkpoint = event.final.checkpoint
@@ -277,7 +279,7 @@ async def own_notes(processes: Processes, name: str) -> tuple[bytes, bytes]:
         return checkpoint, proof.proof
 
 
-async def ended(processes: Processes, name: str) -> int:
+async def ended(processes: ValidatorProcesses, name: str) -> int:
     try:
         return await asyncio.to_thread(processes.running[name].wait, 120)
     finally:

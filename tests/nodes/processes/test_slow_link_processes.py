@@ -30,32 +30,32 @@ from comity.client import TokenSigner
 from tests.support.contracts import large
 from tests.support.harnesses.validator_processes import (
     ORIGIN,
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     accepted,
     all_final,
     gateway_of,
     make_network,
     until,
 )
-from tests.support.load.linked_network import Ledger
+from tests.support.load.linked_network import LinkedNetwork
 from tests.support.nodes.slow_link import SlowLink
 from tests.support.waiting import PATIENCE_S
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
 
-async def final_from_both_sides(processes: Processes) -> None:
+async def final_from_both_sides(processes: ValidatorProcesses) -> None:
     for side in (KZ, CN):
-        async with Client(processes.network, f"{side}-1") as client:
+        async with ValidatorClient(processes.network, f"{side}-1") as client:
             id_ = await accepted(client, Signer(processes.network, side).enrol())
         await all_final(processes.network, f"{side}-1", [id_])
 
 
-async def lodge_forty(processes: Processes) -> None:
-    raws = left = await Ledger(processes.network).declarations(KZ, 40)
-    async with Client(processes.network, f"{KZ}-1") as client:
+async def lodge_forty(processes: ValidatorProcesses) -> None:
+    raws = left = await LinkedNetwork(processes.network).declarations(KZ, 40)
+    async with ValidatorClient(processes.network, f"{KZ}-1") as client:
 
         async def all_accepted() -> bool:
             nonlocal left
@@ -75,7 +75,7 @@ def signed(key, issuer, kind, subject, payload):
 async def enrol(processes, side, name, key, role):
     registrar = Signer(processes.network, side)
     payload = {"key": key.public.cose_key, "roles": [role]}
-    async with Client(processes.network, f"{side}-1") as client:
+    async with ValidatorClient(processes.network, f"{side}-1") as client:
         id_ = await accepted(client, signed(registrar.key, registrar.issuer, "registry.enrol", name, payload))
     await all_final(processes.network, f"{side}-1", [id_])
 
@@ -121,7 +121,7 @@ async def large_declarations_cross_both_ways(processes, urls):
                 assert await client.attachment(digest, statement_id=lodged.id_hex) == data
 
 
-async def check_what_operators_see(processes: Processes, url: str) -> None:
+async def check_what_operators_see(processes: ValidatorProcesses, url: str) -> None:
     address = load_validator_config(processes.validator(f"{KZ}-1").config).http_address
     async with httpx.AsyncClient(base_url=f"http://{address}", timeout=PATIENCE_S) as http:
         peers = {peer["validator"]: peer for peer in (await http.get("/peers")).json()}
@@ -147,7 +147,7 @@ async def test_a_network_works_over_a_slow_one_way_link_that_drops_its_connectio
             await final_from_both_sides(processes)
 
             async def china_leads() -> bool:
-                return await Ledger(processes.network).leaders_side() == CN
+                return await LinkedNetwork(processes.network).leaders_side() == CN
 
             await until(china_leads)
             await lodge_forty(processes)

@@ -20,9 +20,9 @@ from tests.support.harnesses.memory_post import CN, CN_SYSTEM
 from tests.support.harnesses.signed_chain import registrar_of
 from tests.support.harnesses.validator_processes import (
     ORIGIN,
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     accepted,
     all_final,
     gateway_of,
@@ -63,7 +63,7 @@ class OldNetwork:
         return sign_statement(key, **fields, iat_s=int(time.time()), cti=secrets.token_bytes(16))
 
     async def send(self, *steps):
-        async with Client(self.network, NAMES[0]) as client:
+        async with ValidatorClient(self.network, NAMES[0]) as client:
             for step in steps:
                 self.acknowledged.append(await accepted(client, self.sign(*step)))
 
@@ -77,7 +77,7 @@ class OldNetwork:
             await all_final(self.network, name, self.acknowledged)
 
     async def conditions(self, name):
-        async with Client(self.network, name) as client:
+        async with ValidatorClient(self.network, name) as client:
             return {each.code for each in (await client.status()).conditions}
 
 
@@ -85,7 +85,7 @@ class OldNetwork:
 async def old(tmp_path):
     program = recent_program("0.10.0", tmp_path / "program")
     network = await asyncio.to_thread(network_made_by, program, tmp_path / "net", validators_per_authority=1)
-    old = OldNetwork(program, Processes(network))
+    old = OldNetwork(program, ValidatorProcesses(network))
     with contained_errors.expected():
         old.processes.start(program=program)
         try:
@@ -101,7 +101,7 @@ async def old(tmp_path):
 async def test_validators_that_halted_on_a_trucks_acceptance_reject_it_and_go_on(old):
     await old.send(*lot.released(lot.SERIAL_NUMBER), *lot.TO_THE_FAR_GATE)
     acceptance = old.sign(*lot.ACCEPT)
-    async with Client(old.network, NAMES[1]) as client:
+    async with ValidatorClient(old.network, NAMES[1]) as client:
         await client.submit([acceptance.raw])
     for name in NAMES:
         await until(lambda name=name: any(each["event"] == "halted" for each in old.processes.events(name)), "a halt")
@@ -120,14 +120,14 @@ async def test_validators_that_halted_on_a_trucks_acceptance_reject_it_and_go_on
 async def test_validators_that_exited_on_an_import_set_it_aside_and_go_on(old):
     await old.send(*lot.released("30000"))
     mistyped = old.sign(*lot.declare_import(lot.SERIAL_NUMBER))
-    async with Client(old.network, NAMES[1]) as client:
+    async with ValidatorClient(old.network, NAMES[1]) as client:
         with contextlib.suppress(Exception):  # it may exit before it answers
             await client.submit([mistyped.raw])
     for process in old.processes.running.values():
         assert await asyncio.to_thread(process.wait, PATIENCE_S) == EXIT_DURABLE_STATE
 
     await old.upgrade()
-    async with Client(old.network, NAMES[1]) as client:
+    async with ValidatorClient(old.network, NAMES[1]) as client:
         (repeated,) = await client.submit([mistyped.raw])
         (new,) = await client.submit([old.sign(*lot.declare_import(lot.SERIAL_NUMBER)).raw])
     assert (repeated.accepted.duplicate, new.rejected.name) == (True, "payload_field_out_of_limits")

@@ -50,7 +50,7 @@ def light(*arguments: object) -> dict:
     return json.loads(done.stdout)
 
 
-class Corridor:
+class AgeingNetwork:
     """Two authorities with one validator each, a gateway, and a truck on the road."""
 
     def __init__(self, directory: Path) -> None:
@@ -200,8 +200,8 @@ class Corridor:
 
 
 @pytest.fixture
-def corridor(tmp_path: Path) -> Iterator[Corridor]:
-    made = Corridor(tmp_path)
+def corridor(tmp_path: Path) -> Iterator[AgeingNetwork]:
+    made = AgeingNetwork(tmp_path)
     try:
         made.start(*made.validators.values())
         made.ready()
@@ -211,7 +211,7 @@ def corridor(tmp_path: Path) -> Iterator[Corridor]:
         made.processes.kill(*made.processes.running)
 
 
-def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: Corridor, tmp_path: Path) -> None:
+def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: AgeingNetwork, tmp_path: Path) -> None:
     first_policy = corridor.network.authorities[0].policy
     first_day, trust = first_policy.with_suffix(".trust"), tmp_path / "court.trust"
     corridor.send_a_truck()
@@ -278,7 +278,7 @@ def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: 
     check_gateway_and_archive(corridor, first_day, trust)
 
 
-def signer_step(corridor: Corridor) -> tuple[str, str]:
+def signer_step(corridor: AgeingNetwork) -> tuple[str, str]:
     """The steps by which the new registrar key also signs changes of the membership."""
     new = signer_key(f"{CN}/registrar", PrivateKey.from_pem(corridor.registrars[CN].read_bytes()).public.cose_key)
     return f"trust {CN} {format_vkey(new)}", f"distrust {CN} {format_vkey(corridor.operators.register.signers[CN][0])}"
@@ -288,7 +288,7 @@ def ends(summary: dict) -> dict[str, int]:
     return {each["subject"]: each["tree_size"] for each in summary["pins"]}
 
 
-def check_plain_policies(corridor: Corridor, first_policy: Path, oldest: str) -> None:
+def check_plain_policies(corridor: AgeingNetwork, first_policy: Path, oldest: str) -> None:
     """Both commands lead from the first day's plain policy to today's, which verifies an old proof fetched today."""
     by_governance, by_membership, proof = (
         corridor.directory / name for name in ("g.policy", "m.policy", "old.tlog-proof")
@@ -302,7 +302,7 @@ def check_plain_policies(corridor: Corridor, first_policy: Path, oldest: str) ->
         comity("verify", proof, *corridor.kept[-3:], "--policy", policy)
 
 
-def check_gateway_and_archive(corridor: Corridor, first_day: Path, trust: Path) -> None:
+def check_gateway_and_archive(corridor: AgeingNetwork, first_day: Path, trust: Path) -> None:
     """Gateway and export follow the changes by themselves, and an archive updates a trust file as a gateway does."""
     headers = {"Accept": "application/pdf", "Authorization": f"Bearer {corridor.signer().token()}"}
     assert (

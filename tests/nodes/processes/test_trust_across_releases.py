@@ -16,7 +16,14 @@ from comity._contracts.kernel.parameters import PARAMETERS
 from comity._ledger.algorithms import PrivateKey
 from tests.nodes.validator.membership.operators import Operators, demote, promote
 from tests.support.commands import run_command
-from tests.support.harnesses.validator_processes import Border, Processes, gateway_of, sources_in, until, wait_ready
+from tests.support.harnesses.validator_processes import (
+    OperatedNetwork,
+    ValidatorProcesses,
+    gateway_of,
+    sources_in,
+    until,
+    wait_ready,
+)
 from tests.support.releases.networks import network_made_by, sources
 from tests.support.waiting import PATIENCE_S
 
@@ -25,7 +32,7 @@ pytestmark = pytest.mark.processes
 KZ, CN = "kz-kgd", "cn-gacc"
 
 
-class UpgradingBorder(Border):
+class UpgradingBorder(OperatedNetwork):
     """The operators, the registrars and a verifier, with KZ's gateway of this release."""
 
     def __init__(self, operators: Operators, url: str, old: Path, folder: Path) -> None:
@@ -153,7 +160,7 @@ async def border(tmp_path: Path) -> AsyncIterator[UpgradingBorder]:
     """A network that release 0.3.0 has made and runs."""
     old = sources("215a4bf7", tmp_path / "program", "comity", compiled=True)
     (old / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
-    processes = Processes(await asyncio.to_thread(network_made_by, old, tmp_path / "net"))
+    processes = ValidatorProcesses(await asyncio.to_thread(network_made_by, old, tmp_path / "net"))
     processes.start(program=old)
     try:
         await wait_ready(processes.network, processes.running)

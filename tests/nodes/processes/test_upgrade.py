@@ -30,9 +30,9 @@ from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIO
 from tests.support.harnesses.validator_processes import (
     AUTHORITIES,
     ORIGIN,
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     sources_in,
     until,
     wait_ready,
@@ -94,9 +94,9 @@ def recent_release(version: str, folder: Path) -> Release:
 
 
 @asynccontextmanager
-async def network_of(program: Path, directory: Path, link: SlowLink | None = None) -> AsyncIterator[Processes]:
+async def network_of(program: Path, directory: Path, link: SlowLink | None = None) -> AsyncIterator[ValidatorProcesses]:
     """A network made and run by another release; killed at the end."""
-    processes = Processes(await asyncio.to_thread(network_made_by, program, directory))
+    processes = ValidatorProcesses(await asyncio.to_thread(network_made_by, program, directory))
     if link is not None:
         link.connect(processes.network)
     processes.start(program=program)
@@ -111,7 +111,7 @@ async def network_of(program: Path, directory: Path, link: SlowLink | None = Non
 class Load:
     """Devices of both sides that send until they are told yes, and go on with the next; to whoever answers."""
 
-    def __init__(self, processes: Processes) -> None:
+    def __init__(self, processes: ValidatorProcesses) -> None:
         self._processes = processes
         self.sent: list[Statement] = []
         self._enough = asyncio.Event()
@@ -121,7 +121,7 @@ class Load:
 
     async def _device(self, side: str, number: int) -> None:
         signer = Signer(self._processes.network, side)
-        clients = [Client(self._processes.network, f"{side}-{each}") for each in (1, 2)]
+        clients = [ValidatorClient(self._processes.network, f"{side}-{each}") for each in (1, 2)]
         turn = number
         try:
             while not self._enough.is_set():
@@ -153,21 +153,21 @@ def _yes(result: Any) -> bool:
     return result is not None and result.HasField("accepted")
 
 
-async def spoken(processes: Processes, name: str) -> tuple[int, dict[str, int]]:
+async def spoken(processes: ValidatorProcesses, name: str) -> tuple[int, dict[str, int]]:
     """What the network speaks, and the highest version of each, as one of the present release sees it."""
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         status = await client.status()
         return status.protocol_effective, {each.validator: each.highest for each in status.protocols}
 
 
-async def speaks(processes: Processes, name: str, effective: int, highest: dict[str, int]) -> None:
+async def speaks(processes: ValidatorProcesses, name: str, effective: int, highest: dict[str, int]) -> None:
     async def so() -> bool:
         return await spoken(processes, name) == (effective, highest)
 
     await until(so, what=f"{name} to see version {effective} of {highest}")
 
 
-async def replace(processes: Processes, name: str, release: Release | None) -> None:
+async def replace(processes: ValidatorProcesses, name: str, release: Release | None) -> None:
     assert processes.stop(name) == {name: 0}
     if release is not None and not release.checksums:
         command = (
@@ -182,24 +182,24 @@ async def replace(processes: Processes, name: str, release: Release | None) -> N
     await wait_ready(processes.network, [name])
 
 
-async def entries_of(processes: Processes, name: str) -> list[bytes]:
+async def entries_of(processes: ValidatorProcesses, name: str) -> list[bytes]:
     raws: list[bytes] = []
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         while page := (await client.stub.GetEntries(validator_pb2.EntriesQuery(first=len(raws), limit=500))).entries:
             raws += [entry.raw for entry in page]
     return raws
 
 
-async def final_note(processes: Processes, name: str) -> tuple[int, bytes]:
+async def final_note(processes: ValidatorProcesses, name: str) -> tuple[int, bytes]:
     """Size and root of what a validator holds as final."""
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         async for event in client.stub.Follow(validator_pb2.FollowRequest()):
             if event.HasField("final"):
                 return event.final.size, event.final.checkpoint.split(b"\n")[2]
     raise AssertionError("the stream ended")
 
 
-async def check_archives(processes: Processes, sent: list[Statement]) -> None:
+async def check_archives(processes: ValidatorProcesses, sent: list[Statement]) -> None:
     """Every statement final everywhere, exactly once, in the same place of identical archives."""
     names = [validator.name for validator in processes.network.validators]
 
@@ -255,7 +255,7 @@ async def check_gateway(client: AsyncClient, statement: Statement) -> None:
 async def upgraded_and_one_put_back(before: Release, directory: Path, link: SlowLink | None = None) -> None:
     async with network_of(before.program, directory, link) as processes:
         names = [validator.name for validator in processes.network.validators]
-        async with Client(processes.network, names[0]) as client:
+        async with ValidatorClient(processes.network, names[0]) as client:
             # Whatever leads now goes last, so that the present release follows an old leader as well as leading old
             # followers.
             leader = str((await client.status()).leader)

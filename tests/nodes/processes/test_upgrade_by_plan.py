@@ -31,7 +31,7 @@ NEW_VERSIONS = {name: to for name, to in default_versions().items() if not has_v
 COMITY = [sys.executable, "-m", "comity.nodes.cli"]
 
 
-class Border:
+class PlannedUpgrade:
     def __init__(self, folder):
         self.earlier = sources(RELEASES[PREVIOUS], folder / "earlier", "comity", compiled=True)
         # What its installation adds: the import hook, and the number that it announces.
@@ -106,7 +106,7 @@ class Border:
 
 @pytest.fixture
 def border(tmp_path):
-    border = Border(tmp_path)
+    border = PlannedUpgrade(tmp_path)
     with ThreadPoolExecutor(1) as pool:
         try:
             for name in border.configs:

@@ -26,7 +26,7 @@ from comity._ledger.statement import sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network, policy_text
 from tests.nodes import under_way
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
-from tests.nodes.under_way import AFTER, BEFORE, Line, Story
+from tests.nodes.under_way import AFTER, BEFORE, Line, UpgradeStory
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts import large
@@ -44,7 +44,7 @@ class LedgerOfOldVersions(GovernedCorridor):
         for kind, subject, who, payload in lines:
             self.must(who, kind, subject, dict(payload.items()))
 
-    def state(self, story: Story) -> str:
+    def state(self, story: UpgradeStory) -> str:
         contract = CONTRACTS[story.contract, AFTER[story.contract]]
         record = contract.record.load(WorkingSet(self.node.chain.state), story.subject)
         return str(contract.machines[0].state_of(record, {}))

@@ -134,7 +134,7 @@ def _of_records() -> Iterator[Question]:
     yield Question(f"/v1/possible/declaration/{s.UCR}", "of `declaration`")
 
 
-def _of_official_documents(story: s.Story[Any]) -> Iterator[Question]:
+def _of_official_documents(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question(f"/v1/records/document/{s.CERTIFICATE}", "of `document`")
     yield Question("/v1/records/document", "of `document`", found=_listed("records", "key"))
     yield Question(f"/v1/documents/{s.CERTIFICATE}/status-proof")
@@ -186,7 +186,7 @@ def _of_lists() -> Iterator[Question]:
     yield Question("/v1/certificates", found=_bundled)
 
 
-def _of_statements(story: s.Story[Any]) -> Iterator[Question]:
+def _of_statements(story: s.AccessStory[Any]) -> Iterator[Question]:
     for kind, subject in (("declaration.lodge", s.UCR), ("escort.control", s.MRN)):
         statement = story.last(kind, subject).id_hex
         for what in ("", "/proof", "/receipt"):
@@ -207,7 +207,7 @@ def _of_the_log() -> Iterator[Question]:
     yield Question(f"/v1/evidence/{EVIDENCE.id}")
 
 
-def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
+def _of_attachments(story: s.AccessStory[Any]) -> Iterator[Question]:
     track = story.last("escort.position", s.MRN).id_hex
     lodged = story.last("declaration.lodge", s.UCR).id_hex
     for what, data, statement in (
@@ -232,7 +232,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/holds")
 
 
-def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
+def _of_writers(story: s.AccessStory[Any]) -> Iterator[Question]:
     """Return the requests that upload or delete something. None of them changes any state."""
     yield Question("/v1/statements", "", "POST", story.last("escort.accept", s.MRN).raw, COSE)
     trial = {"statements": [{"kind": "escort.start", "subject": s.MRN, "payload": {}}]}
@@ -278,7 +278,7 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"/v1/attachments/{NOTHING}?absent=true", "", "DELETE", sided=True)
 
 
-def questions(story: s.Story[Any]) -> tuple[Question, ...]:
+def questions(story: s.AccessStory[Any]) -> tuple[Question, ...]:
     return (
         *_of_everybody(),
         *_of_records(),
@@ -291,7 +291,7 @@ def questions(story: s.Story[Any]) -> tuple[Question, ...]:
     )
 
 
-def calls(story: s.Story[Any]) -> tuple[Call, ...]:
+def calls(story: s.AccessStory[Any]) -> tuple[Call, ...]:
     accepted = story.last("escort.accept", s.MRN)
     lodged = story.last("declaration.lodge", s.UCR)
     return (

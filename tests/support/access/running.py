@@ -28,9 +28,15 @@ from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
 from tests.support.gateway.reference_tables import GOODS, LOCODES
-from tests.support.harnesses.both_gateways import ACCEPTED, AUTHORITIES, EVIDENCE, Answer, GatewayProbe
+from tests.support.harnesses.both_gateways import ACCEPTED, AUTHORITIES, EVIDENCE, GatewayProbe, ProbeAnswer
 from tests.support.harnesses.served_gateway import bearer
-from tests.support.harnesses.validator_processes import Client, Processes, all_final, gateway_of, until
+from tests.support.harnesses.validator_processes import (
+    ValidatorClient,
+    ValidatorProcesses,
+    all_final,
+    gateway_of,
+    until,
+)
 from tests.support.waiting import PATIENCE_MS, PATIENCE_S
 
 SOON_MS = 5_000
@@ -79,7 +85,7 @@ def key_of(network: Network, who: str) -> PrivateKey:
 class RunningBook:
     """The ledger of a running network, for a scenario that runs in its own thread."""
 
-    def __init__(self, network: Network, validator: Client, loop: asyncio.AbstractEventLoop) -> None:
+    def __init__(self, network: Network, validator: ValidatorClient, loop: asyncio.AbstractEventLoop) -> None:
         self._network, self._validator, self._loop = network, validator, loop
         self.said: list[Statement] = []
         for name, (registrar, roles) in c.CAST.items():
@@ -125,19 +131,19 @@ class SocketProbe(GatewayProbe):
             self._tokens[who, signer.public.kid] = now_s, token
         return token
 
-    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> Answer:
+    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> ProbeAnswer:
         headers = {"accept": ACCEPTED}
         headers |= {"authorization": f"Bearer {token}"} if token else {}
         headers |= {"content-type": media_type} if media_type else {}
         async with self._http.stream(method, self._url + path, headers=headers, content=body or None) as answer:
             if not answer.headers.get("content-type", "").startswith("text/event-stream"):
-                return Answer(answer.status_code, await answer.aread())
+                return ProbeAnswer(answer.status_code, await answer.aread())
             read = b""
             async for chunk in answer.aiter_bytes():
                 read += chunk
                 if UP_TO in read:  # the rest has not happened yet
                     break
-            return Answer(answer.status_code, read)
+            return ProbeAnswer(answer.status_code, read)
 
     async def call(self, method: str, request: Any, token: str) -> tuple[grpc.StatusCode, list[Any]]:
         metadata = [("authorization", f"Bearer {token}")] if token else []
@@ -159,7 +165,7 @@ class SocketProbe(GatewayProbe):
 
 
 @asynccontextmanager
-async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, SocketProbe]]:
+async def running_gateways(processes: ValidatorProcesses) -> AsyncIterator[dict[str, SocketProbe]]:
     """Yield the gateway of each authority, by authority name."""
     network = processes.network
     async with AsyncExitStack() as stack:
@@ -173,7 +179,7 @@ async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, Sock
         yield gateways
 
 
-async def end_the_story(processes: Processes, book: RunningBook, gateways: Mapping[str, SocketProbe]) -> None:
+async def end_the_story(processes: ValidatorProcesses, book: RunningBook, gateways: Mapping[str, SocketProbe]) -> None:
     """Submit a last public statement that marks the end of gRPC streams, and wait until it is final at both
     gateways.
     """

@@ -21,7 +21,7 @@ from comity._contracts.kernel.recall_notes import opening_note
 from comity._ledger.statement import Statement
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
-from tests.support.harnesses.signed_chain import RealLedger, Step
+from tests.support.harnesses.signed_chain import SignedChain, Step
 
 UCR, FELLOW_UCR = c.UCR, c.make_ucr(2)
 MRN, WAITING_MRN = c.MRN, c.make_mrn(2)
@@ -88,7 +88,7 @@ class Book(Protocol):
 B = TypeVar("B", bound=Book)
 
 
-class Story(Generic[B]):
+class AccessStory(Generic[B]):
     """The access scenario and its statements. `envelope` and `goods` are files that the statements name."""
 
     def __init__(self, book: B, soon_ms: int) -> None:
@@ -213,5 +213,5 @@ class Story(Generic[B]):
         return self._last[kind, subject]
 
 
-def in_memory() -> Story[RealLedger]:
-    return Story(RealLedger(contracts=default_versions()), DAY_MS)
+def in_memory() -> AccessStory[SignedChain]:
+    return AccessStory(SignedChain(contracts=default_versions()), DAY_MS)

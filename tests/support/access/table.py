@@ -21,7 +21,7 @@ from comity._ledger.algorithms import PrivateKey
 from tests.support.access import story as s
 from tests.support.access.questions import Call, Question, calls, questions, route_of, served, uncovered_handlers
 from tests.support.contracts import tales
-from tests.support.harnesses.both_gateways import AUTHORITIES, Answer, GatewayProbe, both_gateways
+from tests.support.harnesses.both_gateways import AUTHORITIES, GatewayProbe, ProbeAnswer, both_gateways
 from tests.support.lanes.lane_status import JPEG, LANE_PHOTO, status_of
 
 PAGE, NAME = "docs/reference/access.md", "access"
@@ -143,7 +143,7 @@ async def found_in(
             "PUT", "/v1/lanes/status", lane_token, json.dumps(status_of(s.MRN)).encode(), "application/json"
         )
         await gateway.ask("PUT", question.path, lane_token, JPEG, "image/jpeg")
-    answer: Answer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
+    answer: ProbeAnswer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
     markers.update(each for each in s.MARKERS if each.encode() in answer.body)
     if answer.status in REFUSED:
         return None
@@ -207,7 +207,7 @@ def _name_of(question: Question | Call, gateway: GatewayProbe) -> str:
     return f"{name} {question.about}".strip()
 
 
-async def leave(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) -> None:
+async def leave(gateways: Mapping[str, GatewayProbe], story: s.AccessStory[Any]) -> None:
     """Upload the files that statements name: by their owners at home, and as an officer's copies at the other side."""
     for kind, data, who, statement in (
         (DOCUMENT, story.original, s.AGENCY, story.last("document.issue", s.CERTIFICATE)),
@@ -253,7 +253,7 @@ async def make_table() -> Table:
             return await table_of(gateways, story)
 
 
-async def table_of(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) -> Table:
+async def table_of(gateways: Mapping[str, GatewayProbe], story: s.AccessStory[Any]) -> Table:
     """Return the results of every request by every participant at both gateways."""
     home, asked = gateways[OWN_SIDE], questions(story)
     lines = []

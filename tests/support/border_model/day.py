@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta, timezone
 from functools import cache
 from types import MappingProxyType
 
-from tests.support.border_model.world import Certificate, Consignment, Truck, World
+from tests.support.border_model.world import Certificate, Consignment, GoodsModel, ModelTruck
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import second_answers
 from tests.support.contracts.documents import PLANTS, WHEAT
@@ -64,10 +64,10 @@ def declare_goods(post, requires_inspection, certified):
     name = post.certificate(certified, valid_until=last_day)
     goods = {post.wheat(70): (70, 1), post.wheat(60): (60, 1), post.declare(60, **CITES): (60, 0)}
     consignments = {ucr: Consignment(tonnes, share, share) for ucr, (tonnes, share) in goods.items()}
-    return World(consignments, [Certificate(name, certified, [*goods], expires_ms)], requires_inspection)
+    return GoodsModel(consignments, [Certificate(name, certified, [*goods], expires_ms)], requires_inspection)
 
 
-class Day:
+class RandomDay:
     def __init__(self, escort, seed):
         self.escort, self.random = escort, random.Random(seed)
         self.careless = CARELESS[seed % len(CARELESS)]
@@ -147,7 +147,7 @@ class Day:
         mrn, plan = self.post.plan(ucrs)
         if self.escort >= 7:
             plan["burns_fuel"] = False  # this world has no fuel, which would explain a few kilograms of each loss
-        truck = Truck(mrn, f"S{next(self.numbers)}", Counter({ucr: self.random.choice((20, 30)) for ucr in ucrs}))
+        truck = ModelTruck(mrn, f"S{next(self.numbers)}", Counter({ucr: self.random.choice((20, 30)) for ucr in ucrs}))
         if self.say("plan", KZ_SYSTEM, mrn, plan) != "planned":
             return None
         shares = [{"ucr": ucr, "mass_g": tonnes * T} for ucr, tonnes in truck.aboard.items()]

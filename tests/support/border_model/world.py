@@ -35,7 +35,7 @@ class Consignment:
 
 
 @dataclass
-class Truck:
+class ModelTruck:
     mrn: str
     seal: str
     aboard: Counter
@@ -54,11 +54,11 @@ class Truck:
 
 
 @dataclass
-class World:
+class GoodsModel:
     consignments: dict[str, Consignment]
     certificates: list[Certificate]
     requires_inspection: bool
-    trucks: list[Truck] = field(default_factory=list)
+    trucks: list[ModelTruck] = field(default_factory=list)
 
     def uncertified(self, truck, now_ms):
         valid = [each for each in self.certificates if each.state == "valid" and now_ms < each.expires_ms]

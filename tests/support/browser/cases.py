@@ -26,7 +26,7 @@ from tests.support.formats.epcis import TALES, TALES_3
 from tests.support.harnesses.signed_chain import (
     DECLARED,
     OTHER,
-    RealLedger,
+    SignedChain,
     crossed,
     left_out,
     with_new_log_key,
@@ -188,7 +188,7 @@ def on_the_way() -> tuple[Case, ...]:
     cases.append(Case("late.crossing", late.certificate()))
     known = set()
     for name, steps in TALES.items():
-        book = RealLedger(3 if name in TALES_3 else 1)
+        book = SignedChain(3 if name in TALES_3 else 1)
         if steps[0][2]["declarations"]:
             book.send(*DECLARED)
         for number, (kind, iss, payload) in enumerate(steps, 1):
@@ -202,12 +202,12 @@ def on_the_way() -> tuple[Case, ...]:
 
 
 @cache
-def _with_incident() -> RealLedger:
+def _with_incident() -> SignedChain:
     return crossed("start").send(("escort.incident", "kz/eseal/e-1", c.MRN, {"code": "05"}))
 
 
 @cache
-def _with_a_seal_read_twice() -> RealLedger:
+def _with_a_seal_read_twice() -> SignedChain:
     """Found broken, and then intact: it was not found intact, whatever was read last."""
     broken, intact = ({**c.readings()[0], "state": state} for state in ("broken", "intact"))
     reason = {"reason": "resealed at the border"}
@@ -225,14 +225,14 @@ def _with_a_seal_read_twice() -> RealLedger:
 
 
 @cache
-def _unloaded_in_part() -> RealLedger:
+def _unloaded_in_part() -> SignedChain:
     """Every seal is found broken where the first of two declarations is unloaded; the other goes on under a new one."""
     new = [{"id": "HS00000083", "class": "H"}]
     found = {"as_declared": False, "seals": c.readings(state="broken"), "declarations": [c.UCR], "new_seals": new}
     return with_two_declarations("arrive").send(("escort.unload", "cn-gacc/officer", c.MRN, found))
 
 
-def _left_behind() -> RealLedger:
+def _left_behind() -> SignedChain:
     """The sealed container of the first declaration is lifted off at the line; the other one's goods are bulk."""
     rest = {"taken_off": [c.UCR], "containers": [], "unsealed": "bulk"}
     offer = {"seals": [], "not_weighed": "scale in repair", "photo_sha256": c.PHOTO}

@@ -14,7 +14,7 @@ import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, Route, expect, sync_playwright
 
 from comity._api.gateway.routes.pages.static import MEDIA_TYPES, pages_of
-from tests.support.harnesses.demo_network import KZ, Corridor
+from tests.support.harnesses.demo_network import KZ, RunningDemo
 from tests.support.paths import ROOT
 from tests.support.waiting import PATIENCE_MS, wait_until
 
@@ -67,7 +67,7 @@ class Computers:
 
     def enter(
         self,
-        corridor: Corridor,
+        corridor: RunningDemo,
         role: str = "customs.officer",
         authority: str = KZ,
         link: dict[str, str] | None = None,

@@ -16,7 +16,7 @@ SEEDS, WHEAT = "120600", "100199"
 PLATE = "CN/新G12345"
 
 
-class Post(MemoryPost):
+class ClerkPost(MemoryPost):
     """The contracts with a real clerk, which is given each changed record as its follower would."""
 
     def __init__(self, store, restarts):
@@ -94,7 +94,7 @@ def post_with_clerk(tmp_path, monkeypatch, *, restarts=False):
 
     signed = []
     with closing(Store(tmp_path, durable=False)) as store:
-        post = Post(store, restarts)
+        post = ClerkPost(store, restarts)
         monkeypatch.setattr(store, "get", post.state.get)
         monkeypatch.setattr(clerk.Signer, "sign", sign)
         monkeypatch.setattr(clerk, "send_in_order", send)

@@ -10,7 +10,7 @@ from comity._nodes.validator.indexes.state_lists import StateLists
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import versions_with
 from tests.support.harnesses.memory_post import forwarded
-from tests.support.harnesses.signed_chain import RealLedger, check_signature, signing_key
+from tests.support.harnesses.signed_chain import SignedChain, check_signature, signing_key
 
 
 def founding_versions(escort):
@@ -19,7 +19,7 @@ def founding_versions(escort):
     return {name: min(versions[name], newest) for name, newest in default_versions().items()}
 
 
-class IndexedChain(RealLedger):
+class IndexedChain(SignedChain):
     """A chain with a validator's index of the log. Its work lists are optional, because they take time."""
 
     def __init__(self, first, *, has_lists=False, store=None):

@@ -183,7 +183,7 @@ class DictState:
 
 
 def _enrolled(records: Mapping[str, bytes]) -> dict[str, bytes]:
-    ledger = Ledger(DictState(records), START_MS)
+    ledger = MemoryLedger(DictState(records), START_MS)
     for name, (registrar, roles) in CAST.items():
         payload = {"key": KEYS[name].cose_key, "roles": list(roles)}
         outcome = ledger.send("registry.enrol", registrar, name, payload)
@@ -205,8 +205,8 @@ class BaseLedger:
         self.state.records[f"contract/{contract}"] = encode([version])
         return self
 
-    def copy(self) -> Ledger:
-        return Ledger(DictState(self.state.records), self.now_ms, self.height)
+    def copy(self) -> MemoryLedger:
+        return MemoryLedger(DictState(self.state.records), self.now_ms, self.height)
 
     def declaration(self, ucr: str) -> Declaration:
         record = load_declaration(WorkingSet(self.state), ucr)
@@ -228,7 +228,7 @@ class BaseLedger:
 
 
 @dataclass
-class Ledger(BaseLedger):
+class MemoryLedger(BaseLedger):
     """The real contracts over a dict, with fake signatures. Each statement gets its own block."""
 
     state: DictState
@@ -239,7 +239,7 @@ class Ledger(BaseLedger):
     last_statement: Statement | None = None
 
     @classmethod
-    def of_corridor(cls, **parameters: int | str) -> Ledger:
+    def of_corridor(cls, **parameters: int | str) -> MemoryLedger:
         if parameters:
             return cls(DictState(_enrolled(genesis_state(genesis(**parameters)))), OPEN_MS)
         return cls(DictState(_ENROLLED), OPEN_MS)
@@ -372,7 +372,7 @@ ESCORT_STEPS: tuple[tuple[str, str, str, dict[str, Any]], ...] = (
 )
 
 
-def to_declaration(ledger: Ledger, last: str, ucr: str = UCR) -> Ledger:
+def to_declaration(ledger: MemoryLedger, last: str, ucr: str = UCR) -> MemoryLedger:
     """Take the declaration along the happy path up to and with `last`."""
     for event, iss, payload in DECLARATION_STEPS:
         ledger.must(f"declaration.{event}", iss, ucr, payload)
@@ -381,7 +381,7 @@ def to_declaration(ledger: Ledger, last: str, ucr: str = UCR) -> Ledger:
     return ledger
 
 
-def to_declaration_of(ledger: Ledger, ucr: str, containers: list[str], number: int) -> Ledger:
+def to_declaration_of(ledger: MemoryLedger, ucr: str, containers: list[str], number: int) -> MemoryLedger:
     """Another declaration, with its own containers and numbers, recognised."""
     numbers = {"accept": make_kz_number(number), "recognise": make_cn_number(number)}
     for event, iss, payload in DECLARATION_STEPS:
@@ -391,7 +391,7 @@ def to_declaration_of(ledger: Ledger, ucr: str, containers: list[str], number: i
     return ledger
 
 
-def to_movement(ledger: Ledger, state: str, mrn: str = MRN) -> Ledger:
+def to_movement(ledger: MemoryLedger, state: str, mrn: str = MRN) -> MemoryLedger:
     """Take the movement along the happy path until it first stands in `state`; its declaration must be recognised."""
     for reached, event, iss, payload in ESCORT_STEPS:
         ledger.must(f"escort.{event}", iss, mrn, payload)
@@ -403,6 +403,6 @@ def to_movement(ledger: Ledger, state: str, mrn: str = MRN) -> Ledger:
 _ENROLLED = _enrolled(genesis_state(genesis()))
 
 
-def at(state: str, escort: int = 2) -> Ledger:
+def at(state: str, escort: int = 2) -> MemoryLedger:
     """A corridor whose one movement stands in a state of the happy path."""
-    return to_movement(to_declaration(Ledger.of_corridor().under("escort", escort), "recognise"), state)
+    return to_movement(to_declaration(MemoryLedger.of_corridor().under("escort", escort), "recognise"), state)

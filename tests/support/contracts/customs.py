@@ -1,4 +1,4 @@
-"""What customs prepares under `escort` 8, on any `Post`: second officers, named lanes, the register and the weather."""
+"""What customs prepares under `escort` 8, on any post: second officers, named lanes, the register and the weather."""
 
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.summary.movement import summarise

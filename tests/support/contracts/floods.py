@@ -11,7 +11,7 @@ from comity._contracts.proofs.certificate_selection import StatementSelector
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import parse_entry
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, RealLedger, Step
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, SignedChain, Step
 
 TRUCK, OFFICER, DECLARANT, GATE = "kz/truck/t-001", "kz-kgd/officer", "kz/declarant/agro", "kz/terminal/bakhty"
 COUNT = 1100
@@ -62,17 +62,17 @@ FLOODS: dict[str, tuple[int, int, Callable[[int], list[Step]]]] = {
 }
 
 
-def _send_in_blocks(book: RealLedger, steps: Iterable[Step]) -> None:
+def _send_in_blocks(book: SignedChain, steps: Iterable[Step]) -> None:
     signed = [book.sign(*step) for step in steps]
     for at in range(0, len(signed), _BLOCK):
         book.block(signed[at : at + _BLOCK], step_ms=1)
 
 
 @cache
-def flooded(name: str, escort: int = 3) -> RealLedger:
+def flooded(name: str, escort: int = 3) -> SignedChain:
     """A whole crossing with a flood in it. In the middle of the flood an officer reports one incident, if possible."""
     before, rounds, statements = FLOODS[name]
-    book = RealLedger(contracts={**RealLedger(escort).genesis.contracts, "declaration": 2})
+    book = SignedChain(contracts={**SignedChain(escort).genesis.contracts, "declaration": 2})
     book.send(*DECLARED, *CROSSED[:before])
     _send_in_blocks(book, (step for number in range(rounds // 2) for step in statements(number)))
     if before < len(CROSSED):
@@ -82,16 +82,16 @@ def flooded(name: str, escort: int = 3) -> RealLedger:
 
 
 @cache
-def with_ever_new_vehicles() -> RealLedger:
+def with_ever_new_vehicles() -> SignedChain:
     """A truck and an officer change the vehicle hundreds of times: the movement is never twice in one condition."""
-    book = RealLedger(3).send(*DECLARED, *CROSSED[:4])
+    book = SignedChain(3).send(*DECLARED, *CROSSED[:4])
     resume = ("escort.resume", OFFICER, c.MRN)
     rounds = ([_incident(TRUCK, "accident"), (*resume, {"vehicle": _plate(n)})] for n in range(COUNT // 2))
     _send_in_blocks(book, (step for steps in rounds for step in steps))
     return book.send(*CROSSED[4:])
 
 
-def certificate(book: RealLedger, record: bool = True) -> bytes:
+def certificate(book: SignedChain, record: bool = True) -> bytes:
     """The certificate of the ledger's movement, selected as archives and gateways select it."""
     selector = StatementSelector(c.MRN, (c.UCR,), book.genesis, book.size)
     for index, raw in enumerate(book.chain.entries(0, book.size)):

@@ -25,7 +25,7 @@ def genesis(**parameters: int | str) -> Genesis:
     return replace(c.genesis(**named), contracts={"registry": 1, "declaration": 1, "escort": 1, "governance": 1})
 
 
-class Governed(c.Ledger):
+class Governed(c.MemoryLedger):
     """A ledger with governance. Its methods take proposal ids without the side."""
 
     @classmethod

@@ -16,7 +16,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_sign
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, NoteSigner, format_note
 from comity._ledger.tlog.policy import Log, format_policy, parse_policy
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 
 KZ, CN = "kz-kgd", "cn-gacc"
 LEAD = 2
@@ -24,7 +24,7 @@ LEAD = 2
 OVERLAP_S = 60
 
 
-class RotatedWorld(World):
+class RotatedWorld(ToyChain):
     """The toy world with the real contracts."""
 
     def __init__(self) -> None:

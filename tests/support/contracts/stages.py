@@ -12,7 +12,7 @@ from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.kernel.machine import ABSENT
 from tests.support.contracts import corridor as c
 
-Ledger = c.Ledger
+Ledger = c.MemoryLedger
 HOME = ("kz-kgd/officer", "kz-kgd/system")
 PARTNER = ("cn-gacc/officer", "cn-gacc/system")
 NEW_SEAL = {"id": "HS00000099", "class": "H", "container": c.BOX}

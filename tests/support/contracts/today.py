@@ -18,7 +18,7 @@ NEWEST_ESCORT = newest_versions()["escort"]
 ESCORT_WITH_MISTYPED_MASSES = 9
 
 
-class Today(c.Ledger):
+class Today(c.MemoryLedger):
     """A ledger whose events apply to one default declaration, unless another subject is given."""
 
     def says(self, who: str, event: str, payload: dict[str, Any] | None = None, ucr: str = c.UCR) -> Outcome:
@@ -50,7 +50,7 @@ def versions_with(escort: int) -> dict[str, int]:
 
 
 def ledger(**parameters: int | str) -> Today:
-    begun = c.Ledger.of_corridor(**parameters)
+    begun = c.MemoryLedger.of_corridor(**parameters)
     for name, version in newest_versions().items():
         begun.under(name, version)
     return Today(begun.state, c.NUMBERS_MS)

@@ -12,7 +12,7 @@ DOCUMENT = "phytosanitary/KZ/2026-004711"
 
 def example_records():
     """Return the stored record of each contract that has a typed view."""
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     for contract, version in default_versions().items():
         ledger.under(contract, version)
     today = time.gmtime(ledger.now_ms // 1000)

@@ -9,7 +9,7 @@ from comity._contracts.declaration.record import Content, Declaration, Recogniti
 from comity._contracts.escort.record import Custody, Movement, Plan
 from comity._contracts.registry.record import ACTIVE, EnrolledKey, Participant
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
-from tests.support.harnesses.fake_validator import FakeLedger
+from tests.support.gateway.fake_validator import FakeLedger
 
 UCR = "26KZBKT/000123"
 OTHER_UCR = "26KZBKT/000124"

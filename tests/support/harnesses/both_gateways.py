@@ -1,7 +1,19 @@
-"""Runs both authorities' gateways in this process over one ledger of real statements, and sends them requests.
+"""Both authorities' real gateways in this process, for tests of who gets which proof or file.
 
-The fake validators serve a real chain, so records, proofs and lists are what the contracts produced. Key validity is
+Their fake validators serve a real chain, so records, proofs and lists are what the contracts produced. Key validity is
 checked against the ledger's time, not the wall clock.
+
+    from tests.support.harnesses.chained_post import ChainedPost
+
+    async def test_china_gets_the_certificate(tmp_path):
+        post = ChainedPost()
+        mrn = post.trip(post.declare(30), until="discharged")
+
+        async with both_gateways(post, tmp_path) as gateways:
+            china = gateways["cn-gacc"]
+            answer = await china.ask("GET", f"/v1/movements/{mrn}/certificate", china.token("cn-gacc/officer"))
+
+        assert answer.status == 200
 """
 
 from __future__ import annotations
@@ -28,12 +40,12 @@ from comity._api.proto import validator_pb2 as wire
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import parse_statement
-from tests.support.access.story import DAY_MS, ENVELOPE_KEYS, Story
+from tests.support.access.story import DAY_MS, ENVELOPE_KEYS, AccessStory
 from tests.support.contracts import tales
+from tests.support.gateway.fake_validator import FakeLedger, FakeValidator
 from tests.support.gateway.reference_tables import GOODS, LOCODES
-from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator
 from tests.support.harnesses.served_gateway import bearer
-from tests.support.harnesses.signed_chain import POLICY, RealLedger, corridor_registrar
+from tests.support.harnesses.signed_chain import POLICY, SignedChain, corridor_registrar
 from tests.support.ledger.bundles import BUNDLES
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.waiting import PATIENCE_S, until
@@ -43,7 +55,7 @@ EVIDENCE = next(iter(BUNDLES.values()))
 ACCEPTED = "text/html, */*"
 
 
-def ledger_of(story: Story[RealLedger]) -> FakeLedger:
+def ledger_of(story: AccessStory[SignedChain]) -> FakeLedger:
     """Return the data that the fake validators serve, taken from the real chain."""
     book, chain = story.book, story.book.chain
     served = FakeLedger()
@@ -80,7 +92,7 @@ class FiniteStreamGateway(Gateway):
 
 
 @dataclass(frozen=True)
-class Answer:
+class ProbeAnswer:
     status: int
     body: bytes
 
@@ -95,7 +107,7 @@ class GatewayProbe(ABC):
         """Return a token of a participant, signed by its newest key or by a given one."""
 
     @abstractmethod
-    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> Answer:
+    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> ProbeAnswer:
         """Send a request as a browser would, so that the root path leads to the console."""
 
     @abstractmethod
@@ -121,7 +133,7 @@ class InProcessProbe(GatewayProbe):
             self._tokens[who] = token
         return token
 
-    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> Answer:
+    async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> ProbeAnswer:
         target, _, query = path.partition("?")
         headers = [
             (b"host", b"gateway.invalid"),
@@ -154,7 +166,7 @@ class InProcessProbe(GatewayProbe):
 
         async with asyncio.timeout(PATIENCE_S):
             await self.app(scope, receive, send)  # type: ignore[arg-type]
-        return Answer(messages[0]["status"], b"".join(each.get("body", b"") for each in messages[1:]))
+        return ProbeAnswer(messages[0]["status"], b"".join(each.get("body", b"") for each in messages[1:]))
 
     async def call(self, method: str, request: Any, token: str) -> tuple[grpc.StatusCode, list[Any]]:
         context = Context(token)
@@ -200,7 +212,7 @@ class Context:
 
 @asynccontextmanager
 async def both_gateways(
-    story: Story[RealLedger], directory: Path, **settings: Any
+    story: AccessStory[SignedChain], directory: Path, **settings: Any
 ) -> AsyncIterator[dict[str, InProcessProbe]]:
     """Yield the gateway of each authority, by authority name."""
     (directory / "locodes.csv").write_text(LOCODES, encoding="utf-8")

@@ -1,4 +1,19 @@
-"""A border post under `escort` 4 on a real chain, with a validator's log index, and a day with every kind of step."""
+"""A `MemoryPost` with real signatures and blocks, for tests of proofs, certificates and archives.
+
+Its `book` is a `SignedChain`. `eventful_day` has a trip with every kind of step.
+
+    from comity.verify import verify
+    from tests.support.contracts.freight import crossing_certificate
+    from tests.support.harnesses.signed_chain import POLICY
+
+    def test_an_ordinary_trip_is_in_order():
+        post = ChainedPost()
+        mrn = post.trip(post.declare(30), until="discharged")
+
+        certificate = crossing_certificate(post, mrn)
+
+        assert verify(certificate, POLICY).in_order == "yes"
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""A running network with one validator and one gateway on each side, and connectors in folders of their own."""
+"""Real processes of one validator and one gateway on each side, for tests of connectors and SDKs.
+
+The usual participants are enrolled. Each connector gets a folder of its own.
+
+    def test_a_lodged_declaration_can_be_read(tmp_path):
+        with ConnectorNetwork(tmp_path).running() as network:
+            network.say("declaration.lodge", TRADER, c.UCR, {"home": KZ, "partner": CN, "content": c.content()})
+
+            assert network.kinds(c.UCR) == ["lodge"]
+"""
 
 import json
 import secrets
@@ -37,7 +46,7 @@ def side_of(who):
     return KZ if who.startswith("kz") else CN
 
 
-class World:
+class ConnectorNetwork:
     def __init__(self, folder, **parameters):
         self.folder = folder
         self.network = init_network(

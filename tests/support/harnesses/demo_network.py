@@ -1,4 +1,15 @@
-"""A running demo corridor for browser tests, with scripted trucks and automatically enrolled users."""
+"""The real network of `comity up`, with scripted trucks and automatically enrolled users.
+
+The tests in `tests/browser` get it as the fixture `corridor`, and real browsers as `computers`.
+
+    from contextlib import closing
+
+    def test_a_truck_waits_at_the_line(tmp_path):
+        with closing(RunningDemo(tmp_path)) as corridor:
+            trip = corridor.offered()
+
+            assert corridor.record(trip)["state"] == "offered"
+"""
 
 from __future__ import annotations
 
@@ -19,7 +30,7 @@ KZ, CN = "kz-kgd", "cn-gacc"
 T = TypeVar("T")
 
 
-class Corridor:
+class RunningDemo:
     """The network. It runs on its own event loop, so that tests can drive browsers and devices in turn.
 
     Each side has one validator: more cost processor time, and change nothing that a page does.

@@ -1,4 +1,16 @@
-"""A border on a real chain with a validator's indexes, and every way to read its figures, all in one process."""
+"""A `MemoryPost` on a real chain with all of a validator's indexes, for tests of lists, queues and figures.
+
+`gateway_of` reads it through a gateway, and `commands_of` through its archive.
+
+    async def test_a_started_trip_is_listed():
+        post = IndexedPost()
+        mrn = post.trip(post.declare(30), until="started")
+
+        async with gateway_of(post) as ask:
+            page = await ask("movements", state="started")
+
+        assert [row["mrn"] for row in page["items"]] == [mrn]
+"""
 
 import json
 from contextlib import asynccontextmanager
@@ -28,7 +40,7 @@ _SECOND = [f"{NUR_ZHOLY}@44150000,80330000", KHORGOS]
 SECOND_ROUTE = {"exit_post": _SECOND[0], "entry_post": _SECOND[1], "route": _SECOND}
 
 
-class ChainedBorder(MemoryPost):
+class IndexedPost(MemoryPost):
     """A post whose accepted statements are signed, chained and indexed as a validator does it, one a second."""
 
     chain = forwarded("book.chain")

@@ -1,4 +1,19 @@
-"""Real lanes on the real contracts, with the gateway's own rules for look-up and access."""
+"""A real lane on the real contracts, with the gateway's own rules for look-up and access.
+
+Its devices and its link are fake. `EXIT`, `ENTRY` and `YARD` are the steps that such lanes sign.
+
+    from tests.support.lanes.single_trucks import drives_in, trip
+
+    async def test_the_barrier_stays_shut_for_a_light_truck(tmp_path):
+        post = LanePost()
+        lane = LaneOnContracts(post, tmp_path, EXIT)
+        mrn = trip(post, "started")
+
+        has_opened = await drives_in(lane, mrn, tonnes=35)
+
+        assert not has_opened
+        assert post.open(mrn) == ["mass_mismatch"]
+"""
 
 import asyncio
 import json
@@ -46,7 +61,7 @@ _view = lru_cache(512)(lambda raw: movement_view(_decoded(raw)))
 _viewers = lru_cache(512)(lambda raw: named_by_movement(_decoded(raw)))
 
 
-class Ledger(MemoryPost):
+class LanePost(MemoryPost):
     """The contracts, with the index of identifiers that validators keep."""
 
     statement_ms = 10  # how far each statement advances the clock
@@ -79,7 +94,7 @@ class Ledger(MemoryPost):
         return self._decoded[mrn][1]
 
 
-class Link:
+class PostLink:
     """One terminal's gateway and outbox."""
 
     def __init__(self, ledger, participant):
@@ -150,7 +165,7 @@ class Link:
             yield {"contract": "escort", "subject": mrn, "state": self.ledger.movement(mrn).state}
 
 
-class Gate:
+class LaneOnContracts:
     """A lane with all four readers, a camera, a scale and a barrier. `cameras` is a key of `world.CAMERAS`."""
 
     def __init__(self, ledger, folder, signs, name="", side="", cameras=None, **rules):
@@ -161,7 +176,7 @@ class Gate:
         self.who = ledger.enrol(f"{side}/lane/{name}", "terminal")
         if version_in_force({"contracts": contracts_view(ledger.state.records)}, "escort") >= 8:
             customs.lane(ledger, self.who, *signs)
-        self.link, self.folder = Link(ledger, self.who), folder / name
+        self.link, self.folder = PostLink(ledger, self.who), folder / name
         self.folder.mkdir()
         usual = {"settle_s": 0, "reads_trailers": True, "devices": ("containers", "seals", "weighbridge")}
         self.rules = LaneRules("1", signs, **{**usual, **rules})
@@ -228,7 +243,7 @@ class Gate:
         return self.alert and " ".join(filter(None, (self.alert.why, self.alert.detail, *self.alert.missing)))
 
 
-class PassLedger(Ledger):
+class PassPost(LanePost):
     def __init__(self, escort=None):
         self.is_cut, self.recorded = False, set()
         super().__init__(escort)

@@ -1,4 +1,18 @@
-"""One side's gateway over real contracts and a validator's indexes, in one process and on the ledger's clock."""
+"""One side's real gateway over an `IndexedPost`, without sockets or Raft, and on the ledger's clock.
+
+That post is its `border`. Paths begin after `/v1/`, and the caller is the side's officer unless you name another.
+
+    def test_only_the_parties_of_a_trip_can_read_it():
+        post = IndexedPost()
+        mrn = post.trip(post.declare(30), until="started")
+
+        with local_gateway("kz-kgd", post) as gateway:
+            movement = gateway.ask(f"movements/{mrn}")
+            refusal = gateway.request("GET", f"movements/{mrn}", who="kz/declarant/other")
+
+        assert movement["record"]["state"] == "started"
+        assert refusal.status_code == 404
+"""
 
 import math
 import secrets
@@ -15,15 +29,15 @@ from comity._api.gateway.server.http import create_app
 from comity._api.gateway.upstream.submit_results import Accepted
 from comity._ledger.statement import parse_statement, sign_statement
 from tests.support.contracts.tales import key_of
-from tests.support.harnesses.indexed_post import ChainedBorder, LocalPool
+from tests.support.harnesses.indexed_post import IndexedPost, LocalPool
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
 from tests.support.harnesses.served_gateway import bearer
 from tests.support.ledger.corridor import ORIGIN
 
 
-class LocalPost:
+class LocalGateway:
     def __init__(self, authority, portal, border=None):
-        self.border = border or ChainedBorder(8)
+        self.border = border or IndexedPost(8)
         self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
         config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
@@ -95,8 +109,8 @@ class LocalPost:
 
 
 @contextmanager
-def local_post(authority="kz-kgd", border=None):
+def local_gateway(authority="kz-kgd", border=None):
     with start_blocking_portal() as portal:
-        post = LocalPost(authority, portal, border)
+        post = LocalGateway(authority, portal, border)
         yield post
         post.gateway.notices.close()

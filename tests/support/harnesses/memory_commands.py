@@ -1,4 +1,15 @@
-"""Runs the commands that sign statements against a ledger in memory."""
+"""The real commands that sign statements, over a `MemoryPost` in place of a gateway.
+
+Import the fixture `gateway`. Its `ledger` is that post.
+
+    def test_an_officer_starts_a_trip(gateway):
+        post = gateway.ledger
+        mrn = post.trip(post.declare(30), until="sealed")
+
+        gateway.must("kz-kgd/officer", f"movement start {mrn}")
+
+        assert post.movement(mrn).state == "started"
+"""
 
 from __future__ import annotations
 
@@ -23,7 +34,7 @@ from tests.support.contracts.freight import under
 from tests.support.harnesses.memory_post import MemoryPost
 
 
-class Gateway:
+class MemoryCommands:
     """Answers the commands' requests from a ledger, and runs the commands."""
 
     def __init__(self, key):
@@ -101,7 +112,7 @@ class Gateway:
 @pytest.fixture
 def gateway(tmp_path, monkeypatch):
     (tmp_path / "key").write_bytes(PrivateKey.generate().to_pem())
-    fake = Gateway(tmp_path / "key")
+    fake = MemoryCommands(tmp_path / "key")
     for module in (session, participant):
         monkeypatch.setattr(module, "open_client", lambda *_: nullcontext(fake))
     return fake

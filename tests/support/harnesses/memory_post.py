@@ -1,4 +1,17 @@
-"""A border post in memory, with many declarations and movements. Masses are in tonnes, and a truck weighs 15."""
+"""A border post with the real contracts, and nothing else: signatures are fake, and the state is a dict.
+
+Masses are in tonnes. A truck weighs 15, and 45 with its usual load. `do` sends a statement that must be accepted, and
+`say` also returns a rejection. An event without a contract's name is one of `escort`.
+
+    def test_a_light_truck_gets_a_finding():
+        post = MemoryPost()
+        mrn = post.trip(post.declare(30), until="offered")
+
+        post.do("accept", FAR, mrn, post.weighed(mrn, 35))
+
+        assert post.open(mrn) == ["mass_mismatch"]
+        assert post.say("start", KZ_SYSTEM, mrn) == "movement_transition_not_allowed"
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,15 @@
-"""A genesis with all its private keys in memory, for tests of interactions between validators."""
+"""The real execution and signing of validators, without Raft, a disk or a network.
+
+The test has all the private keys of their genesis.
+
+    def test_both_sides_begin_with_the_same_ledger():
+        validators = MemoryValidators()
+
+        kazakh = validators.node("kz-kgd-1")
+        chinese = validators.node("cn-gacc-1")
+
+        assert kazakh.chain.root == chinese.chain.root
+"""
 
 from __future__ import annotations
 
@@ -45,7 +56,7 @@ class HandClock:
 
 
 @dataclass
-class World:
+class MemoryValidators:
     time_ms: int = field(default_factory=lambda: time.time_ns() // 1_000_000)
 
     def __post_init__(self) -> None:
@@ -103,14 +114,18 @@ class World:
             payload={"key": PrivateKey.generate(EDDSA).public.cose_key, "roles": ["truck"], **more},
         )
 
-    def node(self, name: str = "kz-kgd-1", store: Store | None = None, clock: HandClock | None = None) -> Node:
-        return Node(self, name, store if store is not None else MemoryStore(), clock or HandClock(self.time_ms + 1000))
+    def node(
+        self, name: str = "kz-kgd-1", store: Store | None = None, clock: HandClock | None = None
+    ) -> MemoryValidator:
+        return MemoryValidator(
+            self, name, store if store is not None else MemoryStore(), clock or HandClock(self.time_ms + 1000)
+        )
 
 
-class Node:
+class MemoryValidator:
     """The executing and signing part of a validator, over a store that a test can detach and reattach."""
 
-    def __init__(self, world: World, name: str, store: Store, clock: HandClock) -> None:
+    def __init__(self, world: MemoryValidators, name: str, store: Store, clock: HandClock) -> None:
         self.world = world
         self.store = store
         self.clock = clock

@@ -1,4 +1,17 @@
-"""A small Raft group in which every message is delivered unless a node is cut off, for tests of normal behaviour."""
+"""Real Raft nodes in memory, for tests of normal behaviour.
+
+Every message is delivered, unless a node is cut off.
+
+    from comity._consensus import Configuration
+
+    def test_an_entry_reaches_the_other_side():
+        members = Membership(Configuration({"k1": "kz", "c1": "cn"}))
+        group = RaftGroup(members).elect("k1")
+
+        group.propose("k1", b"lodge")
+
+        assert group.applied["c1"][-1].data == b"lodge"
+"""
 
 from __future__ import annotations
 
@@ -40,7 +53,7 @@ def work(node: RawNode, storage: MemoryStorage, taken: Callable[[Ready], None] =
     return sent
 
 
-class Group:
+class RaftGroup:
     """A Raft group with initially empty logs. `settle` runs the nodes until no messages remain."""
 
     def __init__(
@@ -90,7 +103,7 @@ class Group:
             self.deliver(sent)
         raise AssertionError(f"still talking after {MAX_ROUNDS} rounds without a tick")
 
-    def elect(self, name: str) -> Group:
+    def elect(self, name: str) -> RaftGroup:
         self.nodes[name].campaign()
         self.settle()
         return self

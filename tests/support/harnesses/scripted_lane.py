@@ -1,4 +1,17 @@
-"""A gate lane for tests, with fake readers, a fake barrier and a fake gateway."""
+"""A real lane with one truck, whose fake gateway the test can delay, cut off or make lie.
+
+The contracts are real. Use `LaneOnContracts` for what a lane decides about trucks.
+
+    async def test_the_barrier_waits_for_finality(tmp_path):
+        link = ScriptedLink(c.at("at_border", 3), final=False)
+        lane = ScriptedLane(tmp_path, link, ("offer",))
+
+        lane.see_all()
+        await lane.go()
+
+        assert link.said == ["offer"]
+        assert lane.barrier.opened == 0
+"""
 
 from __future__ import annotations
 
@@ -35,15 +48,15 @@ PHOTO = ReaderConfig("camera", "photo")
 
 
 @dataclass
-class Answer:
+class SubmitAnswer:
     final: bool = True
 
 
 @dataclass
-class Link:
+class ScriptedLink:
     """A fake gateway whose ledger executes submitted statements with the real contracts."""
 
-    ledger: c.Ledger
+    ledger: c.MemoryLedger
     away: bool = False
     without: ClientError = field(default_factory=lambda: Unreachable("no answer"))
     # The line is cut, and nobody says so.
@@ -77,7 +90,7 @@ class Link:
         if not self._sees():
             raise ClientError("there is no such movement")
 
-    def trying_once(self) -> Link:
+    def trying_once(self) -> ScriptedLink:
         return self
 
     async def _answers(self) -> None:
@@ -85,7 +98,7 @@ class Link:
             await asyncio.Event().wait()
         self._there()
 
-    async def submit(self, raw: bytes, *, wait: str = "committed") -> Answer:
+    async def submit(self, raw: bytes, *, wait: str = "committed") -> SubmitAnswer:
         await self._answers()
         statement = parse_statement(raw)
         outcome = self.ledger.send(
@@ -94,7 +107,7 @@ class Link:
         if outcome is not Outcome.ACCEPTED:
             raise RejectedStatement("rejected", {"outcome": outcome.fact, "outcome_code": int(outcome)})
         self.said.append(statement.kind.removeprefix("escort."))
-        return Answer()
+        return SubmitAnswer()
 
     async def put_attachment(self, media_type: str, data: bytes) -> bool:
         await self._answers()
@@ -137,10 +150,10 @@ class Barrier:
         self.opened += 1
 
 
-class Gate:
+class ScriptedLane:
     """A lane and its devices. Its folder survives a restart."""
 
-    def __init__(self, folder: Path, link: Link, signs: tuple[str, ...], who: str = GATE, **rules: Any) -> None:
+    def __init__(self, folder: Path, link: ScriptedLink, signs: tuple[str, ...], who: str = GATE, **rules: Any) -> None:
         self.folder, self.link, self.who = folder, link, who
         self.rules = LaneRules("2", signs, **{"settle_s": 0, **rules})
         link.who = who

@@ -1,4 +1,13 @@
-"""Fixtures: fake validators on real sockets, a validator pool, and a gateway that uses it."""
+"""A real gateway on real sockets, over fake validators that run no contract.
+
+Use it for HTTP and gRPC themselves, and for what a gateway does when a validator fails. Every test in `tests/api` has
+these fixtures.
+
+    async def test_a_list_needs_a_token(running):
+        response = await running.http.get("/v1/movements")
+
+        assert response.status_code == 401
+"""
 
 from __future__ import annotations
 
@@ -26,8 +35,8 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.runtime.logs import configure_logs
 from comity._ledger.algorithms import PrivateKey
 from tests.support.clock import Clock
+from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, FakeValidator
 from tests.support.gateway.people import enrol_people
-from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, FakeValidator
 from tests.support.waiting import PATIENCE_MS, PATIENCE_S, until
 
 PATIENT = RequestLimits(submit_timeout_ms=PATIENCE_MS, final_timeout_ms=PATIENCE_MS, request_timeout_ms=PATIENCE_MS)
@@ -86,7 +95,7 @@ async def pool(validators: list[FakeValidator]) -> AsyncIterator[ValidatorPool]:
 
 
 @dataclass
-class Running:
+class ServedGateway:
     """A running gateway and its dependencies."""
 
     url: str
@@ -119,7 +128,7 @@ def bearer(
 @pytest.fixture
 async def running(
     ledger: FakeLedger, validators: list[FakeValidator], clock: Clock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> AsyncIterator[Running]:
+) -> AsyncIterator[ServedGateway]:
     """Run a complete gateway on real sockets."""
     config = GatewayConfig(
         name="kz-kgd-gateway-1",
@@ -151,6 +160,6 @@ async def running(
     url = f"http://127.0.0.1:{where.http_port}"
     metrics_url = f"http://{where.metrics_host}:{where.metrics_port}/metrics"
     async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
-        yield Running(url, metrics_url, f"127.0.0.1:{where.grpc_port}", ledger, validators, http, people, made[0])
+        yield ServedGateway(url, metrics_url, f"127.0.0.1:{where.grpc_port}", ledger, validators, http, people, made[0])
     stop.set()
     await clock.advance_until(serving)

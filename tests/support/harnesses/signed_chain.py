@@ -1,6 +1,15 @@
-"""A ledger that executes real statements in real blocks, from which tests create certificates.
+"""A chain with real contracts, signatures and blocks, which a test fills statement by statement.
 
-It is deterministic: keys derive from names, and times and identifiers from counters.
+It is deterministic: keys derive from names, and times and identifiers from counters. Its default contracts are the
+first versions. `ChainedPost` plays whole trips on such a chain.
+
+    def test_a_block_adds_its_statement_and_its_own_record():
+        book = SignedChain()
+        size = book.size
+
+        book.send(DECLARED[0])
+
+        assert book.size == size + 2
 """
 
 from __future__ import annotations
@@ -60,7 +69,7 @@ def genesis_with(contracts, **parameters):
     return replace(genesis(), parameters=parameters, contracts=dict(contracts))
 
 
-class RealLedger:
+class SignedChain:
     """The production chain, contracts and signatures, in memory."""
 
     def __init__(self, escort=1, contracts=None, *, is_empty=False, first=None, store=None):
@@ -113,7 +122,7 @@ class RealLedger:
     def state(self):
         return self.chain.state
 
-    def send(self, *steps: Step) -> RealLedger:
+    def send(self, *steps: Step) -> SignedChain:
         """Each step in a block of its own."""
         for kind, iss, sub, payload in steps:
             self.block([self.sign(kind, iss, sub, payload)])
@@ -187,7 +196,7 @@ class RealLedger:
         export_archive(self.chain, directory, POLICY, note)
 
 
-def left_out(book: RealLedger, kind: str, *, record: bool = True, last: bool = False) -> bytes:
+def left_out(book: SignedChain, kind: str, *, record: bool = True, last: bool = False) -> bytes:
     """A certificate with hashes that fit, without the only statement of this kind, or the `last` one."""
     entries = book.entries(record=record)
     indexes = [at for at, raw in entries.items() if f"comity.{kind}.v1".encode() in raw]
@@ -198,7 +207,7 @@ def left_out(book: RealLedger, kind: str, *, record: bool = True, last: bool = F
     return make_certificate(c.MRN, book.note(), book.size, kept, book.read_tile, book.record() if record else None)
 
 
-def with_new_log_key(book: RealLedger) -> tuple[bytes, bytes]:
+def with_new_log_key(book: SignedChain) -> tuple[bytes, bytes]:
     """The policy file after the log key was replaced, and a certificate whose checkpoint the new key signed."""
     key = NoteSigner(corridor.seed("kz log, the next"))
     checkpoint = Checkpoint(corridor.ORIGIN, book.size, book.chain.root)
@@ -217,9 +226,9 @@ def corridor_registrar(iss: str) -> Any:
     return PrivateKey(EDDSA, Signer(corridor.seed(iss)))
 
 
-def crossed(last: str = "unload") -> RealLedger:
+def crossed(last: str = "unload") -> SignedChain:
     """The happy path up to an event, and other people's traffic around it."""
-    ledger = RealLedger()
+    ledger = SignedChain()
     other = c.make_ucr(2)
     ledger.send(("declaration.lodge", "kz/declarant/other", other, lodging(other)))
     ledger.send(*DECLARED)
@@ -230,9 +239,9 @@ def crossed(last: str = "unload") -> RealLedger:
     return ledger.send(("declaration.reject", "kz-kgd/officer", other, {"reasons": ["illegible"]}))
 
 
-def with_two_declarations(last: str) -> RealLedger:
+def with_two_declarations(last: str) -> SignedChain:
     """The happy path up to an event, with the goods of two declarations; under version 3."""
-    ledger = RealLedger(3).send(*DECLARED)
+    ledger = SignedChain(3).send(*DECLARED)
     c.to_declaration_of(ledger, OTHER, [], 2)
     for kind, iss, sub, payload in CROSSED:
         more = {"declarations": [c.UCR, OTHER]} if kind == "escort.plan" else {}

@@ -1,7 +1,14 @@
-"""A toy world for tests of the chain, the archive and the audit: two authorities, a registry, and a counter contract.
+"""A real chain with a toy contract, for tests of the log, the archive and the audit.
 
-Its contract is small enough to see through: `registry.enrol` by a registrar adds a participant and its key;
-`registry.revoke` takes the key away; `counter.add` by a participant adds to the record named by `sub`.
+A registrar adds a participant and its key with `registry.enrol`, and takes the key away with `registry.revoke`. With
+`counter.add`, a participant adds to the record that `sub` names.
+
+    def test_a_block_follows_the_genesis():
+        toy = ToyChain()
+
+        checkpoint = toy.append(toy.enrol("kz/truck/1"))
+
+        assert checkpoint.size == 3  # the genesis, the statement and the block's record
 """
 
 from __future__ import annotations
@@ -82,7 +89,7 @@ class ToyBlock:
         return self.changes[key] if key in self.changes else self.state.get(key)
 
 
-class World:
+class ToyChain:
     """Keys, a chain, and methods that append to it. Everything derives from ``seed``, so failures are reproducible."""
 
     def __init__(self, store: Store | None = None, seed: str = "toy") -> None:

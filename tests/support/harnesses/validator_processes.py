@@ -1,4 +1,17 @@
-"""A network of real validator processes on loopback, and a client that speaks to them as a gateway does."""
+"""Real validator processes on loopback, and a client that speaks to them as a gateway does.
+
+`gateway_of` starts a gateway beside them.
+
+    async def test_a_statement_becomes_final_on_the_other_side(tmp_path):
+        async with running(tmp_path, validators_per_authority=1) as processes:
+            network = processes.network
+            client = ValidatorClient(network, "kz-kgd-1")
+
+            statement_id = await accepted(client, Signer(network).enrol())
+            await client.close()
+
+            assert await all_final(network, "cn-gacc-1", [statement_id])
+"""
 
 from __future__ import annotations
 
@@ -50,7 +63,7 @@ def sources_in(program: Path | None) -> dict[str, Any]:
     return {} if program is None else {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
 
 
-class Processes:
+class ValidatorProcesses:
     """The validators of a network, each a process of its own."""
 
     def __init__(self, network: Network) -> None:
@@ -112,11 +125,11 @@ class Processes:
         return found
 
 
-def make_network(directory: Path, **options: Any) -> Processes:
-    return Processes(init_network(directory, origin=ORIGIN, authorities=AUTHORITIES, **options))
+def make_network(directory: Path, **options: Any) -> ValidatorProcesses:
+    return ValidatorProcesses(init_network(directory, origin=ORIGIN, authorities=AUTHORITIES, **options))
 
 
-class Client:
+class ValidatorClient:
     """A client for one validator, acting as its authority's gateway."""
 
     def __init__(self, network: Network, name: str, *, as_gateway: str | None = None) -> None:
@@ -181,7 +194,7 @@ class Client:
     async def close(self) -> None:
         await self.channel.close()
 
-    async def __aenter__(self) -> Client:
+    async def __aenter__(self) -> ValidatorClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -194,23 +207,23 @@ until = partial(waiting.until, retry_on=grpc.aio.AioRpcError)
 
 async def wait_ready(network: Network, names: Iterable[str], *, timeout_s: float = PATIENCE_S) -> None:
     for name in names:
-        async with Client(network, name) as client:
+        async with ValidatorClient(network, name) as client:
             await client.wait_ready(timeout_s)
 
 
 async def wait_indexed(network: Network, names: Iterable[str], *, timeout_s: float = PATIENCE_S) -> None:
     """Until each has the index of its log, which it makes beside its work where a ledger came without one."""
     for name in names:
-        async with Client(network, name) as client:
+        async with ValidatorClient(network, name) as client:
 
-            async def indexed(client: Client = client) -> bool:
+            async def indexed(client: ValidatorClient = client) -> bool:
                 query = validator_pb2.FindQuery(kind="participant", identifier="kz/truck/nobody")
                 return bool((await client.stub.Find(query, timeout=PATIENCE_S)).complete)
 
             await until(indexed, timeout_s=timeout_s, what=f"{name} having indexed its log")
 
 
-async def accepted(client: Client, statement: Statement) -> bytes:
+async def accepted(client: ValidatorClient, statement: Statement) -> bytes:
     """Submit a statement until it is on the log; its id."""
 
     async def taken() -> bool:
@@ -224,7 +237,7 @@ async def accepted(client: Client, statement: Statement) -> bytes:
 
 async def all_final(network: Network, name: str, ids: Sequence[bytes], *, timeout_s: float = PATIENCE_S) -> list[Any]:
     """Wait until the validator calls every statement final; return what it says of them."""
-    async with Client(network, name) as client:
+    async with ValidatorClient(network, name) as client:
 
         async def final() -> Any:
             found = [await client.statement(id_) for id_ in ids]
@@ -259,7 +272,7 @@ class Signer:
 
 
 @contextlib.asynccontextmanager
-async def running(directory: Path, **options: Any) -> AsyncIterator[Processes]:
+async def running(directory: Path, **options: Any) -> AsyncIterator[ValidatorProcesses]:
     """A network, up and ready; killed at the end."""
     processes = make_network(directory, **options)
     processes.start()
@@ -281,10 +294,10 @@ def start_gateway(config: Path) -> subprocess.Popen[bytes]:
         return subprocess.Popen(command, stdout=log, stderr=log)
 
 
-class Border:
+class OperatedNetwork:
     """A network of two authorities on real processes, as its operators and registrars see it."""
 
-    def __init__(self, processes: Processes) -> None:
+    def __init__(self, processes: ValidatorProcesses) -> None:
         self.processes = processes
         self.network = processes.network
         self.signer = Signer(self.network)
@@ -304,7 +317,7 @@ class Border:
 
 
 @contextlib.asynccontextmanager
-async def gateway_of(processes: Processes, authority: str, position: int = 0) -> AsyncIterator[str]:
+async def gateway_of(processes: ValidatorProcesses, authority: str, position: int = 0) -> AsyncIterator[str]:
     """The URL of an authority's gateway, a process of its own; stopped at the end."""
     gateway = [each for each in processes.network.gateways if each.authority == authority][position]
     process = start_gateway(gateway.config)

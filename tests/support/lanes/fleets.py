@@ -40,12 +40,12 @@ KEY = PrivateKey.generate()
 
 
 @dataclass(frozen=True)
-class Answer:
+class FleetAnswer:
     final: bool = True
 
 
 @dataclass
-class Gateway:
+class FakeFleetGateway:
     """A fake gateway that deduplicates statements by id and reports them final. `away` makes it unavailable."""
 
     log: dict[bytes, Statement] = field(default_factory=dict)
@@ -53,13 +53,13 @@ class Gateway:
     sent: int = 0
     away: bool = False
 
-    def submit(self, raw: bytes, *, wait: str = "committed") -> Answer:
+    def submit(self, raw: bytes, *, wait: str = "committed") -> FleetAnswer:
         if self.away:
             raise Unreachable("no answer")
         statement = parse_statement(raw)
         self.sent += 1
         self.log.setdefault(statement.id, statement)
-        return Answer()
+        return FleetAnswer()
 
     def put_attachment(self, media_type: str, data: bytes) -> bool:
         if self.away:
@@ -98,7 +98,7 @@ def vehicle(number: int) -> SyntheticVehicle:
     return SyntheticVehicle("ACME", f"T-{number:03}", "road")
 
 
-class Parts:
+class FleetParts:
     """The inbox, fleet and devices of one bridge process, sharing one folder."""
 
     def __init__(self, folder: Path, trucks: int = 1) -> None:
@@ -113,7 +113,7 @@ class Parts:
         }
         self.signing = InboxSigner(self.inbox, self.devices, self.counts)
 
-    def send(self, gateway: Gateway) -> None:
+    def send(self, gateway: FakeFleetGateway) -> None:
         for device in self.devices.values():
             device.send(gateway)
 

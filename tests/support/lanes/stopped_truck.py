@@ -7,16 +7,16 @@ from comity._api.bridge.lane.core.events import OfficersOrder
 from comity._api.bridge.lane.core.rules import SideExit
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.gateway.models.lanes import LaneStatus
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ, grams
 from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
 MISREAD, BAY = "KZ/118ABC18", SideExit("Bay A")
 
 
-class Scene(Gate):
+class Scene(LaneOnContracts):
     def __init__(self, folder, until="started", **rules):
-        super().__init__(Ledger(), folder, EXIT, **{"side_exit": BAY, **rules})
+        super().__init__(LanePost(), folder, EXIT, **{"side_exit": BAY, **rules})
         self.mrn = trip(self.ledger, until)
 
     def arrive(self, plate=PLATE):

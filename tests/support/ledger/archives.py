@@ -9,7 +9,7 @@ from pathlib import Path
 from comity._ledger.archive.export import archive_policy
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.policy import parse_policy
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 
 
 def naive_root(leaves: Sequence[bytes]) -> bytes:
@@ -21,7 +21,7 @@ def naive_root(leaves: Sequence[bytes]) -> bytes:
     return sha256(b"\x01" + naive_root(leaves[:split]) + naive_root(leaves[split:])).digest()
 
 
-def write_archive(directory: Path, entries: Sequence[bytes], world: World) -> None:
+def write_archive(directory: Path, entries: Sequence[bytes], world: ToyChain) -> None:
     """The archive of ``entries``, whatever they are, signed by everybody: hashes and signatures are all in order."""
     hashes = [sha256(b"\x00" + entry).digest() for entry in entries]
     checkpoint = Checkpoint(ORIGIN, len(entries), naive_root(hashes))
@@ -49,7 +49,7 @@ def _write_level(directory: Path, level: str, parts: Sequence[bytes]) -> None:
         path.write_bytes(b"".join(inside))
 
 
-def entries_of(world: World) -> list[bytes]:
+def entries_of(world: ToyChain) -> list[bytes]:
     return list(world.chain.entries(0, world.chain.size))
 
 

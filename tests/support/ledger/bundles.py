@@ -11,12 +11,12 @@ from comity._ledger.merkle import consistency_proof, inclusion_proof, leaf_hash
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord, parse_entry
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.ledger.archives import entries_of, naive_root
 
 
-def grown(blocks: int = 6, seed: str = "toy") -> World:
-    world = World(seed=seed)
+def grown(blocks: int = 6, seed: str = "toy") -> ToyChain:
+    world = ToyChain(seed=seed)
     world.grow(blocks, 4)
     return world
 
@@ -54,7 +54,12 @@ class Forged:
 
 
 def bad_entry(
-    world: World, claim: Claim, entries: Sequence[bytes], *indexes: int, key: bytes = b"", without: Sequence[str] = ()
+    world: ToyChain,
+    claim: Claim,
+    entries: Sequence[bytes],
+    *indexes: int,
+    key: bytes = b"",
+    without: Sequence[str] = (),
 ) -> Evidence:
     """Evidence about entries of a log that everybody signed; true or not is for who checks it."""
     tree = Forged(entries)

@@ -10,7 +10,7 @@ from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.membership import MembershipRegister, Role, Step, StepAction, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity._ledger.tlog.signed_changes import sign_change
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 
 OLD = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2")
 NEW = ("kz-kgd-3", "kz-kgd-4", "cn-gacc-3", "cn-gacc-4")
@@ -20,7 +20,7 @@ NEW = ("kz-kgd-3", "kz-kgd-4", "cn-gacc-3", "cn-gacc-4")
 class Exchanged:
     """A log that replaces CN's validators, then KZ's. `changes` are the signed notes."""
 
-    world: World = field(default_factory=World)
+    world: ToyChain = field(default_factory=ToyChain)
     changes: list[bytes] = field(default_factory=list)
 
     def __post_init__(self) -> None:

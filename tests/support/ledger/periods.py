@@ -25,7 +25,7 @@ from comity._ledger.tlog.signed_changes import sign_change, signer_key
 from comity._ledger.tlog.trust import TrustFile
 from comity._ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, signature_line, voters_subject
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import RealLedger, corridor_registrar, crossed
+from tests.support.harnesses.signed_chain import SignedChain, corridor_registrar, crossed
 from tests.support.ledger import corridor
 
 KZ, CN = "kz-kgd", "cn-gacc"
@@ -55,7 +55,7 @@ def signer_step(verb: StepAction, side: str, key: PrivateKey, name: str = "regis
 class Periods:
     """A ledger with a movement under way. Every method that changes keys also extends the key history."""
 
-    def __init__(self, truck: str = "", after_ms: int = 1000, *, book: RealLedger | None = None) -> None:
+    def __init__(self, truck: str = "", after_ms: int = 1000, *, book: SignedChain | None = None) -> None:
         """`book` takes the place of the ledger with the movement, which is costly to build."""
         self.book = book or crossed("start")
         self.chain = self.book.chain

@@ -12,7 +12,7 @@ from comity._ledger.chain.store_keys import STATE
 from comity._ledger.state.statemap import StateMap
 from comity._ledger.store.interface import MemoryStore, Store
 from comity._ledger.tlog.policy import parse_policy
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 
 class Piece(NamedTuple):
@@ -20,11 +20,13 @@ class Piece(NamedTuple):
     data: bytes
 
 
-def genesis_state_root(world: World) -> bytes:
+def genesis_state_root(world: ToyChain) -> bytes:
     return StateMap(MemoryStore(), STATE).update(dict(world.replay.genesis_state(world.genesis))).root
 
 
-def pieces_of(world: World, first_bundle: int = 0, chunk_bytes: int = 200, without: Sequence[str] = ()) -> list[Piece]:
+def pieces_of(
+    world: ToyChain, first_bundle: int = 0, chunk_bytes: int = 200, without: Sequence[str] = ()
+) -> list[Piece]:
     """What an honest sender sends, the present size being final by a note that lacks the lines ``without``."""
     source = SnapshotSource(world.store)
     world.chain.put_cosigned(world.chain.size, world.note(without=without))
@@ -39,7 +41,7 @@ def pieces_of(world: World, first_bundle: int = 0, chunk_bytes: int = 200, witho
     return pieces
 
 
-def make_builder(world: World, store: Store) -> SnapshotBuilder:
+def make_builder(world: ToyChain, store: Store) -> SnapshotBuilder:
     return SnapshotBuilder(store, [parse_policy(world.policy())], world.genesis, genesis_state_root(world))
 
 
@@ -55,7 +57,7 @@ def take(builder: SnapshotBuilder, pieces: Iterable[Piece]) -> None:
             builder.add_state(data)
 
 
-def receive(world: World, pieces: Iterable[Piece], store: Store | None = None) -> Chain:
+def receive(world: ToyChain, pieces: Iterable[Piece], store: Store | None = None) -> Chain:
     builder = make_builder(world, MemoryStore() if store is None else store)
     take(builder, pieces)
     return builder.finish()

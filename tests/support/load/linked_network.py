@@ -18,9 +18,9 @@ from comity._ledger.statement import sign_statement
 from comity._nodes.config import Address
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     accepted,
     sources_in,
     until,
@@ -37,7 +37,7 @@ FINAL = "final"
 COSE = "Content-Type: application/cose\r\n"
 
 
-class Ledger:
+class LinkedNetwork:
     """A running network of one release, and the load generator's view of it."""
 
     def __init__(self, network: Network, *, binds: bool = False) -> None:
@@ -48,7 +48,7 @@ class Ledger:
         self.acknowledged: set[str] = set()
 
     async def status(self) -> Any:
-        async with Client(self.network, self.network.validators[0].name) as client:
+        async with ValidatorClient(self.network, self.network.validators[0].name) as client:
             return await client.status()
 
     async def leaders_side(self) -> str:
@@ -59,7 +59,7 @@ class Ledger:
 
     async def entries(self, first: int, end: int) -> list[bytes]:
         raws: list[bytes] = []
-        async with Client(self.network, self.network.validators[0].name) as client:
+        async with ValidatorClient(self.network, self.network.validators[0].name) as client:
             while first + len(raws) < end:
                 page = await client.stub.GetEntries(validator_pb2.EntriesQuery(first=first + len(raws), limit=100))
                 raws += [entry.raw for entry in page.entries]
@@ -98,7 +98,7 @@ class Ledger:
             )
 
         enrolment = {"key": key.public.cose_key, "roles": ["declarant"]}
-        async with Client(self.network, f"{home}-1") as client:
+        async with ValidatorClient(self.network, f"{home}-1") as client:
             await accepted(client, sign(signer.key, "registry.enrol", signer.issuer, name, enrolment))
         return [sign(key, "declaration.lodge", name, *large_lodging(n, home, partner)).raw for n in range(count)]
 
@@ -110,14 +110,14 @@ async def running(
     configure: Callable[[Network], None],
     contracts: dict[str, int] | None = None,
     shape: Shape = REHEARSAL,
-) -> AsyncIterator[Ledger]:
+) -> AsyncIterator[LinkedNetwork]:
     """Run the validators and gateways of a release, or of this checkout. `configure` may change their files first."""
     options = shape.init_options()
     if shape != REHEARSAL:
         options["base_port"] = None  # it needs more than one row of `free_base_port`
     network = await asyncio.to_thread(network_made_by, program, directory, contracts, **options)
     configure(network)
-    processes, gateways = Processes(network), []
+    processes, gateways = ValidatorProcesses(network), []
     processes.start(program=program)
     try:
         for gateway in network.gateways:
@@ -129,7 +129,7 @@ async def running(
         await wait_ready(network, processes.running, timeout_s=READY_S)
         for name in shape.down(network):
             processes.kill(name)
-        ledger = Ledger(network, binds=shape.production)
+        ledger = LinkedNetwork(network, binds=shape.production)
         for authority in ledger.gateways:
 
             async def answers(authority: str = authority) -> bool:

@@ -30,7 +30,7 @@ class Import:
     """One import declaration. `truck` has its goods, whether or not anybody has told the ledger."""
 
     number: str
-    truck: Truck
+    truck: LotTruck
     state: str = "declared"  # examined, released, refused, returned, or deleted if no goods stay refused
     is_whole: bool = True  # it has the truck's whole load
     is_assigned: bool = False
@@ -51,7 +51,7 @@ class Export:
     is_cleared: bool = False
     asks_invalidation: bool = False
     pending_note: bytes = b""
-    trucks: list[Truck] = field(default_factory=list)
+    trucks: list[LotTruck] = field(default_factory=list)
     imports: list[Import] = field(default_factory=list)
 
     @property
@@ -89,7 +89,7 @@ class Export:
 
 
 @dataclass(eq=False)
-class Truck:
+class LotTruck:
     mrn: str
     tonnes: dict[Export, int]
     certificates: list[Paper]

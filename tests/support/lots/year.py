@@ -12,7 +12,7 @@ from tests.support.contracts.documents import BEEF, PLANTS, WHEAT
 from tests.support.contracts.freight import shares
 from tests.support.harnesses.memory_post import AGRO, CN, DAY, KZ, MACHINES, T
 from tests.support.lots.import_events import REASON, ImportEvents
-from tests.support.lots.world import Export, Paper, Truck
+from tests.support.lots.world import Export, LotTruck, Paper
 
 CERTIFICATE_DAYS = 90
 # Waits are multiples of this, so that no event falls on a document's last day.
@@ -124,7 +124,7 @@ class Year(ImportEvents):
         is_misdeclared = self.replaces_declarations and not is_groupage and self.rng.random() < 0.2
         planned = [self.post.declare()] if is_misdeclared else ucrs
         mrn = self.post.trip(planned, "planned", mass=15 + sum(tonnes.values()), load=load)
-        truck = Truck(mrn, tonnes, [export.certificate for export in exports if export.certificate])
+        truck = LotTruck(mrn, tonnes, [export.certificate for export in exports if export.certificate])
         self.log.append(f"truck {mrn}: {ucrs}")
         self.trucks.append(truck)
         for export in exports:
@@ -187,7 +187,7 @@ class Year(ImportEvents):
             holder.pending_note = self.note(holder, pending=True)
 
     def note(self, holder, **fields):
-        if isinstance(holder, Truck):
+        if isinstance(holder, LotTruck):
             self.do("note", CN, holder.mrn, {"kind": "laboratory", **fields})
             return self.post.movement(holder.mrn).timeline.notes[-1].statement
         self.do("declaration.note", CN, holder.ucr, {"kind": "laboratory", **fields})

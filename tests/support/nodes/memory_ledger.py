@@ -56,7 +56,7 @@ def make_genesis(scenario: Scenario, keys: dict[str, PrivateKey]) -> Genesis:
     )
 
 
-class MemoryLedger:
+class ScenarioLedger:
     """The shared ledger state. Each side accesses it through a `Door`."""
 
     def __init__(self, genesis: Genesis) -> None:
@@ -100,7 +100,7 @@ class MemoryLedger:
 class Door:
     """One side's in-memory connection to the ledger. It occasionally loses the response to an accepted statement."""
 
-    def __init__(self, ledger: MemoryLedger) -> None:
+    def __init__(self, ledger: ScenarioLedger) -> None:
         self._ledger = ledger
 
     async def deliver(self, statement: Statement, leaving: Callable[[], None]) -> Receipt:
@@ -112,10 +112,10 @@ class Door:
         return receipt
 
 
-def make_stage(scenario: Scenario, outboxes: Path) -> tuple[ScriptPlayer, MemoryLedger, dict[str, PrivateKey]]:
+def make_stage(scenario: Scenario, outboxes: Path) -> tuple[ScriptPlayer, ScenarioLedger, dict[str, PrivateKey]]:
     """The devices of a scenario in front of a fresh ledger."""
     keys = make_keys(scenario)
-    ledger = MemoryLedger(make_genesis(scenario, keys))
+    ledger = ScenarioLedger(make_genesis(scenario, keys))
     records = DeliveryLog()
     doors = {authority.name: Door(ledger) for authority in scenario.authorities}
 

@@ -18,12 +18,12 @@ from comity._ledger.store.interface import Store
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.indexes.state_lists import AT, PREFIX, StateLists
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import DECLARED, RealLedger, check_signature
+from tests.support.harnesses.signed_chain import DECLARED, SignedChain, check_signature
 
 Facets = Sequence[Sequence[str]]
 
 
-class Book(RealLedger):
+class ListedChain(SignedChain):
     """A ledger and its list indexes. Each block is executed and written as in a validator."""
 
     def __init__(self, contracts: Mapping[str, int] | None = None) -> None:

@@ -9,8 +9,8 @@ from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import sign_statement
 from comity._ledger.tlog.checkpoint import Checkpoint
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.indexed_post import ChainedBorder
-from tests.support.harnesses.signed_chain import COSIGNERS, RealLedger, signing_key
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.signed_chain import COSIGNERS, SignedChain, signing_key
 from tests.support.ledger.corridor import ORIGIN, cosigned
 from tests.support.odd_records import histories as h
 from tests.support.odd_records.variations import substituted
@@ -48,11 +48,11 @@ class HistoryPlayer:
             self.pass_time(seconds)
 
 
-class ProvingBorder(HistoryPlayer, ChainedBorder):
+class ProvingPost(HistoryPlayer, IndexedPost):
     """A post on a chain, which proves its state at its own time."""
 
-    size = RealLedger.size
-    status_proof = RealLedger.status_proof
+    size = SignedChain.size
+    status_proof = SignedChain.status_proof
 
     def note(self):
         return cosigned(Checkpoint(ORIGIN, self.chain.size, self.chain.root), *COSIGNERS, time_s=self.now_ms // 1000)
@@ -60,10 +60,10 @@ class ProvingBorder(HistoryPlayer, ChainedBorder):
 
 @cache
 def _first_border():
-    return ProvingBorder()
+    return ProvingPost()
 
 
-class UnchainedBorder(HistoryPlayer, c.Ledger):
+class UnchainedPlayer(HistoryPlayer, c.MemoryLedger):
     """Has only the state, and so tells much faster which steps the contracts accept."""
 
     def __init__(self):

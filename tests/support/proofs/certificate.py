@@ -18,7 +18,7 @@ ABRIDGED = Abridgement((), (), False)
 
 
 @dataclass(frozen=True)
-class Parts:
+class CertificateParts:
     """The hashes always fit, and the cosigners sign whatever `log` has. It must fit into one tile."""
 
     mrn: str
@@ -96,4 +96,6 @@ def parts_of(book, mrn=c.MRN):
     movement = decode_movement(record[0])
     states = tuple((key, state.get(key), state.prove(key).encode()) for key in sorted(related_keys(movement, state)))
     shown = frozenset(book.entries(mrn, movement.came_with(), record=True))
-    return Parts(mrn, tuple(book.chain.entries(0, book.size)), shown, record, states if movement.timeline else None)
+    return CertificateParts(
+        mrn, tuple(book.chain.entries(0, book.size)), shown, record, states if movement.timeline else None
+    )

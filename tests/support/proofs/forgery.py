@@ -20,8 +20,8 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
 from tests.support.harnesses.memory_post import AGRO, FAR, KZ, T1
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, OTHER, RealLedger, lodging
-from tests.support.proofs.certificate import ABRIDGED, Parts, parts_of
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, OTHER, SignedChain, lodging
+from tests.support.proofs.certificate import ABRIDGED, CertificateParts, parts_of
 
 MEMBERS = ("tag", "mrn", "note", "hashes", "entries", "record", "abridgement", "states")
 
@@ -34,7 +34,7 @@ def genuine_certificates():
     post.do("position", T1, mrn, {"fix": c.FIX})
     post.on(mrn, "handed_over")
     post.do("seen", FAR, mrn)
-    book = RealLedger(contracts={**c.genesis().contracts, "escort": 3, "declaration": 2})
+    book = SignedChain(contracts={**c.genesis().contracts, "escort": 3, "declaration": 2})
     book.send(("declaration.lodge", AGRO, OTHER, lodging(OTHER)), *DECLARED, *CROSSED[:11])
     book.send(("escort.seen", FAR, c.MRN, {}), ("declaration.name_carrier", KZ, c.UCR, {"reason": "wrong id"}))
     return {"recorded": parts_of(post.book, mrn), "replayed": parts_of(book)}
@@ -49,7 +49,7 @@ class Forgery(NamedTuple):
 
     def file(self, genuine):
         forged = self.change(genuine[self.history])
-        return forged.encode() if isinstance(forged, Parts) else forged
+        return forged.encode() if isinstance(forged, CertificateParts) else forged
 
     def __str__(self):
         return f"{self.history}, {self.name}"
@@ -93,7 +93,7 @@ def _listed_foreign(kind):
 
 def _with_statement(kind, subject, payload):
     def change(parts):
-        return parts.with_appended(RealLedger(is_empty=True).sign(kind, KZ, subject or parts.mrn, payload).raw)
+        return parts.with_appended(SignedChain(is_empty=True).sign(kind, KZ, subject or parts.mrn, payload).raw)
 
     return change
 
@@ -135,7 +135,7 @@ _OF_RECORDED_STATEMENTS = {
     "another truck's loading": lambda it: it.with_foreign("escort.load"),
     "a movement named like the declaration": _with_statement("escort.seen", c.make_ucr(3), {}),
     "a repeated release": lambda it: it.with_repeated("declaration.release"),
-    "passed off as one of escort 3": Parts.without_record,
+    "passed off as one of escort 3": CertificateParts.without_record,
 }
 _OF_REPLAYED_STATEMENTS = {
     "a listed statement about other goods": _listed_foreign("declaration.lodge"),

@@ -19,7 +19,7 @@ from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidato
 from comity._ledger.tlog.note import COSIGNATURE_V1, ED25519, Note, NoteSigner, format_note, format_vkey
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
-from tests.support.harnesses.signed_chain import START_MS, RealLedger, corridor_registrar
+from tests.support.harnesses.signed_chain import START_MS, SignedChain, corridor_registrar
 from tests.support.ledger.corridor import seed
 
 T = 1_000_000
@@ -54,7 +54,7 @@ def content(tonnes=19, cites=(), goods=None, origin="CN", destination="AZ", **mo
     }
 
 
-class CorridorLedger(RealLedger):
+class CorridorLedger(SignedChain):
     """The ledger on which goods go from `home` to `partner`. Another `founder` has other keys under the same name."""
 
     def __init__(self, home, partner, day=0, founder="", **governed):

@@ -7,8 +7,8 @@ from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import BlockRecord
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, T1
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, OTHER, RealLedger
-from tests.support.proofs.certificate import Parts
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, OTHER, SignedChain
+from tests.support.proofs.certificate import CertificateParts
 
 
 def move(event, by=KZ, **payload):
@@ -52,14 +52,14 @@ def replayed(steps, listed=()):
 
 def certificate_of(steps):
     """Return a certificate without a record, of a log that has these steps in one block."""
-    book = RealLedger(3, is_empty=True)
+    book = SignedChain(3, is_empty=True)
     signed = {}
     for index, (kind, by, subject, payload) in enumerate(steps):
         undone = {"statement": signed[payload["statement"]].id} if kind == "escort.undo" else {}
         signed[id_at(index)] = book.sign(kind, by, subject, payload | undone)
     block = BlockRecord(1, book.time_ms, 1, len(steps), bytes(32), bytes(32), "kz-kgd-1")
     log = (book.chain.entry(0), *(each.raw for each in signed.values()), block.encode())
-    return Parts(c.MRN, log, frozenset(range(len(log))), None, None).encode()
+    return CertificateParts(c.MRN, log, frozenset(range(len(log))), None, None).encode()
 
 
 AMENDMENT = decide("request_amendment", content=c.content(consignee="Another Mill"), reason="sold")

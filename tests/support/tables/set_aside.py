@@ -10,7 +10,7 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
 from tests.support.harnesses.memory_post import CN_SYSTEM
 from tests.support.odd_records import histories as h
-from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.borders import ProvingPost
 from tests.support.odd_records.values import UNSIGNED_ONLY
 from tests.support.odd_records.variations import substituted
 
@@ -20,7 +20,7 @@ MOVEMENT = f"escort/{h.MRN}"
 
 
 def _played(others, steps):
-    border = ProvingBorder(ESCORT_WITH_MISTYPED_MASSES)
+    border = ProvingPost(ESCORT_WITH_MISTYPED_MASSES)
     border.marks = {}
     for step in (*others, *steps):
         assert border.play(step) is Outcome.ACCEPTED, (step.kind, border.detail)

@@ -4,16 +4,9 @@ from collections import Counter
 from datetime import UTC, datetime, timedelta
 
 from tests.support.border_model.checks import end_truthfully
-from tests.support.border_model.day import AMPLE, Day, declare_goods
+from tests.support.border_model.day import AMPLE, RandomDay, declare_goods
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.indexed_post import (
-    BAKETU,
-    BAKHTY,
-    KHORGOS,
-    NUR_ZHOLY,
-    SECOND_ROUTE,
-    ChainedBorder,
-)
+from tests.support.harnesses.indexed_post import BAKETU, BAKHTY, KHORGOS, NUR_ZHOLY, SECOND_ROUTE, IndexedPost
 from tests.support.harnesses.memory_post import CN_SYSTEM, MINUTE, T
 from tests.support.tables.log import QUERIES, built
 
@@ -21,14 +14,14 @@ WHEAT, MACHINES, BARLEY, TRACTORS = "1001", "8433", "1003", "8701"
 STEPS, UNCOMPARED_TONNES = 60, 18
 
 
-class TwoPosts(ChainedBorder):
+class TwoPosts(IndexedPost):
     def plan(self, ucrs, containers=(), **changes):
         mrn, plan = super().plan(ucrs, containers, **changes, **self.random.choice(({}, SECOND_ROUTE)))
         self.routes[mrn] = (NUR_ZHOLY, KHORGOS) if plan["entry_post"] == KHORGOS else (BAKHTY, BAKETU)
         return mrn, plan
 
 
-class TradingDay(Day):
+class TradingDay(RandomDay):
     """A random day at two pairs of posts, with importers, and one declaration in transit."""
 
     def __init__(self, seed, post_version=5):

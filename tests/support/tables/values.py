@@ -6,9 +6,9 @@ from comity._api.documents.attachments.sealing import seal_content
 from comity._api.documents.inbound.figures import seal_figures
 from comity._contracts.catalogue import default_versions
 from tests.support.contracts import corridor
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import AGRO, CN_SYSTEM, KZ_SYSTEM, present
-from tests.support.harnesses.signed_chain import POLICY, RealLedger
+from tests.support.harnesses.signed_chain import POLICY, SignedChain
 from tests.support.tables.log import KEYS
 
 PUBLIC_KEYS = {side: key.public for side, key in KEYS.items()}
@@ -21,7 +21,7 @@ def item(amount, tonnes=20, hs="843351", currency="USD"):
 class ValuedTrade:
     def __init__(self, folder):
         self.folder = folder
-        self.book = ChainedBorder(default_versions()["escort"], versions=default_versions())
+        self.book = IndexedPost(default_versions()["escort"], versions=default_versions())
         self.count = 0
         (folder / "files").mkdir()
         (folder / "policy").write_bytes(POLICY)
@@ -67,5 +67,5 @@ class ValuedTrade:
         """Export the ledger, and return the arguments that name it."""
         self.book.time_ms = self.book.now_ms
         shutil.rmtree(self.folder / "archive", ignore_errors=True)
-        RealLedger.export_for_audit(self.book, self.folder / "archive")
+        SignedChain.export_for_audit(self.book, self.folder / "archive")
         return self.folder / "archive", "--policy", self.folder / "policy"

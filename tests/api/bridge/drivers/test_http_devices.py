@@ -16,7 +16,7 @@ from comity._api.bridge.lane.core.instruction import Instruction
 from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign
 from tests.api.bridge.equipment_support import devices
 from tests.support.commands import run_command
-from tests.support.harnesses.lane_on_contracts import EXIT, Gate, Ledger
+from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.lanes.single_trucks import drives_in, trip
 from tests.support.waiting import wait_until
 
@@ -109,8 +109,8 @@ async def test_another_answer_than_the_expected_one_is_a_failure(camera):
 
 @pytest.mark.parametrize("answers", [True, False])
 async def test_a_lost_answer_spends_the_clearance_and_is_not_repeated(camera, tmp_path, answers):
-    p, health = Ledger(), DeviceHealth()
-    mrn, lane = trip(p, "started"), Gate(p, tmp_path, EXIT)
+    p, health = LanePost(), DeviceHealth()
+    mrn, lane = trip(p, "started"), LaneOnContracts(p, tmp_path, EXIT)
     relay = devices(settings(camera, "/mute", f"answers = {str(answers).lower()}")).barrier
     lane.barrier.open = SupervisedBarrier(relay, health, id).open
     for _ in range(2):  # the second truck has the same plates and seals
@@ -119,8 +119,8 @@ async def test_a_lost_answer_spends_the_clearance_and_is_not_repeated(camera, tm
 
 
 async def test_a_sign_says_go_until_the_truck_moves(camera, tmp_path):
-    p = Ledger()
-    mrn, lane = trip(p, "started"), Gate(p, tmp_path, EXIT)
+    p = LanePost()
+    mrn, lane = trip(p, "started"), LaneOnContracts(p, tmp_path, EXIT)
     sign = devices(settings(camera, "/light?{state}", 'method = "GET"\ngo = "green"', table="sign")).sign
     driving = asyncio.create_task(drive_sign(sign, lane.lane.director.sign, DeviceHealth(), id))
 

@@ -22,7 +22,7 @@ from comity._api.client.onboard import OnboardDevice
 from comity._nodes.config import ConfigError
 from comity._nodes.config.bridge import load_fleet_config
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
-from tests.support.lanes.fleets import KEY, MRN, Gateway
+from tests.support.lanes.fleets import KEY, MRN, FakeFleetGateway
 
 TOPIC = "jt808/c1/013900000001/up"
 AT_MS = 1_797_714_900_000  # 2026-12-19 21:15 UTC
@@ -174,7 +174,7 @@ def test_a_truck_signs_its_track_each_alarm_once_and_its_seal_events(tmp_path: P
     inbox, told = Inbox(tmp_path / "inbox.sqlite"), list[str]()
     fleet = Fleet([named], sources, FleetRules(), inbox, BridgeCounters(told.append))
     device = OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)
-    signing, gateway = InboxSigner(inbox, {TRUCK: device}, BridgeCounters(told.append)), Gateway()
+    signing, gateway = InboxSigner(inbox, {TRUCK: device}, BridgeCounters(told.append)), FakeFleetGateway()
 
     fleet.take([Message(TOPIC, message(0x0200, located()), AT_MS)])
     assert fleet.nameless() == {TRUCK}  # no order names its movement: the gateway is asked

@@ -26,7 +26,7 @@ from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.statement import parse_statement
 from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
 from tests.support.contracts.corridor import make_mrn
-from tests.support.lanes.fleets import MRN, RULES, SOURCE, START_MS, Answer, Gateway, Parts, vehicle
+from tests.support.lanes.fleets import MRN, RULES, SOURCE, START_MS, FakeFleetGateway, FleetAnswer, FleetParts, vehicle
 from tests.support.waiting import until
 
 TRUCK = "kz/truck/t-000"
@@ -45,7 +45,7 @@ def journey(seconds: int, *, gate_at: int = 30, order: str = MRN) -> list[Messag
     return messages
 
 
-def ledger_of(gateway: Gateway) -> tuple[list[int], list[str]]:
+def ledger_of(gateway: FakeFleetGateway) -> tuple[list[int], list[str]]:
     fixes = [fix.at_ms for fix in gateway.fixes(TRUCK)]
     others = [each for each in gateway.log.values() if each.kind != "escort.position"]
     return fixes, sorted(f"{each.kind} {each.payload.get('code', '')}".strip() for each in others)
@@ -58,7 +58,7 @@ def expected(messages: list[Message], seconds: int) -> tuple[list[int], list[str
 
 
 def test_a_journey_becomes_a_track_and_incident_statements(tmp_path: Path) -> None:
-    parts, gateway, messages = Parts(tmp_path), Gateway(), journey(60)
+    parts, gateway, messages = FleetParts(tmp_path), FakeFleetGateway(), journey(60)
     parts.fleet.take(messages)
     parts.signing.sign([TRUCK])
     parts.send(gateway)
@@ -69,7 +69,7 @@ def test_a_journey_becomes_a_track_and_incident_statements(tmp_path: Path) -> No
 
 
 def test_repeated_late_and_reordered_messages_are_recorded_once(tmp_path: Path) -> None:
-    parts, gateway, messages = Parts(tmp_path), Gateway(), journey(60)
+    parts, gateway, messages = FleetParts(tmp_path), FakeFleetGateway(), journey(60)
     rng = random.Random(5)
     mixed = messages + rng.sample(messages, 40)
     rng.shuffle(mixed)
@@ -92,9 +92,9 @@ def test_a_power_cut_at_any_moment_loses_nothing(
     cuts: list[int | None], seed: int, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     """SQLite syncs by itself; the cuts are at the syncs of the outbox. What was not acknowledged comes again."""
-    folder, gateway, messages = tmp_path_factory.mktemp("fleet"), Gateway(), journey(20, gate_at=10)
+    folder, gateway, messages = tmp_path_factory.mktemp("fleet"), FakeFleetGateway(), journey(20, gate_at=10)
     rng = random.Random(seed)
-    parts = Parts(folder)
+    parts = FleetParts(folder)
     groups = [messages[start : start + 5] for start in range(0, len(messages), 5)]
     for group, cut in zip(groups, itertools.cycle(cuts)):
         again = rng.random() < 0.3  # the acknowledgement was lost
@@ -104,7 +104,7 @@ def test_a_power_cut_at_any_moment_loses_nothing(
                 parts.signing.sign([TRUCK] if rng.random() < 0.5 else [])
         except PowerCut:
             parts.close()
-            parts = Parts(folder)
+            parts = FleetParts(folder)
         if again:
             parts.fleet.take(group)
         if rng.random() < 0.5:
@@ -118,7 +118,7 @@ def test_a_power_cut_at_any_moment_loses_nothing(
 def test_a_statement_final_before_it_is_marked_as_sent_is_not_signed_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    parts, gateway, messages = Parts(tmp_path), Gateway(), journey(5)
+    parts, gateway, messages = FleetParts(tmp_path), FakeFleetGateway(), journey(5)
     parts.fleet.take(messages)
 
     def full(numbers: object) -> None:
@@ -132,7 +132,7 @@ def test_a_statement_final_before_it_is_marked_as_sent_is_not_signed_again(
     signed = set(gateway.log)
     assert len(signed) == 1
     parts.close()
-    parts = Parts(tmp_path)
+    parts = FleetParts(tmp_path)
     parts.signing.sign([TRUCK])
     parts.send(gateway)
     assert set(gateway.log) == signed
@@ -141,7 +141,7 @@ def test_a_statement_final_before_it_is_marked_as_sent_is_not_signed_again(
 
 
 def test_a_failed_disk_write_leaves_messages_unacknowledged(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    parts, gateway, messages = Parts(tmp_path), Gateway(), journey(5)
+    parts, gateway, messages = FleetParts(tmp_path), FakeFleetGateway(), journey(5)
 
     def full(*_: object) -> None:
         raise sqlite3.OperationalError("database or disk is full")
@@ -161,7 +161,7 @@ def test_a_failed_disk_write_leaves_messages_unacknowledged(tmp_path: Path, monk
 
 
 def test_a_clock_an_hour_ahead_loses_no_fix_and_reports_none_from_the_future(tmp_path: Path) -> None:
-    parts, gateway = Parts(tmp_path), Gateway()
+    parts, gateway = FleetParts(tmp_path), FakeFleetGateway()
     ahead = [message._replace(come_ms=message.come_ms - 3_600_000) for message in journey(30)]
     parts.fleet.take(ahead)
     parts.signing.sign([TRUCK])
@@ -174,7 +174,7 @@ def test_a_clock_an_hour_ahead_loses_no_fix_and_reports_none_from_the_future(tmp
 def test_a_clock_corrected_during_the_journey_keeps_the_track_in_order(tmp_path: Path) -> None:
     """It is an hour ahead for the first ten seconds. The batch in between is cut there, too."""
     for cut in (30, 12, 5):
-        parts, gateway, truck = Parts(tmp_path / str(cut)), Gateway(), vehicle(0)
+        parts, gateway, truck = FleetParts(tmp_path / str(cut)), FakeFleetGateway(), vehicle(0)
         for second in range(30):
             come_ms = START_MS + second * 1000
             at_ms = come_ms + (3_600_000 if second < 10 else -40)
@@ -190,7 +190,7 @@ def test_a_clock_corrected_during_the_journey_keeps_the_track_in_order(tmp_path:
 
 
 def test_unusable_messages_are_counted_logged_once_and_skipped(tmp_path: Path) -> None:
-    parts, gateway = Parts(tmp_path), Gateway()
+    parts, gateway = FleetParts(tmp_path), FakeFleetGateway()
     stranger = vehicle(9).state(START_MS, 0, 0, order=MRN)
     nonsense = [Message("uagv/v2/ACME/T-000/state", os.urandom(9), START_MS) for _ in range(50)]
     parts.fleet.take([*nonsense, Message(*stranger, START_MS), *journey(3), *nonsense])
@@ -228,7 +228,7 @@ def test_a_parser_bug_on_one_message_does_not_affect_others(tmp_path: Path) -> N
 
 def test_an_unavailable_key_blocks_only_its_own_truck(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """As a key in hardware may be (`ledger.keys.token`)."""
-    parts, gateway = Parts(tmp_path, trucks=2), Gateway()
+    parts, gateway = FleetParts(tmp_path, trucks=2), FakeFleetGateway()
     parts.fleet.take([*journey(5), Message(*vehicle(1).state(START_MS, 0, 0, order=MRN), START_MS)])
 
     def away(*_: object) -> None:
@@ -252,7 +252,7 @@ def movement_of(truck: str) -> dict[str, Any]:
 
 
 async def test_an_unavailable_key_does_not_block_the_movement_lookup_of_another_truck(tmp_path: Path) -> None:
-    parts = Parts(tmp_path, trucks=2)
+    parts = FleetParts(tmp_path, trucks=2)
     other = "kz/truck/t-001"
 
     class Link:
@@ -279,11 +279,11 @@ async def test_an_unavailable_key_does_not_block_the_movement_lookup_of_another_
 async def test_a_damaged_or_failing_outbox_stops_no_other_truck(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (before := Parts(tmp_path, trucks=2)).close()
+    (before := FleetParts(tmp_path, trucks=2)).close()
     damaged: Any = before.devices["kz/truck/t-001"]._queue.path
-    other, gateway = "kz/truck/t-001", Gateway()
+    other, gateway = "kz/truck/t-001", FakeFleetGateway()
     damaged.write_bytes(bytes(8192))
-    parts = Parts(tmp_path, trucks=2)
+    parts = FleetParts(tmp_path, trucks=2)
     for number in (0, 1):
         state = vehicle(number).state(START_MS, 0.0, 0.0, order=make_mrn(number + 1))
         parts.fleet.take([Message(*state, START_MS + 40)])
@@ -307,16 +307,16 @@ async def test_a_stale_order_id_is_ignored_once_the_journey_has_ended(
     tmp_path: Path,
 ) -> None:
     """VDA 5050 keeps an orderId until there is another: without this, each batch would be refused."""
-    parts, gateway = Parts(tmp_path), Gateway()
+    parts, gateway = FleetParts(tmp_path), FakeFleetGateway()
     refused: list[str] = []
 
     class Link:
-        async def submit(self, raw: bytes, *, wait: str = "committed") -> Answer:
+        async def submit(self, raw: bytes, *, wait: str = "committed") -> FleetAnswer:
             statement = parse_statement(raw)
             if statement.kind == "escort.position" and statement.sub == MRN:
                 refused.append(statement.id_hex)
                 raise RejectedStatement("rejected", {"outcome": "report_after_journey", "outcome_code": 338})
-            return Answer(gateway.submit(raw).final)
+            return FleetAnswer(gateway.submit(raw).final)
 
         async def put_attachment(self, media_type: str, data: bytes) -> bool:
             return gateway.put_attachment(media_type, data)
@@ -337,7 +337,7 @@ async def test_a_stale_order_id_is_ignored_once_the_journey_has_ended(
 
 def test_an_ended_journey_that_resumes_is_tracked_again(tmp_path: Path) -> None:
     """Its truck was sent back, or an officer has taken back a wrong decision. The order is the same all the time."""
-    parts, gateway = Parts(tmp_path), Gateway()
+    parts, gateway = FleetParts(tmp_path), FakeFleetGateway()
     states = [each for each in journey(400, gate_at=999) if each.topic.endswith("/state")]
     parts.fleet.take(states[:10])
     parts.fleet.is_over(TRUCK, MRN)

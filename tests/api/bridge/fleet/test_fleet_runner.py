@@ -23,8 +23,8 @@ from comity._ledger.statement import parse_statement
 from comity._nodes.cli.bridges.bridge import INBOX, _BridgeOutput, reserve_low_descriptors
 from tests.api.bridge.fleet.fleet_runner_support import publish
 from tests.support.commands import run_command
-from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.lanes.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.support.waiting import PATIENCE_S, until
 
@@ -32,7 +32,7 @@ TRUCKS = (1, 2)
 STATEMENT_BEGINS = b"\xd2"  # the tag of a COSE_Sign1
 
 
-def written(folder: Path, running: Running, broker: Mosquitto, **changes: Any) -> Path:
+def written(folder: Path, running: ServedGateway, broker: Mosquitto, **changes: Any) -> Path:
     lines = {
         "gateway": running.url,
         "authority": "kz-kgd",
@@ -86,7 +86,7 @@ def states(first: int, last: int) -> list[tuple[str, bytes]]:
     ]
 
 
-def found(running: Running) -> dict[str, list[int]]:
+def found(running: ServedGateway) -> dict[str, list[int]]:
     """The times of all fixes on the ledger, by truck. An entry that is there twice would show."""
     store = running.gateway.attaching.store
     assert store is not None
@@ -107,7 +107,9 @@ def found(running: Running) -> dict[str, list[int]]:
     return {name: sorted(each) for name, each in times.items()}
 
 
-async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(running: Running, tmp_path: Path) -> None:
+async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(
+    running: ServedGateway, tmp_path: Path
+) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         log = (tmp_path / "log").open("wb")
@@ -153,7 +155,7 @@ async def checked(*words: object) -> tuple[int, str]:
     return done.exit_code, done.output
 
 
-async def test_check_reports_what_is_missing_before_anything_is_sent(running: Running, tmp_path: Path) -> None:
+async def test_check_reports_what_is_missing_before_anything_is_sent(running: ServedGateway, tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         code, out = await checked(file)
@@ -174,7 +176,9 @@ async def test_check_reports_what_is_missing_before_anything_is_sent(running: Ru
     assert (code, "batches_s: is not a known key" in out) == (2, True)
 
 
-async def test_a_dry_run_prints_what_would_be_signed_and_consumes_nothing(running: Running, tmp_path: Path) -> None:
+async def test_a_dry_run_prints_what_would_be_signed_and_consumes_nothing(
+    running: ServedGateway, tmp_path: Path
+) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         dry = asyncio.create_task(run("fleet", file, "--dry-run", "--for", 3, "--json"))
@@ -219,7 +223,7 @@ def test_a_bridge_survives_a_full_log_disk(monkeypatch: pytest.MonkeyPatch, stre
         full.close()
 
 
-async def test_a_lost_session_reaches_the_officers(running: Running, tmp_path: Path) -> None:
+async def test_a_lost_session_reaches_the_officers(running: ServedGateway, tmp_path: Path) -> None:
     (tmp_path / "bridge").mkdir()
     with contextlib.closing(Inbox(tmp_path / "bridge" / INBOX)) as earlier_run:
         earlier_run.keep([ProcessedMessage(b"a message")], {})

@@ -4,7 +4,16 @@ from comity._api.bridge.lane.core.online import REFUSAL_RETRY_S
 from comity._ledger.errors import Misuse
 from tests.support.contracts import corridor as c
 from tests.support.contracts import mistyped_lot as lot
-from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.support.harnesses.scripted_lane import (
+    FAR_GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    ScriptedLane,
+    ScriptedLink,
+)
 from tests.support.plugins.contained_errors import expected
 
 
@@ -12,8 +21,8 @@ async def test_the_truck_of_a_mistyped_lot_gets_an_officer_and_then_crosses(tmp_
     (kind, signer, mrn, plan), *others = lot.TO_THE_FAR_GATE
     steps = [(kind, signer, mrn, plan | {"vehicle": VEHICLE}), *others]
     steps = [(kind, signer, c.MRN, payload) for kind, signer, _, payload in steps]
-    link = Link(lot.post_after(*lot.released(lot.SERIAL_NUMBER), *steps))
-    gate = Gate(tmp_path, link, ("accept",), FAR_GATE)
+    link = ScriptedLink(lot.post_after(*lot.released(lot.SERIAL_NUMBER), *steps))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
     gate.lane.weighed(45_000_000)
     with expected(Misuse):

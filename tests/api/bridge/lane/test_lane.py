@@ -26,17 +26,17 @@ from tests.support.harnesses.scripted_lane import (
     PLATE,
     SEALS,
     VEHICLE,
-    Answer,
-    Gate,
-    Link,
+    ScriptedLane,
+    ScriptedLink,
+    SubmitAnswer,
 )
 from tests.support.proofs.proving import Proven, signed
 from tests.support.waiting import PATIENCE_S, until
 
 
 async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3), final=False)
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("at_border", 3), final=False)
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 0)
@@ -47,7 +47,7 @@ async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_p
 
 
 async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_path: Path) -> None:
-    gate = Gate(tmp_path, Link(c.at("at_border", 3), signers=("kz-kgd-1",)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3), signers=("kz-kgd-1",)), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
     await gate.go()
@@ -56,8 +56,8 @@ async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_pa
 
 
 async def test_the_gate_reports_the_border_and_waits_for_the_truck_to_do_so(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
@@ -72,8 +72,8 @@ async def test_the_destination_accepts_and_a_difference_becomes_a_dispute(tmp_pa
         ("less", c.MASS // 2, ["accept_with_differences"], 0),
     ):
         (tmp_path / folder).mkdir()
-        link = Link(c.at("offered", 3))
-        gate = Gate(tmp_path / folder, link, ("accept",), FAR_GATE)
+        link = ScriptedLink(c.at("offered", 3))
+        gate = ScriptedLane(tmp_path / folder, link, ("accept",), FAR_GATE)
         gate.see_all(mass_g)
         await gate.go()
         assert (link.said, gate.barrier.opened) == (said, opened)
@@ -84,8 +84,8 @@ async def test_the_destination_accepts_and_a_difference_becomes_a_dispute(tmp_pa
 
 
 async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_missing(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
     await gate.go()
     assert gate.rows == []
@@ -104,7 +104,7 @@ async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_mi
 
 
 async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -> None:
-    gate = Gate(tmp_path, Link(c.at("planned", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("planned", 3)), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
     await gate.go()
@@ -115,9 +115,9 @@ async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -
 
 
 async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
+    link = ScriptedLink(c.at("started", 3))
     link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     steps = [
         lambda: gate.see((PLATE, {"plate": VEHICLE})),
         lambda: gate.see((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG)),
@@ -133,7 +133,7 @@ async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Pa
 
 
 async def test_a_barrier_that_is_stuck_is_tried_again(tmp_path: Path) -> None:
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     gate.barrier.stuck = True
     gate.see_all()
     await gate.go()
@@ -148,10 +148,10 @@ async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
     tmp_path: Path, without: ClientError
 ) -> None:
     ledger = c.at("at_border", 3)
-    link = Link(ledger, away=True, without=without)
+    link = ScriptedLink(ledger, away=True, without=without)
     now_s = int(time.time())
     crossing_pass = signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()
-    gate = Gate(tmp_path, link, ("offer",))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.now_ms = now_s * 1000 + 5_000
     gate.see_all()
     await gate.go()
@@ -190,8 +190,8 @@ async def test_the_lane_stays_shut_while_its_key_is_unavailable_and_then_resumes
     async def away(*_: object) -> None:
         away_now()
 
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     with monkeypatch.context() as without_key:
         without_key.setattr(gate.device, "make", away_now)
         without_key.setattr(link, "put_attachment", away)
@@ -212,7 +212,7 @@ async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, mon
     async def away(*_: object, **__: object) -> None:
         raise KeyUnavailable("the token is not there")
 
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     gate.device.sign("escort.reach_border", c.MRN, {})
     stop = asyncio.Event()
 
@@ -231,9 +231,9 @@ async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, mon
 async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
     ledger = c.at("at_border", 3)
-    link = Link(ledger, cut=True)
+    link = ScriptedLink(ledger, cut=True)
     now_s = int(time.time())
-    gate = Gate(tmp_path, link, ("offer",))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.now_ms = now_s * 1000 + 5_000
     gate.see_all()  # its photo cannot leave either
     gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
@@ -257,8 +257,8 @@ async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_pat
     for empty_again, said in ((False, ["offer"]), (True, [])):
         folder = tmp_path / str(empty_again)
         folder.mkdir()
-        link = Link(c.at("at_border", 3))
-        gate = Gate(folder, link, ("offer",))
+        link = ScriptedLink(c.at("at_border", 3))
+        gate = ScriptedLane(folder, link, ("offer",))
         gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
         passage = gate.lane.core.state.waiting
         assert passage is not None
@@ -278,13 +278,13 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
 ) -> None:
     monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
     ledger = c.at("at_border", 3)
-    link = Link(ledger)
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(ledger)
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     for number in (7, 8):  # the ledger refuses these for good, so the backlog shrinks
         gate.device.sign("escort.start", c.make_mrn(number), {})
     submit, taken = link.submit, []
 
-    async def slowly(raw: bytes, *, wait: str = "committed") -> Answer:
+    async def slowly(raw: bytes, *, wait: str = "committed") -> SubmitAnswer:
         taken.append(raw)
         if len(taken) == 2:
             gate.now_ms += 11_000
@@ -304,7 +304,7 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
 
 
 async def test_an_early_statement_about_another_vehicle_keeps_no_barrier_shut(tmp_path: Path) -> None:
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     gate.device.sign("escort.reach_border", c.make_mrn(7), {})
     gate.see_all()
     await gate.go()
@@ -318,8 +318,8 @@ def on_scale(mass_g: int | None) -> Weighing:
 
 @pytest.mark.parametrize("lingers_ms", [0, 11_000])
 async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path: Path, lingers_ms: int) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     bridge = Weighbridge(
         TcpLineSource("127.0.0.1", 1),
         gate.lane.weighed,
@@ -345,7 +345,7 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
 
 
 def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) -> None:
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
     bridge._take(on_scale(c.MASS))
@@ -359,7 +359,7 @@ def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) ->
 
 async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity._api.bridge.lane.shell.lane.POLL_INTERVAL_S", 0.01)
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     stop = asyncio.Event()
     running = asyncio.create_task(gate.lane.run(stop))
     gate.see_all()

@@ -13,8 +13,8 @@ from tests.support.harnesses.scripted_lane import (
     PLATE,
     SEALS,
     VEHICLE,
-    Gate,
-    Link,
+    ScriptedLane,
+    ScriptedLink,
 )
 from tests.support.proofs.proving import POLICY, Proven, signed
 
@@ -31,7 +31,11 @@ async def weighed_twice(tmp_path, event, second_g, version=5, same_key=False):
     gates = []
     for name, who, mass_g in (("a", first, LIGHT_G), ("b", second, second_g)):
         (tmp_path / name).mkdir()
-        gates.append(Gate(tmp_path / name, Link(ledger, key=None if who == first else c.key_of("2")), (event,), who))
+        gates.append(
+            ScriptedLane(
+                tmp_path / name, ScriptedLink(ledger, key=None if who == first else c.key_of("2")), (event,), who
+            )
+        )
         gates[-1].see_all(mass_g)
         await gates[-1].go(10)
     assert (gates[0].link.said, gates[0].barrier.opened) == ([event], 0)
@@ -64,7 +68,9 @@ async def test_a_second_camera_that_reads_the_trailer_on_record_opens_its_barrie
     ledger.must("registry.enrol", "cn-gacc/registrar", second, {"key": c.key_of("2").cose_key, "roles": ["terminal"]})
     for name, who, plate in (("a", FAR_GATE, "12ABC18"), ("b", second, "12ABC16")):
         (tmp_path / name).mkdir()
-        gate = Gate(tmp_path / name, Link(ledger, key=c.key_of("2") if who == second else None), ("accept",), who)
+        gate = ScriptedLane(
+            tmp_path / name, ScriptedLink(ledger, key=c.key_of("2") if who == second else None), ("accept",), who
+        )
         gate.see((ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True), {"plate": plate}))
         gate.see_all(c.MASS)
         await gate.go(10)
@@ -76,8 +82,8 @@ async def test_a_second_camera_that_reads_the_trailer_on_record_opens_its_barrie
 
 @pytest.mark.parametrize("version", [3, 4, 5])
 async def test_a_lane_without_a_scale_signs_why(tmp_path, version):
-    link = Link(c.at("offered", version))
-    gate = Gate(tmp_path, link, ("accept",), FAR_GATE, not_weighed="lane 2 has no scale")
+    link = ScriptedLink(c.at("offered", version))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE, not_weighed="lane 2 has no scale")
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}))
     await gate.go()
     assert (link.ledger.last_statement.payload["not_weighed"], gate.barrier.opened) == ("lane 2 has no scale", 1)
@@ -94,8 +100,8 @@ def test_only_a_lane_without_a_weighbridge_may_say_that_it_does_not_weigh(tmp_pa
 
 
 async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_has_lapsed_since(tmp_path):
-    link = Link(c.at("offered", 5), away=True)
-    gate, crossed_s = Gate(tmp_path, link, ("accept",), FAR_GATE), link.ledger.now_ms // 1000
+    link = ScriptedLink(c.at("offered", 5), away=True)
+    gate, crossed_s = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE), link.ledger.now_ms // 1000
     gate.now_ms = crossed_s * 1000
     gate.see_all()
     gate.see((ReaderConfig("qr", "pass"), signed(Proven(link.ledger.state.records).facts(at_s=crossed_s)).encode()))
@@ -112,14 +118,14 @@ async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_ha
 
 
 async def test_a_lane_offers_an_unmanned_vehicle_that_has_no_key(tmp_path):
-    ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", 5), "recognise")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor().under("escort", 5), "recognise")
     for _, event, who, payload in c.ESCORT_STEPS:
         if event == "plan":
             payload = {name: value for name, value in payload.items() if name != "truck"} | {"manned": False}
         assert ledger.send(f"escort.{event}", who, c.MRN, payload).fact == "accepted"
         if event == "start":
             break
-    gate = Gate(tmp_path, Link(ledger), ("reach_border", "offer"))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger), ("reach_border", "offer"))
     gate.see_all()
     await gate.go(8)
     assert (gate.link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)

@@ -9,14 +9,14 @@ import pytest
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, KZ, WHY
-from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, Gate, Link
+from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, ScriptedLane, ScriptedLink
 from tests.support.proofs.proving import Proven, signed
 
 REAR = ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True)
 LIGHT_G = c.MASS - 5_000_000
 
 
-def answer(link: Link, officer: str, verdict: str) -> None:
+def answer(link: ScriptedLink, officer: str, verdict: str) -> None:
     numbers = [each.number for each in link.ledger.movement(c.MRN).timeline.open_findings()]
     assert (
         link.ledger.send("escort.answer", officer, c.MRN, {"findings": numbers, "verdict": verdict, **WHY}).fact
@@ -25,8 +25,8 @@ def answer(link: Link, officer: str, verdict: str) -> None:
 
 
 async def test_a_finding_keeps_the_barrier_shut_until_an_officer_answers(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 4))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 4))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all(LIGHT_G)
     await gate.go()
     gate.now_ms += 91_000
@@ -39,8 +39,8 @@ async def test_a_finding_keeps_the_barrier_shut_until_an_officer_answers(tmp_pat
 
 
 async def test_an_older_pass_does_not_open_for_a_blocked_truck_during_an_outage(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 4))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 4))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     now_s = link.ledger.now_ms // 1000
     gate.now_ms = now_s * 1000
     crossing_pass = signed(Proven(link.ledger.state.records).facts(at_s=now_s)).encode()
@@ -58,8 +58,8 @@ async def test_an_older_pass_does_not_open_for_a_blocked_truck_during_an_outage(
 
 
 async def test_an_overloaded_truck_does_not_leave_the_loading_lane(tmp_path: Path) -> None:
-    link = Link(c.at("planned", 4))
-    gate = Gate(tmp_path, link, ("load",))
+    link = ScriptedLink(c.at("planned", 4))
+    gate = ScriptedLane(tmp_path, link, ("load",))
     containers = list(link.ledger.movement(c.MRN).plan.containers)
     gate.see((PLATE, {"plate": VEHICLE}), (ReaderConfig("ocr", "containers", "boxes"), {"boxes": containers}))
     gate.lane.weighed(c.MASS * 2)
@@ -68,8 +68,8 @@ async def test_an_overloaded_truck_does_not_leave_the_loading_lane(tmp_path: Pat
 
 
 async def test_a_border_lane_stays_shut_for_a_truck_held_after_its_report(tmp_path: Path) -> None:
-    link = Link(c.at("started", 4), final=False)
-    gate = Gate(tmp_path, link, ("reach_border",))
+    link = ScriptedLink(c.at("started", 4), final=False)
+    gate = ScriptedLane(tmp_path, link, ("reach_border",))
     gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG))
     await gate.go()
     link.ledger.send("escort.read", KZ, c.MRN, {"found": ["a cut tarpaulin"]})
@@ -79,8 +79,8 @@ async def test_a_border_lane_stays_shut_for_a_truck_held_after_its_report(tmp_pa
 
 
 async def test_a_misreading_is_not_signed_again(tmp_path: Path) -> None:
-    link = Link(c.at("offered", 4))
-    gate = Gate(tmp_path, link, ("accept",), FAR_GATE)
+    link = ScriptedLink(c.at("offered", 4))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
     gate.see_all(LIGHT_G)
     await gate.go()
     answer(link, CN, "misread")
@@ -93,8 +93,8 @@ async def test_a_misreading_is_not_signed_again(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("version", [3, 4])
 async def test_tare_and_trailer_are_signed_where_the_contract_takes_them(tmp_path: Path, version: int) -> None:
-    link = Link(c.at("at_border", version))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", version))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     gate.see((REAR, {"plate": "12ABC02"}))
     gate.lane.weighed(c.MASS, 1000)

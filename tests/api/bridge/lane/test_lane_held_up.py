@@ -14,13 +14,24 @@ from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._api.bridge.lane.shell.pictures import PICTURES_MAX
 from comity._api.client.exchange import Unreachable, error_of
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
+from tests.support.harnesses.scripted_lane import (
+    FAR_GATE,
+    GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    ScriptedLane,
+    ScriptedLink,
+    SubmitAnswer,
+)
 from tests.support.proofs.proving import Proven, signed
 
 PASS = ReaderConfig("qr", "pass")
 
 
-def pass_of(link: Link, now_s: int) -> bytes:
+def pass_of(link: ScriptedLink, now_s: int) -> bytes:
     return signed(Proven(link.ledger.state.records).facts(at_s=now_s)).encode()
 
 
@@ -33,7 +44,7 @@ def let_through(folder: Path) -> Path:
     return folder / "let-through.jsonl"
 
 
-async def without_ledger(gate: Gate, link: Link, crossing_pass: bytes = b"") -> None:
+async def without_ledger(gate: ScriptedLane, link: ScriptedLink, crossing_pass: bytes = b"") -> None:
     """So long that the pass decides."""
     gate.now_ms = int(time.time()) * 1000 + 5_000
     gate.see((PASS, crossing_pass or pass_of(link, gate.now_ms // 1000 - 5)))
@@ -44,8 +55,8 @@ async def without_ledger(gate: Gate, link: Link, crossing_pass: bytes = b"") -> 
 
 
 async def test_a_stuck_barrier_is_retried_offline_for_the_same_vehicle(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.barrier.stuck = True
     gate.see_all()
     await without_ledger(gate, link)
@@ -62,8 +73,8 @@ async def test_a_stuck_barrier_is_retried_offline_for_the_same_vehicle(tmp_path:
 
 async def test_an_offline_passage_that_the_ledger_later_refuses_raises_an_alert(tmp_path: Path) -> None:
     """Customs stop a truck while its gate has no connection: it is let through, and nobody would know."""
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     await without_ledger(gate, link)
     assert gate.barrier.opened == 1
@@ -95,11 +106,11 @@ async def test_an_offline_passage_that_the_ledger_later_refuses_raises_an_alert(
 async def test_a_statement_signed_before_the_connection_dropped_is_not_signed_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, pass_is: str
 ) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     submit = link.submit
 
-    async def no_answer(raw: bytes, *, wait: str = "committed") -> Answer:
+    async def no_answer(raw: bytes, *, wait: str = "committed") -> SubmitAnswer:
         await submit(raw, wait=wait)
         raise Unreachable("the line broke")
 
@@ -114,8 +125,8 @@ async def test_a_statement_signed_before_the_connection_dropped_is_not_signed_ag
 
 async def test_a_repeated_plate_reading_causes_no_new_request(tmp_path: Path) -> None:
     """Cameras repeat the plate for as long as a vehicle stands there."""
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     gate.see((SEALS, {"tags": ["HS99999999"]}))
     for _ in range(5):
@@ -129,8 +140,8 @@ async def test_a_repeated_plate_reading_causes_no_new_request(tmp_path: Path) ->
 
 
 async def test_a_clock_that_is_set_back_delays_no_vehicle(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}))
     await gate.go()
     gate.now_ms -= 5 * 3_600_000  # a clock in local time is set right
@@ -152,8 +163,8 @@ async def test_a_clock_that_is_set_back_delays_no_vehicle(tmp_path: Path) -> Non
 
 
 async def test_a_difference_found_after_an_outage_becomes_a_dispute(tmp_path: Path) -> None:
-    link = Link(c.at("offered", 3))
-    gate = Gate(tmp_path, link, ("accept",), FAR_GATE)
+    link = ScriptedLink(c.at("offered", 3))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
     gate.see_all(c.MASS // 2)
     await without_ledger(gate, link)
     assert gate.barrier.opened == 1
@@ -163,8 +174,8 @@ async def test_a_difference_found_after_an_outage_becomes_a_dispute(tmp_path: Pa
 
 
 async def test_a_gate_without_a_seal_reader_lets_through_by_pass(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border",))
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border",))
     gate.see((PLATE, {"plate": VEHICLE}))
     await without_ledger(gate, link)
     assert gate.barrier.opened == 1
@@ -173,8 +184,8 @@ async def test_a_gate_without_a_seal_reader_lets_through_by_pass(tmp_path: Path)
 async def test_a_movement_replanned_while_its_vehicle_waits_is_found(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    link = Link(c.at("loaded", 3))
-    gate = Gate(tmp_path, link, ("seal",))
+    link = ScriptedLink(c.at("loaded", 3))
+    gate = ScriptedLane(tmp_path, link, ("seal",))
     gate.see((PLATE, {"plate": VEHICLE}))
     gate.now_ms += 3_000
     await gate.go()
@@ -200,10 +211,10 @@ async def test_a_statement_that_the_gateway_defers_is_signed_once(
 ) -> None:
     """As for a gate whose key is suspended: it may ask, and nothing that it signs is taken."""
 
-    async def not_yet(*_: object, **__: object) -> Answer:
+    async def not_yet(*_: object, **__: object) -> SubmitAnswer:
         raise error_of({"type": "urn:comity:problem:key-suspended", "status": 422, "detail": "the key is suspended"})
 
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     monkeypatch.setattr(gate.link, "submit", not_yet)
     gate.see_all()
     await gate.go()
@@ -220,8 +231,8 @@ async def test_after_a_power_cut_the_barrier_opens_only_once_the_vehicle_is_seen
     tmp_path: Path, stands_there: str
 ) -> None:
     """What it had signed is final; people may have let vehicles through by hand meanwhile."""
-    link = Link(c.at("at_border", 3), final=False)
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3), final=False)
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 0)
@@ -241,8 +252,8 @@ async def test_after_a_power_cut_the_barrier_opens_only_once_the_vehicle_is_seen
 
 async def test_only_photos_referenced_by_a_statement_are_uploaded(tmp_path: Path) -> None:
     """Else a truck that waits fills the disk of its gate, and its room at the gateway."""
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     for number in range(60):
         gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG + bytes([number])))
         await gate.go(1)
@@ -258,9 +269,9 @@ async def test_a_photo_upload_failure_is_logged_once(tmp_path: Path, monkeypatch
     async def not_kept(*_: object) -> bool:
         raise error_of({"type": "urn:comity:problem:attachments-not-kept", "status": 501, "detail": "it keeps none"})
 
-    link = Link(c.at("at_border", 3))
+    link = ScriptedLink(c.at("at_border", 3))
     monkeypatch.setattr(link, "put_attachment", not_kept)
-    gate = Gate(tmp_path, link, ("offer",))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     for _ in range(3):
         await gate.go()
@@ -271,8 +282,8 @@ async def test_a_photo_upload_failure_is_logged_once(tmp_path: Path, monkeypatch
 
 
 async def test_one_old_timeout_does_not_enable_offline_mode_hours_later(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3), away=True)
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3), away=True)
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
     await gate.go(1)
     gate.now_ms += 3_600_000  # it turned round, and nobody came since
@@ -294,8 +305,8 @@ async def test_an_unexpected_response_raises_an_alert_and_does_not_stop_the_lane
     async def movement(_: str) -> dict[str, Any]:
         return {"record": {"mrn": c.MRN}}
 
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     with monkeypatch.context() as odd:
         odd.setattr(link, "movement", movement)
         gate.see_all()
@@ -308,8 +319,8 @@ async def test_an_unexpected_response_raises_an_alert_and_does_not_stop_the_lane
 
 async def test_a_trailer_plate_keeps_the_readings_in_a_lane_without_weighbridge(tmp_path: Path) -> None:
     """One camera reads the front, another the rear, again and again; seals and photo are told once."""
-    link = Link(c.at("loaded", 3))
-    gate = Gate(tmp_path, link, ("seal",))
+    link = ScriptedLink(c.at("loaded", 3))
+    gate = ScriptedLane(tmp_path, link, ("seal",))
     told_once = {1: (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), 2: (PHOTO, JPEG)}
     for second in range(12):
         gate.see((PLATE, {"plate": "KZ/12ABC02" if second % 2 else VEHICLE}))

@@ -9,13 +9,22 @@ import pytest
 from comity._api.bridge.lane.core.decisions import SEALS_SETTLE_S
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.support.harnesses.scripted_lane import (
+    FAR_GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    ScriptedLane,
+    ScriptedLink,
+)
 
 INLAND_GATE = "cn/terminal/tacheng"
 BOXES = ReaderConfig("containers", "containers", "numbers")
 
 
-async def settle(gate: Gate) -> None:
+async def settle(gate: ScriptedLane) -> None:
     """Nothing new is read for a while."""
     await gate.go()
     gate.now_ms += int(SEALS_SETTLE_S * 1000)
@@ -24,8 +33,8 @@ async def settle(gate: Gate) -> None:
 
 @pytest.mark.parametrize("version", [2, 3])
 async def test_a_vehicle_is_loaded_and_sealed_in_one_lane(tmp_path: Path, version: int) -> None:
-    link = Link(c.at("planned", version), final=False)
-    gate = Gate(tmp_path, link, ("load", "seal"))
+    link = ScriptedLink(c.at("planned", version), final=False)
+    gate = ScriptedLane(tmp_path, link, ("load", "seal"))
     gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG), (BOXES, {"numbers": [c.BOX]}))
     await settle(gate)
     assert link.said == []
@@ -47,8 +56,8 @@ async def test_a_vehicle_is_loaded_and_sealed_in_one_lane(tmp_path: Path, versio
 
 
 async def test_an_open_seal_is_not_recorded_as_applied(tmp_path: Path) -> None:
-    link = Link(c.at("loaded", 3))
-    gate = Gate(tmp_path, link, ("seal",))
+    link = ScriptedLink(c.at("loaded", 3))
+    gate = ScriptedLane(tmp_path, link, ("seal",))
     broken = {"id": c.ESEAL_ID, "state": "broken"}
     gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG), (SEALS, {"tags": [c.SEAL, broken]}))
     gate.now_ms += 91_000
@@ -62,8 +71,8 @@ async def test_an_open_seal_is_not_recorded_as_applied(tmp_path: Path) -> None:
 
 
 async def test_a_load_that_differs_from_the_plan_is_not_accepted(tmp_path: Path) -> None:
-    link = Link(c.at("planned", 3))
-    gate = Gate(tmp_path, link, ("load",))
+    link = ScriptedLink(c.at("planned", 3))
+    gate = ScriptedLane(tmp_path, link, ("load",))
     gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX, c.make_container(2)]}))
     gate.lane.weighed(c.MASS)
     gate.now_ms += 91_000
@@ -75,11 +84,11 @@ async def test_a_load_that_differs_from_the_plan_is_not_accepted(tmp_path: Path)
 
 @pytest.mark.parametrize("late", [False, True])
 async def test_a_vehicle_arrives_however_late(tmp_path: Path, late: bool) -> None:
-    link = Link(c.at("handed_over", 3))
+    link = ScriptedLink(c.at("handed_over", 3))
     if late:
         link.ledger.pass_time(c.plan()["limit_to_destination_s"] + 1)
         assert link.ledger.movement(c.MRN).state == "overdue"
-    gate = Gate(tmp_path, link, ("arrive",), FAR_GATE)
+    gate = ScriptedLane(tmp_path, link, ("arrive",), FAR_GATE)
     gate.see((PLATE, {"plate": VEHICLE}))
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["arrive"], 1)
@@ -91,22 +100,22 @@ async def test_a_new_gate_also_accepts_an_overdue_vehicle(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, late: bool
 ) -> None:
     monkeypatch.setitem(c.KEYS, INLAND_GATE, c.key_of(INLAND_GATE))
-    link = Link(c.at("handed_over", 3))
+    link = ScriptedLink(c.at("handed_over", 3))
     enrolment = {"key": c.KEYS[INLAND_GATE].cose_key, "roles": ["terminal"]}
     link.ledger.must("registry.enrol", "cn-gacc/registrar", INLAND_GATE, enrolment)
     if late:
         link.ledger.pass_time(c.plan()["limit_to_destination_s"] + 1)
         assert link.ledger.movement(c.MRN).state == "overdue"
-    gate = Gate(tmp_path, link, ("arrive",), INLAND_GATE)
+    gate = ScriptedLane(tmp_path, link, ("arrive",), INLAND_GATE)
     gate.see((PLATE, {"plate": VEHICLE}))
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["arrive"], 1)
 
 
 async def test_a_vehicle_overdue_before_the_border_cannot_arrive(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
+    link = ScriptedLink(c.at("started", 3))
     link.ledger.pass_time(c.plan()["limit_to_border_s"] + 1)
-    gate = Gate(tmp_path, link, ("arrive",))
+    gate = ScriptedLane(tmp_path, link, ("arrive",))
     gate.see((PLATE, {"plate": VEHICLE}))
     gate.now_ms += 91_000
     await gate.go()
@@ -116,8 +125,8 @@ async def test_a_vehicle_overdue_before_the_border_cannot_arrive(tmp_path: Path)
 
 
 async def test_a_loading_lane_killed_at_any_step_signs_nothing_twice(tmp_path: Path) -> None:
-    link = Link(c.at("planned", 3))
-    gate = Gate(tmp_path, link, ("load", "seal"))
+    link = ScriptedLink(c.at("planned", 3))
+    gate = ScriptedLane(tmp_path, link, ("load", "seal"))
     gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX]}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
     gate.lane.weighed(c.MASS)
     for _ in range(10):

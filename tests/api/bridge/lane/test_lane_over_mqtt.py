@@ -26,7 +26,7 @@ from comity._nodes.config.lane import load_lane_config
 from comity.compat._vehicle_tracker import Passage
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, Link
+from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink
 from tests.support.lanes.fleets import Mosquitto, held_port, mosquitto
 from tests.support.proofs.proving import POLICY
 from tests.support.waiting import PATIENCE_S, until, wait_until
@@ -106,11 +106,11 @@ class Said:
 
 
 @contextlib.asynccontextmanager
-async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Said]:
+async def lane(file: Path, link: ScriptedLink, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Said]:
     """What `comity bridge lane` runs, with a gateway whose contracts decide."""
 
     @contextlib.asynccontextmanager
-    async def gateway(*_: Any, **__: Any) -> AsyncIterator[Link]:
+    async def gateway(*_: Any, **__: Any) -> AsyncIterator[ScriptedLink]:
         yield link
 
     async def report_lane(_status):
@@ -137,7 +137,7 @@ async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
 
     indicator = await asyncio.start_server(weigh, "127.0.0.1", 0)
     port = indicator.sockets[0].getsockname()[1]
-    link = Link(c.at("at_border", 3))
+    link = ScriptedLink(c.at("at_border", 3))
     with mosquitto(tmp_path) as broker, device(broker) as (client, heard):
         file = written(tmp_path, broker)
         file.write_text(file.read_text() + f'[weighbridge]\nlines = "127.0.0.1:{port}"\n')
@@ -160,7 +160,7 @@ async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest
     """A broker hands retained messages to everybody who subscribes, hours later."""
     with mosquitto(tmp_path) as broker, device(broker) as (client, _):
         publish(client, PLATE, retain=True)
-        async with lane(written(tmp_path, broker), Link(c.at("at_border", 3)), monkeypatch):
+        async with lane(written(tmp_path, broker), ScriptedLink(c.at("at_border", 3)), monkeypatch):
             await asyncio.to_thread(publish, client, SEALS)
             kept = tmp_path / "lane" / "state.json"
             await until(lambda: c.SEAL in kept.read_text())
@@ -193,7 +193,7 @@ async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -
 async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    link: Any = Link(c.at("offered", 3))
+    link: Any = ScriptedLink(c.at("offered", 3))
     alerts: dict[str, Any] = {}
 
     async def ask_for_person(name: str, need: dict[str, Any] | None) -> None:

@@ -11,13 +11,22 @@ from comity._api.bridge.lane.core.plates import plates_are_similar
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
 from comity.compat._vehicle_tracker import VehicleTracker
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.support.harnesses.scripted_lane import (
+    FAR_GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    SEALS,
+    VEHICLE,
+    ScriptedLane,
+    ScriptedLink,
+)
 
 READ = ((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
 MINUTE_MS = 60_000
 
 
-def truck_reports(link: Link) -> None:
+def truck_reports(link: ScriptedLink) -> None:
     link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
 
 
@@ -25,8 +34,8 @@ def truck_reports(link: Link) -> None:
 async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let_through(
     tmp_path: Path, next_g: int | None
 ) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
     gate.now_ms += MINUTE_MS
@@ -53,8 +62,8 @@ async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let
 
 @pytest.mark.parametrize("how", ["restart", "line"])
 async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnected(tmp_path: Path, how: str) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
     if how == "restart":
@@ -68,8 +77,8 @@ async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnect
 
 
 async def test_a_vehicle_may_wait_on_the_weighbridge_for_as_long_as_it_takes(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"))
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     for _ in range(30):
         gate.now_ms += MINUTE_MS
@@ -85,8 +94,8 @@ async def test_a_vehicle_may_wait_on_the_weighbridge_for_as_long_as_it_takes(tmp
 async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_read(
     tmp_path: Path, read_again: bool, opened: int
 ) -> None:
-    link = Link(c.at("offered", 3))
-    gate = Gate(tmp_path, link, ("arrive",), FAR_GATE)
+    link = ScriptedLink(c.at("offered", 3))
+    gate = ScriptedLane(tmp_path, link, ("arrive",), FAR_GATE)
     gate.see((PLATE, {"plate": VEHICLE}))
     for _ in range(3):
         gate.now_ms += 4 * MINUTE_MS
@@ -103,8 +112,8 @@ async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_rea
 @pytest.mark.parametrize("first", ["fleet/BKT-000I", "KZ/45AB02"])
 @pytest.mark.parametrize("looked_up", [False, True])
 async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: str, looked_up: bool) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": first}))
     gate.lane.weighed(c.MASS)
     if looked_up:
@@ -117,8 +126,8 @@ async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: s
 @pytest.mark.parametrize("other", ["fleet/BKT-000I", "KZ/45AB02"])
 async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Path, other: str) -> None:
     """A camera reads the trailer, or reads worse than before."""
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), *READ)
     gate.lane.weighed(8_000_000)  # its first axles
     gate.see((PLATE, {"plate": other}))
@@ -131,8 +140,8 @@ async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Pat
 
 
 async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_previous_mass(tmp_path: Path) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": "KZ/45AB02"}))
     gate.lane.weighed(c.MASS - 10_000)
     gate.see((PLATE, {"plate": VEHICLE}))
@@ -144,8 +153,8 @@ async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_pre
 
 
 async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove_on(tmp_path: Path) -> None:
-    link = Link(c.at("started", 3))
-    gate = Gate(tmp_path, link, ("reach_border", "offer"), weighed_until_open=False)
+    link = ScriptedLink(c.at("started", 3))
+    gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"), weighed_until_open=False)
     gate.lane.weighed(c.MASS)
     gate.lane.weighed(0)
     gate.see((PLATE, {"plate": VEHICLE}), *READ)
@@ -167,8 +176,8 @@ async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove
 async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     asked = link.movement
 
     async def slowly(mrn: str) -> dict[str, Any]:
@@ -185,8 +194,8 @@ async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
 async def test_a_vehicle_that_leaves_while_the_barrier_opens_counts_as_let_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stuck: bool
 ) -> None:
-    link = Link(c.at("at_border", 3))
-    gate = Gate(tmp_path, link, ("offer",))
+    link = ScriptedLink(c.at("at_border", 3))
+    gate = ScriptedLane(tmp_path, link, ("offer",))
     opens = gate.barrier.open
 
     async def slowly() -> None:
@@ -207,7 +216,7 @@ async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monke
     def full(*_: object) -> None:
         raise OSError("no space left on device")
 
-    gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), READ[0])
     gate.lane.weighed(c.MASS)
     with monkeypatch.context() as patched:

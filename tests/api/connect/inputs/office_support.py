@@ -81,7 +81,7 @@ class Effect(NamedTuple):
     payload: dict
 
 
-class MemoryLedger:
+class OfficeLedger:
     """Stands in for the gateway and the validators. The contracts are the real ones."""
 
     def __init__(self, version, world=None):
@@ -311,7 +311,7 @@ class Office:
 
 @contextmanager
 def open_office(folder, monkeypatch, version=4, who=today.SYSTEM, queue=None, world=None, **settings):
-    ledger = MemoryLedger(version, world)
+    ledger = OfficeLedger(version, world)
     now_s = ledger.world.now_ms // 1000
     clock = SimpleNamespace(time=lambda: now_s, time_ns=lambda: now_s * 10**9, monotonic=lambda: 0.0)
     for module in (decider, inbox, signing, _errors):

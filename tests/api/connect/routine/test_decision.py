@@ -10,7 +10,7 @@ from comity._contracts.catalogue import read_record
 from comity._contracts.corridors.in_force import pilot_corridor
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, second_answers
-from tests.support.harnesses.lane_on_contracts import Ledger
+from tests.support.harnesses.lane_on_contracts import LanePost
 from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
@@ -27,7 +27,7 @@ from tests.support.harnesses.memory_post import (
 
 @pytest.fixture
 def p():
-    return Ledger()
+    return LanePost()
 
 
 def routine(steps=ROUTINE_STEPS, secret=b"s", **limits):

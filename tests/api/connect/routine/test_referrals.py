@@ -11,13 +11,13 @@ from comity._api.connect.followers.agenda import Agenda
 from comity._api.connect.followers.events import RecordEvent
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
-from tests.support.harnesses.lane_on_contracts import Ledger
+from tests.support.harnesses.lane_on_contracts import LanePost
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
 
 
 @pytest.mark.parametrize(("first_ran_s", "count"), [(-60, 1), (60, 0)])
 def test_a_step_is_reported_once_unless_it_is_older_than_the_connector(tmp_path, monkeypatch, first_ran_s, count):
-    p, routine = Ledger(), Routine({"start": RoutineRule()})
+    p, routine = LanePost(), Routine({"start": RoutineRule()})
     mrn = p.trip(p.declare(), "sealed")
     p.do("start", KZ, mrn)
     session = mock.Mock(me=p.participant(KZ_SYSTEM), ledger=mock.Mock(genesis_sha256=bytes(32)))

@@ -38,7 +38,7 @@ from comity._ledger.tlog.proof import Proof, format_proof
 from tests.support.contracts import corridor as c
 from tests.support.contracts.samples import import_figures, lodging, wheat
 from tests.support.contracts.tales import key_of
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, SignedChain, crossed, registrar_of
 from tests.support.ledger import corridor
 from tests.support.proofs.mass_certificates import certificates as certificates_6
 from tests.support.proofs.ruled_certificates import certificates
@@ -50,7 +50,7 @@ ENVELOPE = bytes(32)
 
 
 @cache
-def told() -> tuple[RealLedger, tuple[Any, ...]]:
+def told() -> tuple[SignedChain, tuple[Any, ...]]:
     """A crossing with everything on it: three scripts, a private field, a broken seal, a dispute."""
     content = c.content(consignor=KAZAKH)
     content["goods"] = [{"hs": "100199", "description": HOSTILE, "mass_g": 33_000_000}]
@@ -67,7 +67,7 @@ def told() -> tuple[RealLedger, tuple[Any, ...]]:
     happy = list(CROSSED)
     offered = {"seals": [c.readings()[0], c.readings("HS00000099")[0]], "mass_g": c.MASS, "photo_sha256": c.PHOTO}
     unloaded = {"as_declared": True, "seals": c.readings("HS00000099", "HS00000100")}
-    book = RealLedger().send(
+    book = SignedChain().send(
         ("declaration.lodge", "kz/declarant/agro", c.UCR, lodge),
         *DECLARED[1:],
         *happy[:4],
@@ -200,7 +200,7 @@ def test_an_unknown_language_is_refused() -> None:
 def test_spaces_of_any_width_are_spaces() -> None:
     content = c.content(consignor="ТОО\u00a0«Бахты\u00a0Агро»", consignee="塔城\u3000面粉厂")
     lodge = {"home": "kz-kgd", "partner": "cn-gacc", "content": content}
-    book = RealLedger().send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
+    book = SignedChain().send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
     page = words(certificate_pdf(POLICY, book.certificate()))
     assert "ТОО «Бахты Агро»" in page
     assert "塔城 面粉厂" in page
@@ -230,7 +230,7 @@ def test_disclosed_values_are_formatted_including_those_of_items(listed: bool) -
     if listed:
         concealed, goods = fold(c.UCR, concealed, lambda _: next(salts))
     lodge = {"home": "kz-kgd", "partner": "cn-gacc", "content": concealed}
-    book = RealLedger(contracts={**RealLedger().genesis.contracts, "declaration": 2 if listed else 1})
+    book = SignedChain(contracts={**SignedChain().genesis.contracts, "declaration": 2 if listed else 1})
     book.time_ms = c.NUMBERS_MS
     book.send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
     raw = book.certificate()
@@ -324,7 +324,7 @@ def test_a_row_longer_than_a_page_continues_on_the_next() -> None:
     lodge = {"home": "kz-kgd", "partner": "cn-gacc", "content": content}
     unloaded = {"as_declared": False, "seals": c.readings(), "mass_g": c.MASS}
     findings = [f"айырма {n}: " + "қап ылғал " * 48 for n in range(1, 21)]
-    book = RealLedger().send(
+    book = SignedChain().send(
         ("declaration.lodge", "kz/declarant/agro", c.UCR, lodge),
         *DECLARED[1:],
         *(step for step in CROSSED if step[0] not in ("escort.unload", "escort.discharge")),
@@ -344,7 +344,7 @@ def test_the_longest_names_fit_their_segment_of_the_custody_bar() -> None:
         for name in liable.values()
     ]
     planned = (*CROSSED[0][:3], c.plan(carrier=liable["kz"], receiver=liable["cn"]))
-    book = RealLedger().send(*enrolments, *DECLARED, planned, *CROSSED[1:])
+    book = SignedChain().send(*enrolments, *DECLARED, planned, *CROSSED[1:])
     page = pypdfium2.PdfDocument(certificate_pdf(POLICY, book.certificate()))[1]
     text = page.get_textpage()
     places = [(text.get_text_range(n, 1), text.get_charbox(n)) for n in range(text.count_chars())]
@@ -369,7 +369,7 @@ def test_a_text_with_every_character_does_not_make_other_names_unreadable(
     content = c.content(consignor="龙龟")
     content["goods"] = [{"hs": "100199", "description": "".join(map(chr, range(0x4E00, 0x4E90))), "mass_g": c.MASS}]
     lodge = {"home": "kz-kgd", "partner": "cn-gacc", "content": content}
-    book = RealLedger().send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
+    book = SignedChain().send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
     page = words(certificate_pdf(POLICY, book.certificate()))
     assert "[U+9F99][U+9F9F]" in page
 
@@ -379,7 +379,7 @@ def test_a_crossing_of_version_3_is_certified_with_its_import_and_without_a_net_
     content = {**wheat(), "containers": [c.BOX], "gross_mass_g": c.MASS}
     if listed:
         content, _ = fold(c.UCR, content, bytes)
-    book = RealLedger(contracts={**RealLedger().genesis.contracts, "declaration": 3, "escort": 3})
+    book = SignedChain(contracts={**SignedChain().genesis.contracts, "declaration": 3, "escort": 3})
     book.time_ms = c.NUMBERS_MS
     number = {"number": c.make_cn_number(7)}
     book.send(

@@ -30,7 +30,7 @@ OLD, NEW = b"old key", b"new key"
 OTHER_PLATE, OTHER_PRICE = ("000ABC18", "001ABC18"), ("8745.00", "9000.00")
 
 
-class Ledger:
+class LodgedFile:
     """One lodged file, indexed as validators index it."""
 
     def __init__(self, data, secret, **options):
@@ -61,7 +61,7 @@ def test_the_ucr_depends_on_the_key_and_on_nothing_random(data):
 
 @pytest.mark.parametrize("before", [b"", OLD, NEW], ids=["0.3.0", "earlier key", "same key"])
 def test_a_file_is_found_whatever_it_was_lodged_with(before):
-    draft, registered = Ledger(wheat(), before), Ledger(wheat(NUMBER), before)
+    draft, registered = LodgedFile(wheat(), before), LodgedFile(wheat(NUMBER), before)
     assert (draft.ucr == EXAMPLE_UCR) == (not before)
     assert all(draft.has(data, NEW) for data in (wheat(), wheat(NUMBER), wheat(OTHER_PRICE)))
     assert registered.has(wheat(NUMBER, (">33000<", ">32999<")), NEW)
@@ -71,8 +71,8 @@ def test_a_file_is_found_whatever_it_was_lodged_with(before):
 
 
 def test_it_is_found_with_listed_goods_or_sealed_documents():
-    assert Ledger(many_items(110), OLD).has(many_items(110), NEW)
-    assert Ledger(wheat(), OLD, documents={"INV-412": bytes(32)}).has(wheat(), NEW)
+    assert LodgedFile(many_items(110), OLD).has(many_items(110), NEW)
+    assert LodgedFile(wheat(), OLD, documents={"INV-412": bytes(32)}).has(wheat(), NEW)
 
 
 def test_documents_under_their_national_codes_identify_a_consignment():
@@ -83,7 +83,7 @@ def test_documents_under_their_national_codes_identify_a_consignment():
 
 
 def test_a_rival_cannot_block_a_file_with_the_unkeyed_ucr_or_the_same_fingerprint():
-    assert not any(Ledger(wheat(NUMBER), each).has(wheat(NUMBER), NEW, is_own=False) for each in (b"", OLD))
+    assert not any(LodgedFile(wheat(NUMBER), each).has(wheat(NUMBER), NEW, is_own=False) for each in (b"", OLD))
 
 
 def test_a_quantity_that_0_3_0_dropped_does_not_hide_what_it_lodged():
@@ -93,7 +93,7 @@ def test_a_quantity_that_0_3_0_dropped_does_not_hide_what_it_lodged():
     at = text.index(place, text.index("<cacdo:GDGoodsItemDetails>"))
     data = f"{text[:at]}<cacdo:GoodsMeasureDetails>{sets}</cacdo:GoodsMeasureDetails>{text[at:]}".encode()
     assert imported(data).subject != EXAMPLE_UCR
-    assert Ledger(wheat(), b"").has(data, NEW)
+    assert LodgedFile(wheat(), b"").has(data, NEW)
 
 
 def test_a_failed_lookup_is_not_taken_for_an_empty_one():
@@ -112,7 +112,7 @@ def store(tmp_path):
 
 @pytest.mark.parametrize(("declarant", "statements"), [("kz/agro", 0), ("kz/rival", 1)])
 def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(declarant, statements, store):
-    ledger = Ledger(wheat(), OLD)
+    ledger = LodgedFile(wheat(), OLD)
     content = content_of(ledger.payload["content"])
     record = SimpleNamespace(
         ucr=ledger.ucr,

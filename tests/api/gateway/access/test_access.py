@@ -23,6 +23,7 @@ from comity._contracts.escort.record import Reading, active_terminal_authorities
 from comity._contracts.escort.record_extension import EMPTY_EXTENSION
 from comity._contracts.registry.record import REVOKED, SUSPENDED
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
+from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, signed_statement
 from tests.support.gateway.people import (
     MRNS,
     OTHER_UCR,
@@ -36,8 +37,7 @@ from tests.support.gateway.people import (
     put_movement,
     with_key_state,
 )
-from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, signed_statement
-from tests.support.harnesses.served_gateway import Running, bearer
+from tests.support.harnesses.served_gateway import ServedGateway, bearer
 
 DECLARANT = "kz/declarant/astyk"
 
@@ -273,7 +273,7 @@ def test_a_token_can_be_parsed_without_being_verified() -> None:
         verify_token(token, PrivateKey.generate(EDDSA).public, audiences=(ORIGIN,), now_s=1_000)
 
 
-async def test_who_may_see_what(running: Running) -> None:
+async def test_who_may_see_what(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration(UCR, DECLARANT, carrier="kz/carrier/sary"))
     put_declaration(running.ledger, declaration(OTHER_UCR, "kz/declarant/other"))
     put_movement(running.ledger, movement(MRNS[0]))
@@ -317,7 +317,9 @@ async def test_who_may_see_what(running: Running) -> None:
 
 
 @pytest.mark.parametrize("how", ["unloaded", "taken off"])
-async def test_a_declarant_still_sees_a_movement_that_no_longer_carries_its_goods(running: Running, how: str) -> None:
+async def test_a_declarant_still_sees_a_movement_that_no_longer_carries_its_goods(
+    running: ServedGateway, how: str
+) -> None:
     """That is exactly when the declarant needs the proof."""
     put_declaration(running.ledger, declaration(UCR, DECLARANT))
     put_declaration(running.ledger, declaration(OTHER_UCR, "kz/declarant/other"))
@@ -493,7 +495,7 @@ async def test_only_a_terminal_sees_an_offer_and_only_while_it_is_open(asking: A
     assert await asking.access.may_see_movement(gate, MRNS[0])
 
 
-async def test_a_gate_lists_what_is_offered_to_its_side_and_reads_the_offer(running: Running) -> None:
+async def test_a_gate_lists_what_is_offered_to_its_side_and_reads_the_offer(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration(UCR, DECLARANT))
     put_movement(running.ledger, movement(MRNS[0], state="offered"))
     put_movement(running.ledger, movement(MRNS[1], truck="kz/truck/t-002"))

@@ -14,8 +14,8 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.cbor import encode
 from tests.api.gateway.access.state_support import reader_of
 from tests.support.contracts.governing import Governed
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
 from tests.support.gateway.people import participant
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
 
 KEY, SECOND_KEY, NEW_KEY = (PrivateKey.generate(EDDSA) for _ in range(3))
 OFFICER, CARRIER, REGISTRAR = "kz-kgd/officer", "kz/carrier/sary", "kz-kgd/registrar"

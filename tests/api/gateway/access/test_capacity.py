@@ -14,8 +14,8 @@ from comity._api.gateway.server import http, serve
 from comity._api.protocol.problems import Problem
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config import ConfigError, load_gateway_config
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses import served_gateway
-from tests.support.harnesses.fake_validator import signed_statement
 from tests.support.harnesses.validator_processes import make_network
 from tests.support.waiting import PATIENCE_S
 

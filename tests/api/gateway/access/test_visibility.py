@@ -15,7 +15,7 @@ from tests.support.contracts.corridor import make_mrn
 from tests.support.contracts.documents import PLANTS, VETS
 from tests.support.contracts.freight import AGV
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.fake_validator import ORIGIN
+from tests.support.gateway.fake_validator import ORIGIN
 from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, SILK, STEPPE, T1, MemoryPost
 
 ABSENT = make_mrn(999)

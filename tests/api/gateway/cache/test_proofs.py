@@ -10,8 +10,8 @@ from comity._api.gateway.cache.proofs import OVERHEAD_BYTES, ProofCache
 from comity._api.proto import validator_pb2 as wire
 from comity._ledger.tlog.note import Note, NoteSignature, NoteSigner, format_note
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 
@@ -41,7 +41,7 @@ def test_only_final_proofs_are_cached() -> None:
 
 
 @pytest.mark.parametrize("what", ["proof", "receipt", "receipt?authority=cn-gacc"])
-async def test_a_cached_proof_is_served_without_a_validator(running: Running, what: str) -> None:
+async def test_a_cached_proof_is_served_without_a_validator(running: ServedGateway, what: str) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     await grow(running, 1)
@@ -56,7 +56,7 @@ async def test_a_cached_proof_is_served_without_a_validator(running: Running, wh
     assert len(running.gateway.given_proofs) + len(running.gateway.given_receipts) == 1
 
 
-async def test_a_cached_proof_is_not_served_to_a_caller_who_may_not_see_it(running: Running) -> None:
+async def test_a_cached_proof_is_not_served_to_a_caller_who_may_not_see_it(running: ServedGateway) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     path = f"/v1/statements/{statement.id_hex}/proof"
@@ -64,11 +64,11 @@ async def test_a_cached_proof_is_not_served_to_a_caller_who_may_not_see_it(runni
     assert (await running.http.get(path, headers=running.auth("kz/declarant/other"))).status_code == 404
 
 
-async def changed(running: Running, known: bytes) -> None:
+async def changed(running: ServedGateway, known: bytes) -> None:
     await until(lambda: running.gateway._signers() != known)
 
 
-async def test_receipts_are_fetched_again_after_a_membership_change(running: Running) -> None:
+async def test_receipts_are_fetched_again_after_a_membership_change(running: ServedGateway) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     path = f"/v1/statements/{statement.id_hex}/receipt"
@@ -81,7 +81,7 @@ async def test_receipts_are_fetched_again_after_a_membership_change(running: Run
 
 
 @pytest.mark.parametrize("what", ["voters", "log key"])
-async def test_a_proof_is_fetched_again_after_the_signers_change(running: Running, what: str) -> None:
+async def test_a_proof_is_fetched_again_after_the_signers_change(running: ServedGateway, what: str) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     await grow(running, 1)
@@ -102,7 +102,7 @@ async def test_a_proof_is_fetched_again_after_the_signers_change(running: Runnin
     assert len(running.gateway.given_proofs) == 2
 
 
-async def test_no_proof_by_a_former_cosigner_outlives_the_next_checkpoint(running: Running, monkeypatch) -> None:
+async def test_no_proof_by_a_former_cosigner_outlives_the_next_checkpoint(running: ServedGateway, monkeypatch) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     gateway, officer = running.gateway, running.auth("kz-kgd/officer")

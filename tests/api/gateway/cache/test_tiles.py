@@ -9,7 +9,7 @@ from comity._api.gateway.cache.tiles import OVERHEAD_BYTES, TileCache
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity._ledger.tlog.tiles import tile_path
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
 def tile(width: int, first: int = 0) -> bytes:
@@ -70,7 +70,7 @@ def test_any_sequence_of_requests_gives_the_tiles_of_the_log(
         assert tiles.size_bytes == sum(len(each) + OVERHEAD_BYTES for each in tiles._tiles.values()) <= 2_000
 
 
-async def test_a_tile_is_fetched_once_until_a_wider_one_is_requested(running: Running) -> None:
+async def test_a_tile_is_fetched_once_until_a_wider_one_is_requested(running: ServedGateway) -> None:
     asked: list[str] = []
 
     def give(path: str) -> bytes:
@@ -89,7 +89,7 @@ async def test_a_tile_is_fetched_once_until_a_wider_one_is_requested(running: Ru
     assert asked[3:] == ["tile/entries/000.p/5"] * 2
 
 
-async def test_a_cached_tile_is_not_served_beyond_the_final_size(running: Running) -> None:
+async def test_a_cached_tile_is_not_served_beyond_the_final_size(running: ServedGateway) -> None:
     running.ledger.tile = lambda path: tile(TILE_WIDTH)
     await grow(running, 2)
     running.gateway.given_tiles.keep(0, 0, TILE_WIDTH, tile(TILE_WIDTH))

@@ -20,8 +20,8 @@ from comity._api.client.http import AsyncClient, ProblemError, Retry, TokenSigne
 from comity._api.documents.attachments.kinds import TELEMETRY
 from comity._nodes.validator.transport.certificates import create_authority, issue
 from tests.api.gateway.nginx_support import start_nginx
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.ports import free_port
 from tests.support.waiting import PATIENCE_S, until
 
@@ -41,7 +41,7 @@ Serve = Callable[[str], str]
 
 
 @pytest.fixture
-async def nginx(running: Running, tmp_path: Path) -> AsyncIterator[tuple[Serve, bytes]]:
+async def nginx(running: ServedGateway, tmp_path: Path) -> AsyncIterator[tuple[Serve, bytes]]:
     """Starts nginx with a site, for the running gateway, and gives its address; and the CA of its certificate."""
     ca = create_authority("kz-kgd", "KZ", datetime.datetime.now(datetime.UTC))
     certificate, key = issue(ca, "gateway.example", datetime.datetime.now(datetime.UTC), extra_names=["127.0.0.1"])
@@ -74,13 +74,13 @@ async def until_there(address: str) -> None:
     writer.close()
 
 
-def client_of(running: Running, address: str, ca: bytes, who: str = TRUCK) -> AsyncClient:
+def client_of(running: ServedGateway, address: str, ca: bytes, who: str = TRUCK) -> AsyncClient:
     signer = TokenSigner(running.people[who], participant=who, origin=ORIGIN)
     context = ssl.create_default_context(cadata=ca.decode())
     return AsyncClient(f"https://{address}", signer=signer, verify=context, retry=Retry(attempts=1))
 
 
-async def test_batches_events_and_devices_come_through(running: Running, nginx: tuple[Serve, bytes]) -> None:
+async def test_batches_events_and_devices_come_through(running: ServedGateway, nginx: tuple[Serve, bytes]) -> None:
     serve, ca = nginx
     address = serve(documented())
     await until_there(address)
@@ -110,7 +110,7 @@ async def test_reflection_comes_through(nginx):
 
 
 async def test_with_nginx_defaults_the_client_reports_which_server_refused(
-    running: Running, nginx: tuple[Serve, bytes]
+    running: ServedGateway, nginx: tuple[Serve, bytes]
 ) -> None:
     serve, ca = nginx
     address = serve(documented().replace("client_max_body_size 17m;", ""))

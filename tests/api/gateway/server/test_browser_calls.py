@@ -13,8 +13,8 @@ import pytest
 
 from comity._api.gateway.server import serve
 from tests.support.browser.console import browsing
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses import served_gateway
-from tests.support.harnesses.fake_validator import signed_statement
 
 PAGE = Path(__file__).parents[4] / "docs" / "reference/nodes.md"
 

@@ -14,8 +14,8 @@ from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.server import connections, http
 from comity._api.gateway.server.serve import ListenAddresses, serve_gateway
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, FakeValidator
-from tests.support.harnesses.served_gateway import PATIENT, Running
+from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, FakeValidator
+from tests.support.harnesses.served_gateway import PATIENT, ServedGateway
 from tests.support.waiting import PATIENCE_S, until
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
@@ -191,7 +191,7 @@ def test_pipelined_requests_are_limited(run: Run, extra: int, is_served: bool) -
 
 
 async def test_a_slow_reader_gets_the_complete_response(
-    running: Running, clock: Clock, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, clock: Clock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It reads a little in each period of the time-out, so the response takes many periods."""
     opened, made = [], connections.BoundedConnection.connection_made

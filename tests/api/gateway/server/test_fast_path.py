@@ -10,8 +10,8 @@ import pytest
 from comity._api.gateway.server import fast_path
 from comity._api.gateway.server.fast_path import operation_of
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 
 ID = "ab" * 32
 
@@ -64,7 +64,7 @@ def shown(response: httpx.Response) -> tuple[int, bytes, list[tuple[str, str]]]:
     return response.status_code, response.content, sorted((n, v) for n, v in response.headers.items() if n != "date")
 
 
-async def test_both_paths_give_identical_responses(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_both_paths_give_identical_responses(running: ServedGateway, monkeypatch: pytest.MonkeyPatch) -> None:
     first = signed_statement()
     running.ledger.append(first.raw)
     await grow(running, 130)
@@ -103,7 +103,7 @@ async def test_both_paths_give_identical_responses(running: Running, monkeypatch
     assert {status for status, _, _ in answered[0]} == {200, 304, 400, 401, 404, 409}
 
 
-async def test_fast_path_requests_are_measured_under_their_operation(running: Running) -> None:
+async def test_fast_path_requests_are_measured_under_their_operation(running: ServedGateway) -> None:
     await grow(running, 1)
     await running.http.get("/log/checkpoint")
     await running.http.get("/log/tile/0/0")
@@ -114,7 +114,9 @@ async def test_fast_path_requests_are_measured_under_their_operation(running: Ru
     assert 'comity_gateway_requests_total{operation="getProof",status="401"}' in text
 
 
-async def test_an_internal_error_is_reported_as_a_problem(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_internal_error_is_reported_as_a_problem(
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
+) -> None:
     await grow(running, 1)
 
     async def fail(*_: object) -> None:

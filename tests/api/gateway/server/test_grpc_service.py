@@ -32,19 +32,21 @@ from comity._api.proto import validator_pb2
 from comity._api.protocol.problems import PROBLEMS
 from comity._ledger.merkle import leaf_hash
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import PATIENCE_S, until
 
 
 @pytest.fixture
-async def device(running: Running) -> AsyncIterator[DeviceClient]:
+async def device(running: ServedGateway) -> AsyncIterator[DeviceClient]:
     signer = TokenSigner(running.people["kz/truck/t-001"], participant="kz/truck/t-001", origin=ORIGIN)
     async with DeviceClient([running.grpc_target], signer=signer, until_final=False) as client:
         yield client
 
 
-async def test_a_statement_is_answered_as_committed_and_then_as_final(running: Running, device: DeviceClient) -> None:
+async def test_a_statement_is_answered_as_committed_and_then_as_final(
+    running: ServedGateway, device: DeviceClient
+) -> None:
     running.ledger.finalise_at_once = False
     submission = await device.submit(signed_statement().raw)
     receipt = await asyncio.wait_for(submission.committed(), PATIENCE_S)
@@ -54,7 +56,7 @@ async def test_a_statement_is_answered_as_committed_and_then_as_final(running: R
     assert (await asyncio.wait_for(submission.final(), PATIENCE_S)).final
 
 
-async def test_one_that_waits_for_final_is_answered_once(running: Running) -> None:
+async def test_one_that_waits_for_final_is_answered_once(running: ServedGateway) -> None:
     async with grpc.aio.insecure_channel(running.grpc_target) as channel:
         call = service.GatewayStub(channel).Submit()
         statements = [signed_statement().raw for _ in range(5)]
@@ -95,7 +97,7 @@ async def test_a_stream_of_events_fails_when_the_gateway_stops(running, device):
         assert "resume after the last index" in await call.details()
 
 
-async def test_thousands_are_answered_once_each_in_batches(running: Running, device: DeviceClient) -> None:
+async def test_thousands_are_answered_once_each_in_batches(running: ServedGateway, device: DeviceClient) -> None:
     raws = [signed_statement().raw for _ in range(2000)]
     submissions = [await device.submit(raw) for raw in raws]
     receipts = await asyncio.gather(*(submission.final() for submission in submissions))
@@ -104,7 +106,7 @@ async def test_thousands_are_answered_once_each_in_batches(running: Running, dev
 
 
 async def test_garbage_and_rejections_are_definite_and_do_not_disturb_the_rest(
-    running: Running, device: DeviceClient
+    running: ServedGateway, device: DeviceClient
 ) -> None:
     doomed = signed_statement().raw
     rejected = validator_pb2.Rejected(code=300, name="movement_unknown", detail="sub: expected one, got another")
@@ -123,7 +125,7 @@ async def test_garbage_and_rejections_are_definite_and_do_not_disturb_the_rest(
         await device.submit(bytes(40_000))
 
 
-async def test_an_absent_authority_only_delays(running: Running, device: DeviceClient, clock: Clock) -> None:
+async def test_an_absent_authority_only_delays(running: ServedGateway, device: DeviceClient, clock: Clock) -> None:
     running.ledger.missing = ("cn-gacc",)
     raws = [signed_statement().raw for _ in range(20)]
     submissions = [await device.submit(raw) for raw in raws]
@@ -135,7 +137,7 @@ async def test_an_absent_authority_only_delays(running: Running, device: DeviceC
     assert len(running.ledger.entries) == 41
 
 
-async def test_validator_failures_lose_and_duplicate_nothing(running: Running, device: DeviceClient) -> None:
+async def test_validator_failures_lose_and_duplicate_nothing(running: ServedGateway, device: DeviceClient) -> None:
     running.validators[0].break_after = 50
     raws = [signed_statement().raw for _ in range(400)]
     submissions = [await device.submit(raw) for raw in raws]
@@ -144,7 +146,7 @@ async def test_validator_failures_lose_and_duplicate_nothing(running: Running, d
     assert sorted(raw for raw, _ in running.ledger.entries if raw in set(raws)) == sorted(raws)
 
 
-async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(running: Running) -> None:
+async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(running: ServedGateway) -> None:
     device = DeviceClient(["127.0.0.1:1"])
     device.start()
     raw = signed_statement().raw
@@ -156,14 +158,14 @@ async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(runnin
         await submission.final()
 
 
-async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: Running, clock: Clock) -> None:
+async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: ServedGateway, clock: Clock) -> None:
     async with DeviceClient(["127.0.0.1:1", running.grpc_target]) as device:
         device_submission = await device.submit(signed_statement().raw)
         await clock.advance_until(lambda: running.ledger.submissions)
         assert (await asyncio.wait_for(device_submission.final(), PATIENCE_S)).final
 
 
-async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_disconnected(running: Running) -> None:
+async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_disconnected(running: ServedGateway) -> None:
     async with DeviceClient([running.grpc_target], unanswered_max=10) as device:
         for _ in range(100):
             await device.submit(signed_statement().raw)
@@ -172,7 +174,7 @@ async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_discon
     assert len(running.ledger.entries) == 201
 
 
-async def test_each_statement_beyond_the_message_limit_is_refused_by_its_id(running: Running) -> None:
+async def test_each_statement_beyond_the_message_limit_is_refused_by_its_id(running: ServedGateway) -> None:
     raws = [signed_statement().raw for _ in range(REQUEST_MAX_STATEMENTS)]
     beyond = [signed_statement().raw for _ in range(3)] + [b"", b"\xff"]
     async with grpc.aio.insecure_channel(running.grpc_target) as channel:
@@ -191,7 +193,7 @@ async def test_each_statement_beyond_the_message_limit_is_refused_by_its_id(runn
 class _Unread:
     """Return a session that nobody reads from, with a limit on pending statements."""
 
-    def __init__(self, running: Running, clock: Clock, unanswered_max: int) -> None:
+    def __init__(self, running: ServedGateway, clock: Clock, unanswered_max: int) -> None:
         self._clock = clock
         self.session = SubmitSession(running.gateway, unanswered_max)
 
@@ -205,13 +207,15 @@ class _Unread:
         return done
 
 
-async def test_unread_refusals_do_not_accumulate_without_limit(running: Running, clock: Clock) -> None:
+async def test_unread_refusals_do_not_accumulate_without_limit(running: ServedGateway, clock: Clock) -> None:
     unread = _Unread(running, clock, 1_000)
     assert not await unread.take(wire.SubmitRequest(statements=[b""] * 50_000))
     assert len(unread.session._outbox) < 1_000 + INTAKE_BATCH_STATEMENTS
 
 
-async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(running: Running, clock: Clock) -> None:
+async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(
+    running: ServedGateway, clock: Clock
+) -> None:
     unread = _Unread(running, clock, running.gateway.config.limits.stream_unanswered_max_statements)
     for _ in range(20):
         if not await unread.take(wire.SubmitRequest(statements=[b""] * REQUEST_MAX_STATEMENTS)):
@@ -219,7 +223,7 @@ async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(runn
     assert len(unread.session._outbox) <= UNFETCHED_MAX_STATUSES + INTAKE_BATCH_STATEMENTS
 
 
-async def test_an_unread_stream_releases_its_slot(running: Running, clock: Clock) -> None:
+async def test_an_unread_stream_releases_its_slot(running: ServedGateway, clock: Clock) -> None:
     def is_open() -> bool:
         return b'comity_gateway_streams{kind="submit"} 1.0' in running.gateway.metrics.exposition()
 
@@ -239,7 +243,7 @@ async def test_an_unread_stream_releases_its_slot(running: Running, clock: Clock
             await asyncio.gather(sending, return_exceptions=True)
 
 
-async def test_committed_statements_that_are_not_final_slow_the_sender(running: Running, clock: Clock) -> None:
+async def test_committed_statements_that_are_not_final_slow_the_sender(running: ServedGateway, clock: Clock) -> None:
     running.ledger.finalise_at_once = False
     raws = [signed_statement().raw for _ in range(30)]
     session = SubmitSession(running.gateway, 10)
@@ -275,7 +279,7 @@ def test_every_http_status_of_a_problem_has_a_matching_grpc_code() -> None:
     assert internal == {500}
 
 
-async def test_status_is_for_those_who_may_see_the_statement(running: Running, device: DeviceClient) -> None:
+async def test_status_is_for_those_who_may_see_the_statement(running: ServedGateway, device: DeviceClient) -> None:
     own = signed_statement(running.people["kz/truck/t-001"])
     other = signed_statement(running.people["kz/truck/t-002"], iss="kz/truck/t-002", sub="26KZAAAAAAAAAAAAK4")
     for statement in (own, other):
@@ -290,7 +294,9 @@ async def test_status_is_for_those_who_may_see_the_statement(running: Running, d
             await stranger.status(own.id)
 
 
-async def test_events_arrive_in_order_and_only_for_visible_statements(running: Running, device: DeviceClient) -> None:
+async def test_events_arrive_in_order_and_only_for_visible_statements(
+    running: ServedGateway, device: DeviceClient
+) -> None:
     own = [signed_statement(running.people["kz/truck/t-001"]) for _ in range(4)]
     other = signed_statement(iss="kz/truck/t-002", sub="26KZAAAAAAAAAAAAK4")
     for statement in (own[0], other, own[1]):
@@ -305,7 +311,7 @@ async def test_events_arrive_in_order_and_only_for_visible_statements(running: R
     await events.aclose()  # type: ignore[attr-defined]
 
 
-async def test_a_stream_of_events_needs_a_token(running: Running) -> None:
+async def test_a_stream_of_events_needs_a_token(running: ServedGateway) -> None:
     async with DeviceClient([running.grpc_target]) as stranger:
         with pytest.raises(NotAuthenticated):
             await anext(stranger.events())

@@ -13,12 +13,12 @@ from comity._api.gateway.routes.records.formats import JSON, XML, preferred_medi
 from comity._api.gateway.server.http import ALL_ROUTES
 from comity._api.protocol.problems import type_of
 from tests.support.clock import Clock
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, movement, put_movement
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
-async def test_every_get_route_supports_head(running: Running) -> None:
+async def test_every_get_route_supports_head(running: ServedGateway) -> None:
     """Monitors and load balancers use HEAD, and treat a refusal as a dead server."""
     put_movement(running.ledger, movement(MRNS[0]))
     running.ledger.append(signed_statement().raw)
@@ -30,7 +30,7 @@ async def test_every_get_route_supports_head(running: Running) -> None:
         assert asked.headers["content-type"] == got.headers["content-type"], path
 
 
-async def test_head_on_a_stream_ends_after_the_headers(running: Running) -> None:
+async def test_head_on_a_stream_ends_after_the_headers(running: ServedGateway) -> None:
     for _ in range(20):  # more than one participant may have open
         answer = await running.http.head("/v1/events", headers=running.auth("kz-kgd/officer"))
         assert (answer.status_code, answer.headers["content-type"]) == (200, "text/event-stream; charset=utf-8")
@@ -44,7 +44,7 @@ async def test_head_on_a_stream_ends_after_the_headers(running: Running) -> None
         ("/v1/statements", "OPTIONS, POST"),
     ],
 )
-async def test_all_methods_of_a_path_are_listed(running: Running, path: str, methods: str) -> None:
+async def test_all_methods_of_a_path_are_listed(running: ServedGateway, path: str, methods: str) -> None:
     options = await running.http.options(path)
     assert (options.status_code, options.headers["allow"]) == (204, methods)
     refused = await running.http.patch(path)
@@ -52,7 +52,7 @@ async def test_all_methods_of_a_path_are_listed(running: Running, path: str, met
     assert refused.json()["type"] == type_of("method_not_allowed")
 
 
-async def test_the_instance_of_a_problem_is_a_uri_reference(running: Running) -> None:
+async def test_the_instance_of_a_problem_is_a_uri_reference(running: ServedGateway) -> None:
     for path in ("/v1/declarations/KZ%20x%7B%22", "/v1/movements/%D0%96%25", "/v1/movements/a%2Fb", "/no%0A"):
         answer = await running.http.get(path, headers=running.auth("kz-kgd/officer"))
         assert answer.json()["instance"] == path
@@ -61,7 +61,7 @@ async def test_the_instance_of_a_problem_is_a_uri_reference(running: Running) ->
     assert host.json()["instance"] == "/.//elsewhere.invalid/x"
 
 
-async def test_an_entity_tag_matches_however_a_proxy_rewrites_it(running: Running) -> None:
+async def test_an_entity_tag_matches_however_a_proxy_rewrites_it(running: ServedGateway) -> None:
     tag = (await running.http.get("/verify/checks.js")).headers["etag"]
     for known in (f"W/{tag}", f'"another", {tag}', "*"):
         answer = await running.http.get("/verify/checks.js", headers={"if-none-match": known})
@@ -70,7 +70,7 @@ async def test_an_entity_tag_matches_however_a_proxy_rewrites_it(running: Runnin
     assert answer.status_code == 200
 
 
-async def test_a_compressed_request_body_is_refused_with_a_clear_error(running: Running) -> None:
+async def test_a_compressed_request_body_is_refused_with_a_clear_error(running: ServedGateway) -> None:
     headers = {"content-type": "application/cose", "content-encoding": "gzip"}
     answer = await running.http.post("/v1/statements", content=b"\x1f\x8b", headers=headers)
     assert (answer.status_code, "gzip" in answer.json()["detail"]) == (415, True)
@@ -101,7 +101,7 @@ def fresh_log(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("fresh_log")
 async def test_an_internal_error_is_logged_by_route_without_personal_data(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def broken(*_: object) -> bool:
         raise RuntimeError("a fault of ours")
@@ -116,7 +116,7 @@ async def test_an_internal_error_is_logged_by_route_without_personal_data(
 
 
 @pytest.mark.usefixtures("fresh_log")
-async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: Running, clock: Clock) -> None:
+async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: ServedGateway, clock: Clock) -> None:
     with capture_logs() as lines:
         _, writer = await asyncio.open_connection("127.0.0.1", int(running.url.rpartition(":")[2]))
         lines_sent = (

@@ -24,7 +24,7 @@ from comity._api.gateway.config import GatewayConfig, RequestLimits, TlsPaths, V
 from comity._api.gateway.server import serve
 from comity._api.gateway.server.serve import ListenAddresses, serve_gateway
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import ORIGIN, FakeLedger, FakeValidator, signed_statement
+from tests.support.gateway.fake_validator import ORIGIN, FakeLedger, FakeValidator, signed_statement
 from tests.support.harnesses.served_gateway import PATIENT
 from tests.support.waiting import PATIENCE_S, until
 

@@ -17,7 +17,7 @@ from comity._api.gateway.files.storage.s3 import S3BlobStore
 from comity._api.gateway.files.store import AttachmentDeleted
 from comity._ledger.errors import Misuse
 from tests.api.gateway.storage.administration_support import RESET_SEQUENCES
-from tests.api.gateway.storage.transfer_support import FEW_BYTES, GATE, A, B, C, Gateway, failing, path_of, sha
+from tests.api.gateway.storage.transfer_support import FEW_BYTES, GATE, A, B, C, GatewayStores, failing, path_of, sha
 
 DATABASES = ("index.sqlite", "holds", "erasures")
 
@@ -36,7 +36,7 @@ class Site:
                 shutil.copy(limits.directory.with_name(copy) / name, limits.directory)
         elif copy:
             limits = replace(limits, shared=replace(limits.shared, database=f"{limits.shared.database}_{copy}"))
-        return Gateway(limits, self._running, 1000)
+        return GatewayStores(limits, self._running, 1000)
 
     def copy(self):
         self._running.close()

@@ -10,7 +10,7 @@ from comity._api.gateway.config import AttachmentLimits
 from comity._api.gateway.files.storage.s3 import S3BlobStore
 from comity._api.gateway.files.transfer import backup, move_in
 from comity._api.gateway.files.transfer.shared_state import SharedState
-from tests.api.gateway.storage.transfer_support import FEW_BYTES, GATE, OWN, A, B, C, D, Gateway
+from tests.api.gateway.storage.transfer_support import FEW_BYTES, GATE, OWN, A, B, C, D, GatewayStores
 from tests.support.harnesses.validator_processes import sources_in
 from tests.support.releases.networks import sources
 
@@ -55,7 +55,7 @@ def test_what_the_release_wrote_before_and_during_an_upgrade_survives_the_loss_o
     program, saved = sources("d7419673", tmp_path / "program", "comity"), tmp_path / "saved"
     release([A, B], "UCR1", saved)
     with ExitStack() as stack:
-        new = Gateway(AttachmentLimits(tmp_path, shared=shared), stack, 1000)
+        new = GatewayStores(AttachmentLimits(tmp_path, shared=shared), stack, 1000)
         new.hold("UCR2")
         new.store._journals.sync()
         assert b"open holds: 3" in release([C, D], "UCR3")
@@ -68,5 +68,5 @@ def test_what_the_release_wrote_before_and_during_an_upgrade_survives_the_loss_o
         assert backup.plan_restore(saved, anew, OWN).has_journals
         state = stack.enter_context(closing(SharedState(anew)))
         backup.restore(saved, state, OWN, lambda *_: None)
-        assert Gateway(AttachmentLimits(tmp_path, shared=anew), stack, 1000).state() == expected
+        assert GatewayStores(AttachmentLimits(tmp_path, shared=anew), stack, 1000).state() == expected
         assert backup.back_up(state, saved, OWN, lambda *_: None).copied == 1

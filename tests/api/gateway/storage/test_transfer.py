@@ -40,7 +40,7 @@ from tests.api.gateway.storage.transfer_support import (
     B,
     C,
     D,
-    Gateway,
+    GatewayStores,
     path_of,
     sha,
 )
@@ -57,7 +57,7 @@ pytestmark = pytest.mark.on_disk
 def gateway(folder=None, now_s=1000):
     limits = load_gateway_config(CONFIG).attachments if folder is None else AttachmentLimits(Path(folder))
     with ExitStack() as stack:
-        yield Gateway(limits, stack, now_s)
+        yield GatewayStores(limits, stack, now_s)
 
 
 def state():

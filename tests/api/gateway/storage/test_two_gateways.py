@@ -34,7 +34,7 @@ from tests.api.gateway.document_support import (
     INVOICE,
     KZ,
     KZ_OFFICER,
-    Corridor,
+    DocumentGateways,
     corridor,
     home,
     problem,
@@ -42,8 +42,8 @@ from tests.api.gateway.document_support import (
 )
 from tests.api.gateway.storage.administration_support import cluster
 from tests.api.gateway.storage.relay_support import relay_to
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, movement, put_movement
-from tests.support.harnesses.fake_validator import signed_statement
 from tests.support.lanes.lane_status import status_of
 from tests.support.waiting import PATIENCE_S, until, wait_until
 
@@ -145,7 +145,7 @@ async def test_a_gateway_whose_validator_lags_shows_what_the_other_has_answered(
     ledger, validators, clock, shared, tmp_path, monkeypatch
 ):
     monkeypatch.setattr(pool, "HEALTH_INTERVAL_S", 3600)  # so that nothing but the read reveals the lag
-    corridor, preferred = Corridor(ledger, validators, clock, tmp_path, monkeypatch), validators[0]
+    corridor, preferred = DocumentGateways(ledger, validators, clock, tmp_path, monkeypatch), validators[0]
     ledger.append(signed_statement().raw)
     async with sharing(corridor, shared, 1) as side:
         await until(lambda: side.gateway.pool.finality.size == ledger.final_size)

@@ -31,7 +31,7 @@ def path_of(folder, data):
     return Path(folder, sha(data).hex()[:2], sha(data).hex())
 
 
-class Gateway:
+class GatewayStores:
     """A gateway's stores, in a folder or shared."""
 
     def __init__(self, limits, stack, now_s):

@@ -7,7 +7,7 @@ import pytest
 from comity._api.protocol.problems import Problem
 from tests.support.contracts.corridor import decision
 from tests.support.contracts.freight import EMPTY
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ_SYSTEM, box
 
 PLATE = "KZ/778ABC18"
@@ -15,7 +15,7 @@ PLATE = "KZ/778ABC18"
 
 @pytest.fixture
 def post():
-    with local_post() as post:
+    with local_gateway() as post:
         yield post
 
 

@@ -21,7 +21,7 @@ from comity._ledger.merkle import leaf_hash
 from comity._nodes.validator.intake.service import MAX_KEYS
 from tests.api.gateway.upstream.pool_support import submit
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator, signed_statement
+from tests.support.gateway.fake_validator import FakeLedger, FakeValidator, signed_statement
 from tests.support.waiting import PATIENCE_S, until
 
 

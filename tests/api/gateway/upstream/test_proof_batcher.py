@@ -15,7 +15,7 @@ from comity._api.proto import validator_pb2 as wire
 from comity._ledger.merkle import leaf_hash
 from tests.api.gateway.upstream.pool_support import submit
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import FakeLedger, FakeValidator, signed_statement
+from tests.support.gateway.fake_validator import FakeLedger, FakeValidator, signed_statement
 from tests.support.waiting import PATIENCE_S, until
 
 

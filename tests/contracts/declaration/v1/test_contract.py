@@ -17,7 +17,7 @@ OTHER = c.make_ucr(2)
 
 
 def _lodge(**changes: Any) -> Outcome:
-    return c.Ledger.of_corridor().send("declaration.lodge", DECLARANT, c.UCR, {**LODGE, **changes})
+    return c.MemoryLedger.of_corridor().send("declaration.lodge", DECLARANT, c.UCR, {**LODGE, **changes})
 
 
 def test_a_lodged_declaration_keeps_who_lodged_what_and_when() -> None:

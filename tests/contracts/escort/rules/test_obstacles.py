@@ -118,7 +118,7 @@ def test_a_truck_is_expected_to_weigh_its_tare_and_the_goods_that_were_weighed(a
 
 def test_a_ledger_under_version_3_predicts_nothing():
     draft = draft_of(movement("started"))
-    draft.working = WorkingSet(c.Ledger.of_corridor().state)
+    draft.working = WorkingSet(c.MemoryLedger.of_corridor().state)
     assert not queries.awaits_crossing(draft.working, draft.record)
     assert asked(queries.step_obstacles, draft) == []
     assert asked(queries.expected_gross_g, draft) is None
@@ -167,7 +167,7 @@ def test_the_limit_on_trucks_under_way_stops_only_a_further_one_that_has_not_cro
 
 def test_an_inspection_opens_no_finding_under_version_3():
     ctx = context_of(movement("started"))
-    ctx.working = WorkingSet(c.Ledger.of_corridor().state)
+    ctx.working = WorkingSet(c.MemoryLedger.of_corridor().state)
     store_other_movement(ctx, ctx.record)
     inspections.report_inspection(ctx, OTHER_MRN, {"load": 1, "method": "weighing", "result": "differs", "mass_g": T})
     assert not load_movement(ctx.working, OTHER_MRN).timeline.findings

@@ -24,11 +24,11 @@ TRUCK, GATE, FAR_GATE, ESEAL = "kz/truck/t-001", "kz/terminal/bakhty", "cn/termi
 OTHER_BOX = c.make_container(2)
 
 
-def _plan(ledger: c.Ledger, mrn: str = c.MRN, **changes: Any) -> Outcome:
+def _plan(ledger: c.MemoryLedger, mrn: str = c.MRN, **changes: Any) -> Outcome:
     return ledger.send("escort.plan", HOME, mrn, c.plan(**changes))
 
 
-def _send(ledger: c.Ledger, event: str, iss: str, **payload: Any) -> Outcome:
+def _send(ledger: c.MemoryLedger, event: str, iss: str, **payload: Any) -> Outcome:
     return ledger.send(f"escort.{event}", iss, c.MRN, payload)
 
 
@@ -187,7 +187,7 @@ def test_acceptance_with_differences_lists_each_and_needs_one() -> None:
     )
 
 
-def _resolve(ledger: c.Ledger, iss: str, decision: str) -> None:
+def _resolve(ledger: c.MemoryLedger, iss: str, decision: str) -> None:
     ledger.must("escort.resolve", iss, c.MRN, {"decision": decision, "reason": "weighed again"})
 
 
@@ -244,7 +244,7 @@ def test_a_leg_that_takes_too_long_is_overdue_until_an_officer_of_that_side_reso
     assert ledger.movement(c.MRN).state == e.OVERDUE
 
 
-def _incident(ledger: c.Ledger, code: str, iss: str = "") -> Outcome:
+def _incident(ledger: c.MemoryLedger, code: str, iss: str = "") -> Outcome:
     if not iss:  # the truck, but for what an officer alone can say
         officer = f"{ledger.movement(c.MRN).custody.authority}/officer"
         iss = officer if INCIDENTS_2[code].reporters == ("customs.officer",) else TRUCK
@@ -295,7 +295,7 @@ def test_a_seal_incident_names_a_seal_in_force_and_a_device_reports_only_itself(
     assert [seal.state for seal in ledger.movement(c.MRN).seals] == ["intact", "broken"]
 
 
-def _held(code: str, state: str = e.STARTED) -> c.Ledger:
+def _held(code: str, state: str = e.STARTED) -> c.MemoryLedger:
     ledger = s.movement_at(state)
     assert _incident(ledger, code) is Outcome.ACCEPTED
     return ledger
@@ -410,7 +410,7 @@ def test_custody_is_the_departure_sides_up_to_the_handover_and_the_destination_s
     assert len(custody.since_statement) == 32
 
 
-def _stand(check: Callable[[c.Ledger], bool]) -> list[str]:
+def _stand(check: Callable[[c.MemoryLedger], bool]) -> list[str]:
     return [state for state in s.MOVEMENT_STATES[1:] if check(s.movement_at(state))]
 
 

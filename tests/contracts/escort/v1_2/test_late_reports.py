@@ -38,7 +38,7 @@ def batch(from_ms: int, until_ms: int, fixes: int = 60) -> dict[str, Any]:
     return {"batch": {"sha256": c.PHOTO, "fixes": fixes, "from_ms": from_ms, "until_ms": until_ms}}
 
 
-def report(ledger: c.Ledger, payload: dict[str, Any], truck: str = TRUCK, age_s: int = 0) -> Outcome:
+def report(ledger: c.MemoryLedger, payload: dict[str, Any], truck: str = TRUCK, age_s: int = 0) -> Outcome:
     return ledger.send("escort.position", truck, c.MRN, payload, age_s=age_s)
 
 
@@ -150,7 +150,7 @@ def test_the_end_of_the_journey_stays_whatever_is_decided_about_it_later() -> No
 def test_the_late_report_window_is_governed_and_may_be_zero() -> None:
     for window_s in (0, 60, 30 * DAY_S):
         ledger = c.to_movement(
-            c.to_declaration(c.Ledger.of_corridor(late_report_s=window_s), "recognise"), e.DISCHARGED
+            c.to_declaration(c.MemoryLedger.of_corridor(late_report_s=window_s), "recognise"), e.DISCHARGED
         )
         ended_ms = ledger.movement(c.MRN).journey_ended_ms
         assert ended_ms is not None
@@ -249,7 +249,7 @@ def test_a_wrong_clock_is_flagged_and_beyond_the_hard_limit_rejected(
 # A truck that was left behind.
 
 
-def _gone_on_with(ledger: c.Ledger, truck: str, seal: str, **more: Any) -> int:
+def _gone_on_with(ledger: c.MemoryLedger, truck: str, seal: str, **more: Any) -> int:
     """Held, and gone on with another truck; when it was held."""
     custody = ledger.movement(c.MRN).custody.authority
     ledger.must("escort.incident", f"{custody}/officer", c.MRN, {"code": "vehicle_changed", "vehicle": f"fleet/{seal}"})

@@ -8,12 +8,12 @@ from tests.support.border_model.checks import (
     check_truck,
     end_truthfully,
 )
-from tests.support.border_model.day import Day
+from tests.support.border_model.day import RandomDay
 
 
 def play(escort, seed, steps=45):
     """Return the day, which stops at the first check that it breaks."""
-    day = Day(escort, seed)
+    day = RandomDay(escort, seed)
     for step in range(steps + 1):
         day.act() if step < steps else end_truthfully(day)
         for truck in day.world.trucks:

@@ -7,7 +7,7 @@ play the same day, and be compared with the model.
 import random
 from collections import Counter
 
-from tests.contracts.escort.v6.yard import Truck
+from tests.contracts.escort.v6.yard import YardTruck
 from tests.support.contracts.customs import second_answers
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.yard import CLOTHES, SEED, cites
@@ -20,7 +20,7 @@ TRUCKS = 4
 MOST_DRIFT, MOST_BURNT, LEAST_ABOARD = 100, 70, 12_000
 
 
-class Day:
+class YardDay:
     def __init__(self, escort, seed):
         self.dice, self.post = random.Random(seed), MemoryPost(escort, phytosanitary="all")
         self.log, self.broken = [f"escort {escort}, seed {seed}"], set()
@@ -40,7 +40,7 @@ class Day:
 
     def _plan(self, ucr, items, certificates):
         plate = f"KZ/{self.dice.randrange(10**6)}A"
-        truck = Truck(self.post.trip(ucr, "planned", vehicle=plate), ucr, items, certificates, plate, 15_000)
+        truck = YardTruck(self.post.trip(ucr, "planned", vehicle=plate), ucr, items, certificates, plate, 15_000)
         for name in certificates.values():
             self.post.say("document.present", KZ, name, {"mrn": truck.mrn})
         return truck

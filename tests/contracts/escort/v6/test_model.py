@@ -2,13 +2,13 @@
 
 import pytest
 
-from tests.contracts.escort.v6.day_support import Day
+from tests.contracts.escort.v6.day_support import YardDay
 from tests.contracts.escort.versions_support import only_newest_version
 
 
 def play(escort, seed, steps=30):
     """Return the day, which stops at the first step that breaks a check."""
-    day = Day(escort, seed)
+    day = YardDay(escort, seed)
     for _ in range(steps):
         day.act()
         day.check()
@@ -41,7 +41,7 @@ def test_version_5_breaks_the_checks_on_random_days():
     # A day stops at its first broken check, and most begin with the wrong certificates. So these days go on.
     found = set()
     for seed in range(12):
-        day = Day(5, seed)
+        day = YardDay(5, seed)
         for _ in range(12):
             day.act()
             day.check()

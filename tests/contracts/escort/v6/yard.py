@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass
-class Truck:
+class YardTruck:
     mrn: str
     ucr: str
     items: dict[str, int]  # as loaded, by tariff code

@@ -387,7 +387,7 @@ def test_an_unsupported_proposed_version_is_reported_before_approval(ledger: Gov
 def test_a_network_whose_genesis_does_not_name_governance_has_none_of_it() -> None:
     state = genesis_state(c.genesis())
     assert not [key for key in state if key.startswith("govern")]
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     payload = {"title": "t", "changes": [LAPSE]}
     assert ledger.send("governance.propose", KZ, P, payload) is Outcome.KIND_UNKNOWN
 

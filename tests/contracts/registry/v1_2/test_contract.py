@@ -21,13 +21,13 @@ def _key(seed: str) -> bytes:
     return c.key_of(seed).cose_key
 
 
-def _enrolled(**more: Any) -> c.Ledger:
-    ledger = c.Ledger.of_corridor()
+def _enrolled(**more: Any) -> c.MemoryLedger:
+    ledger = c.MemoryLedger.of_corridor()
     ledger.must("registry.enrol", REGISTRAR, NEW, {"key": _key("one"), "roles": ["declarant"], **more})
     return ledger
 
 
-def _lodge(ledger: c.Ledger, seed: str, ucr: str = "T-1") -> Outcome:
+def _lodge(ledger: c.MemoryLedger, seed: str, ucr: str = "T-1") -> Outcome:
     return ledger.send("declaration.lodge", NEW, ucr, dict(c.DECLARATION_STEPS[0][2]), key=c.key_of(seed))
 
 
@@ -42,7 +42,7 @@ def test_who_enrolled_whom_is_kept() -> None:
 
 
 def test_a_participant_belongs_to_the_authority_of_the_registrar_and_to_its_names() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     payload = {"key": _key("one"), "roles": ["truck"]}
     for name in ("cn/truck/t-1", "cn-gacc/officer-2", "truck", "kz-kgd2/x"):
         assert ledger.send("registry.enrol", REGISTRAR, name, payload) is Outcome.PARTICIPANT_ID_OF_OTHER_AUTHORITY
@@ -64,7 +64,7 @@ def test_a_registrar_of_the_other_side_is_rejected() -> None:
 
 @pytest.mark.parametrize("sender", [name for name in c.EVERYONE if not name.endswith("registrar")])
 def test_nobody_but_a_registrar_enrols(sender: str) -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     outcome = ledger.send("registry.enrol", sender, NEW, {"key": _key("one"), "roles": ["truck"]})
     assert outcome is Outcome.ROLE_NOT_ALLOWED
 
@@ -80,12 +80,12 @@ def test_a_key_has_one_owner_for_ever_even_after_it_was_revoked() -> None:
 
 @pytest.mark.parametrize("key", [b"\x00", b"\xa1\x01\x01", b"\xff" * 40])
 def test_a_malformed_key_is_rejected(key: bytes) -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     assert ledger.send("registry.enrol", REGISTRAR, NEW, {"key": key, "roles": ["truck"]}) is Outcome.KEY_MALFORMED
 
 
 def test_keys_of_every_algorithm_are_enrolled() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     key = PrivateKey.generate(ES256).public
     ledger.must("registry.enrol", REGISTRAR, NEW, {"key": key.cose_key, "roles": ["truck"]})
     assert ledger.participant(NEW).keys[0].alg == ES256
@@ -108,7 +108,7 @@ def test_a_key_must_be_valid_at_the_log_position_where_it_is_used() -> None:
 
 
 def test_a_key_is_valid_within_its_half_open_window() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     opens_ms = ledger.now_ms + 10_000
     window = {"valid_from_ms": opens_ms, "valid_until_ms": opens_ms + 10_000}
     ledger.must("registry.enrol", REGISTRAR, NEW, {"key": _key("one"), "roles": ["declarant"], **window})
@@ -123,7 +123,7 @@ def test_a_key_is_valid_within_its_half_open_window() -> None:
 
 
 def test_an_empty_or_expired_window_is_rejected() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     for window in (
         {"valid_from_ms": ledger.now_ms + 9_000, "valid_until_ms": ledger.now_ms + 9_000},
         {"valid_until_ms": ledger.now_ms - 1},
@@ -169,7 +169,7 @@ def test_valid_keys_are_limited_and_expired_ones_make_room() -> None:
 
 
 def test_the_last_key_of_an_authoritys_registrar_cannot_be_taken_away() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     kid = c.KEYS[REGISTRAR].kid
     for event in ("suspend", "revoke"):
         outcome = ledger.send(f"registry.{event}", REGISTRAR, REGISTRAR, {"kid": kid, "reason": "x"})
@@ -185,7 +185,7 @@ def test_the_last_key_of_an_authoritys_registrar_cannot_be_taken_away() -> None:
 
 
 def test_a_second_registrar_serves_its_authority_and_can_be_revoked() -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     second = "kz-kgd/registrar-2"
     ledger.must("registry.enrol", REGISTRAR, second, {"key": _key("second"), "roles": ["customs.registrar"]})
     enrol = {"key": _key("n"), "roles": ["truck"]}

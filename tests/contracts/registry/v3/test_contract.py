@@ -16,8 +16,8 @@ COMPANY, HEIR = "kz/declarant/agro", "kz/declarant/other"
 REGISTRAR = "kz-kgd/registrar"
 
 
-def ledger() -> c.Ledger:
-    return c.Ledger.of_corridor().under("registry", 3)
+def ledger() -> c.MemoryLedger:
+    return c.MemoryLedger.of_corridor().under("registry", 3)
 
 
 def test_a_company_with_another_name_keeps_its_id_and_its_keys() -> None:
@@ -60,7 +60,7 @@ def test_a_revoked_key_cannot_be_enrolled_in_another_encoding() -> None:
 
 
 def test_a_non_canonical_key_from_an_earlier_version_stays_and_cannot_be_enrolled_again() -> None:
-    found = c.Ledger.of_corridor().under("registry", 2)
+    found = c.MemoryLedger.of_corridor().under("registry", 2)
     key = c.key_of("one")
     loose = PublicKey.from_cose_key(spelled_loosely(key))
     found.must("registry.enrol", REGISTRAR, NEW, {"key": loose.cose_key, "roles": ["truck"]})
@@ -73,7 +73,7 @@ def test_a_non_canonical_key_from_an_earlier_version_stays_and_cannot_be_enrolle
 
 
 def test_earlier_versions_do_not_have_these_events() -> None:
-    found = c.Ledger.of_corridor().under("registry", 2)
+    found = c.MemoryLedger.of_corridor().under("registry", 2)
     assert found.send("registry.succeed", REGISTRAR, COMPANY, {"reason": "x"}) is Outcome.KIND_UNKNOWN
 
 

@@ -10,16 +10,16 @@ from comity._api.gateway.access.access import AccessControl, Principal
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._nodes.cli.archives import archive_lookup
 from comity._nodes.validator.indexes.log_index import LogIndex
-from tests.support.harnesses.signed_chain import RealLedger
+from tests.support.harnesses.signed_chain import SignedChain
 from tests.support.ledger.corridor import ORIGIN
 
 AUDITOR = Principal("kz/auditor", "kz-kgd", frozenset({"auditor"}), sees_all=True, kid=b"")
 
 
-class Validators:
+class LookupPool:
     """The index and the state of a validator, as a gateway's pool reaches them."""
 
-    def __init__(self, ledger: RealLedger) -> None:
+    def __init__(self, ledger: SignedChain) -> None:
         self.chain = ledger.chain
         self.index = LogIndex(ledger.chain._store, ledger.chain)
         while self.index.catch_up():

@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.support.harnesses.toy_chain import ORIGIN
 
 
-class Gateway:
+class FakeMirrorGateway:
     """A mock gateway that serves a mirror from a folder, which a test may swap between requests."""
 
     def __init__(self, folder: Path) -> None:
@@ -44,7 +44,7 @@ def serve(handler: type[BaseHTTPRequestHandler]) -> Iterator[str]:
     server.server_close()
 
 
-def answering(gateway: Gateway) -> Iterator[str]:
+def answering(gateway: FakeMirrorGateway) -> Iterator[str]:
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             status, body = gateway.answer(self.path)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.nodes.cli.archives.lookup_support import Validators
+from tests.nodes.cli.archives.lookup_support import LookupPool
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.chained_post import ChainedPost
@@ -17,12 +17,12 @@ from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")
-def validators() -> Validators:
-    return Validators(crossed())
+def validators() -> LookupPool:
+    return LookupPool(crossed())
 
 
 @pytest.fixture(scope="module")
-def options(validators: Validators, tmp_path_factory: pytest.TempPathFactory) -> tuple[str | Path, ...]:
+def options(validators: LookupPool, tmp_path_factory: pytest.TempPathFactory) -> tuple[str | Path, ...]:
     from comity._ledger.archive.export import export_archive
 
     folder = tmp_path_factory.mktemp("find")
@@ -34,7 +34,7 @@ def options(validators: Validators, tmp_path_factory: pytest.TempPathFactory) ->
 
 
 def test_every_identifier_finds_what_it_finds_over_a_gateway(
-    validators: Validators, options: tuple[str | Path, ...]
+    validators: LookupPool, options: tuple[str | Path, ...]
 ) -> None:
     own = next(each for each in validators.answer(c.MRN) if each["contract"] == "escort")["identifiers"]
     numbers = [text for each in own["declarations"] for text in each["numbers"].values() if text]

@@ -40,7 +40,7 @@ from tests.support.harnesses.memory_post import (
     WHY,
 )
 from tests.support.harnesses.signed_chain import POLICY
-from tests.support.lanes.chained import ChainedLedger
+from tests.support.lanes.chained import IndexedLanePost
 from tests.support.ledger.archives import edit, flip
 from tests.support.paths import ROOT
 
@@ -252,7 +252,7 @@ def test_the_report_covers_the_withdrawals_breaches_and_rulings_that_a_verifier_
 
 @pytest.mark.parametrize("verdict", ["confirmed", "vehicle"])
 def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, verdict):
-    post = ChainedLedger()
+    post = IndexedLanePost()
     mrn = post.trip(post.declare(), "at_border")
     post.do("offer", GATE, mrn, post.weighed(mrn, 44.2))
     post.do("answer", KZ, mrn, {"findings": [1], "verdict": verdict, "reason_code": "data_error"})

@@ -19,32 +19,32 @@ from comity._ledger.tlog.entry import Genesis
 from comity._nodes.cli import offline
 from comity._nodes.cli.archives.audit import program_id
 from tests.support.commands import run_command
-from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
+def world(monkeypatch: pytest.MonkeyPatch) -> ToyChain:
     """The toy ledger, executed by its own contract."""
     monkeypatch.setattr("comity._contracts.audit.replay.ContractReplay", Replay)
     monkeypatch.setattr("comity._contracts.audit.replay.ObservedReplay", lambda observer: Replay())
-    grown = World()
+    grown = ToyChain()
     grown.grow(70, 3)
     return grown
 
 
-def run(folder: Path, world: World, *options: object) -> Result:
+def run(folder: Path, world: ToyChain, *options: object) -> Result:
     if not (folder / "policy.txt").exists():
         (folder / "policy.txt").write_bytes(world.policy())
     arguments = ["audit", folder / "archive", "--policy", folder / "policy.txt", "--jobs", 1, *options]
     return run_command(*arguments)
 
 
-def exported(world: World, folder: Path) -> None:
+def exported(world: ToyChain, folder: Path) -> None:
     export_archive(world.chain, folder / "archive", world.policy(), world.note())
 
 
-def test_each_audit_resumes_from_the_previous_one(tmp_path: Path, world: World) -> None:
+def test_each_audit_resumes_from_the_previous_one(tmp_path: Path, world: ToyChain) -> None:
     state = tmp_path / "audit.state"
     exported(world, tmp_path)
     first = run(tmp_path, world, "--save", state)
@@ -79,7 +79,9 @@ DAMAGE = {
 
 
 @pytest.mark.parametrize("name", DAMAGE)
-def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(tmp_path: Path, world: World, name: str) -> None:
+def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(
+    tmp_path: Path, world: ToyChain, name: str
+) -> None:
     damage, expected = DAMAGE[name]
     exported(world, tmp_path)
     damage(tmp_path / "archive")
@@ -91,7 +93,7 @@ def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(tmp_path:
     assert "None" not in text
 
 
-def test_a_missing_cosigner_is_no_fault_if_the_policy_is_satisfied(tmp_path: Path, world: World) -> None:
+def test_a_missing_cosigner_is_no_fault_if_the_policy_is_satisfied(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     for without, enough in ((("kz-kgd-2",), True), (("kz-kgd-1", "kz-kgd-2"), False)):
         (tmp_path / "archive" / "checkpoint").write_bytes(world.note(without=without))
@@ -103,7 +105,7 @@ def test_a_missing_cosigner_is_no_fault_if_the_policy_is_satisfied(tmp_path: Pat
 
 
 def test_parallel_and_serial_audits_print_the_same_report(
-    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity._ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
     exported(world, tmp_path)
@@ -123,7 +125,7 @@ def test_parallel_and_serial_audits_print_the_same_report(
     assert len(list(states.iterdir())) == 5
 
 
-def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
+def test_states_need_their_own_folder(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
     assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
@@ -137,7 +139,7 @@ def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
 
 
 def test_a_full_disk_for_states_is_reported_after_the_audit_result(
-    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def full(path: Path, *_: object) -> None:
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(path))
@@ -152,7 +154,7 @@ def test_a_full_disk_for_states_is_reported_after_the_audit_result(
     assert list((tmp_path / "states").iterdir()) == []
 
 
-def test_a_cosigner_whose_clock_went_back_since_the_last_audit_gets_a_remark(tmp_path: Path, world: World) -> None:
+def test_a_cosigner_whose_clock_went_back_since_the_last_audit_gets_a_remark(tmp_path: Path, world: ToyChain) -> None:
     state, page = tmp_path / "audit.state", tmp_path / "audit.html"
     now_s = world.time_ms // 1000
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note(time_s=now_s + 600))
@@ -165,7 +167,7 @@ def test_a_cosigner_whose_clock_went_back_since_the_last_audit_gets_a_remark(tmp
     assert "remark: kz-kgd-1" in result.output
 
 
-def test_a_folder_that_is_not_an_archive_is_not_reported_as_invalid(tmp_path: Path, world: World) -> None:
+def test_a_folder_that_is_not_an_archive_is_not_reported_as_invalid(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path / "handed over")
     (tmp_path / "archive").mkdir()
     (tmp_path / "archive" / "notes.txt").write_text("where was it?\n")
@@ -180,7 +182,7 @@ def test_a_folder_that_is_not_an_archive_is_not_reported_as_invalid(tmp_path: Pa
     assert run(tmp_path, world).exit_code == 1
 
 
-def test_an_archive_with_a_fault_saves_nothing(tmp_path: Path, world: World) -> None:
+def test_an_archive_with_a_fault_saves_nothing(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     edit(tmp_path / "archive/tile/entries/000", flip(9000))
     result = run(tmp_path, world, "--save", tmp_path / "state")
@@ -190,7 +192,7 @@ def test_an_archive_with_a_fault_saves_nothing(tmp_path: Path, world: World) -> 
 
 
 def test_a_saved_audit_of_another_program_or_a_missing_one_is_a_usage_error_with_advice(
-    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     exported(world, tmp_path)
     state = tmp_path / "state"
@@ -212,11 +214,11 @@ def test_the_program_id_includes_a_digest_of_its_rules() -> None:
     assert program_id() == program_id()
 
 
-def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path: Path, world: World) -> None:
+def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     state, folder = tmp_path / "state", tmp_path / "bundles"
     assert run(tmp_path, world, "--save", state).exit_code == 0
-    other = World()
+    other = ToyChain()
     other.genesis = world.genesis
     other.keys, other.registrars = world.keys, world.registrars
     forged = entries_of(world)
@@ -236,14 +238,14 @@ def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path
         assert checked.exit_code == 0, checked.output
 
 
-def test_an_honest_archive_makes_no_evidence_and_no_folder(tmp_path: Path, world: World) -> None:
+def test_an_honest_archive_makes_no_evidence_and_no_folder(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     result = run(tmp_path, world, "--evidence", tmp_path / "bundles", "--json")
     assert json.loads(result.output)["evidence"] == []
     assert not (tmp_path / "bundles").exists()
 
 
-def test_the_html_report_is_written_for_valid_and_invalid_archives(tmp_path: Path, world: World) -> None:
+def test_the_html_report_is_written_for_valid_and_invalid_archives(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     assert run(tmp_path, world, "--html", tmp_path / "good.html").exit_code == 0
     assert b"The archive is valid." in (tmp_path / "good.html").read_bytes()
@@ -258,7 +260,7 @@ def test_the_html_report_is_written_for_valid_and_invalid_archives(tmp_path: Pat
 # --- the audit terminates on any input
 
 
-def test_an_audit_terminates_on_pipes_link_loops_sparse_files_and_many_files(tmp_path: Path, world: World) -> None:
+def test_an_audit_terminates_on_pipes_link_loops_sparse_files_and_many_files(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     archive = tmp_path / "archive"
     for name in ("checkpoint", "tile/0/000", "membership"):
@@ -283,7 +285,7 @@ def test_an_audit_terminates_on_pipes_link_loops_sparse_files_and_many_files(tmp
     assert len(result.output.splitlines()) < 1200
 
 
-def test_a_policy_or_state_that_is_a_pipe_is_not_waited_for(tmp_path: Path, world: World) -> None:
+def test_a_policy_or_state_that_is_a_pipe_is_not_waited_for(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     (tmp_path / "policy.txt").write_bytes(world.policy())
     os.mkfifo(tmp_path / "pipe")
@@ -326,8 +328,8 @@ def test_on_a_terminal_a_progress_bar_is_shown_and_then_removed(monkeypatch: pyt
     assert "entries" in terminal.getvalue()
 
 
-def test_a_checkpoint_of_a_log_that_is_nothing_but_its_genesis_saves_nothing(tmp_path: Path, world: World) -> None:
-    young = World()
+def test_a_checkpoint_of_a_log_that_is_nothing_but_its_genesis_saves_nothing(tmp_path: Path, world: ToyChain) -> None:
+    young = ToyChain()
     write_archive(tmp_path / "archive", [young.genesis.encode()], young)
     result = run(tmp_path, young, "--save", tmp_path / "state")
     assert result.exit_code == 0, result.output
@@ -337,7 +339,7 @@ def test_a_checkpoint_of_a_log_that_is_nothing_but_its_genesis_saves_nothing(tmp
 
 
 def test_a_missing_report_folder_is_detected_before_the_audit_starts(
-    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     exported(world, tmp_path)
     monkeypatch.setattr(
@@ -351,7 +353,7 @@ def test_a_missing_report_folder_is_detected_before_the_audit_starts(
 
 @pytest.mark.parametrize("option", ["--html", "--save"])
 def test_the_result_is_printed_even_if_the_disk_is_full(
-    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch, option: str
+    tmp_path: Path, world: ToyChain, monkeypatch: pytest.MonkeyPatch, option: str
 ) -> None:
     def full(*_: object) -> None:
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))

@@ -13,19 +13,19 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.merkle import leaf_hash
 from comity._nodes.exit_status import EXIT_OK
 from tests.support.commands import run_command
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 
 @pytest.fixture
-def world(tmp_path: Path) -> World:
-    world = World()
+def world(tmp_path: Path) -> ToyChain:
+    world = ToyChain()
     world.grow(3)
     (tmp_path / "a.policy").write_bytes(world.policy())
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note())
     return world
 
 
-def growing_before(read: Callable[..., Any], world: World, archive: Path) -> Callable[..., Any]:
+def growing_before(read: Callable[..., Any], world: ToyChain, archive: Path) -> Callable[..., Any]:
     """Wrap a function so that the archive grows before its first call."""
     left = [True]
 
@@ -40,7 +40,7 @@ def growing_before(read: Callable[..., Any], world: World, archive: Path) -> Cal
 
 
 def test_a_proof_is_built_from_the_extended_archive(
-    world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tile = growing_before(proofs.ArchiveFolder.tile, world, tmp_path / "archive")
     monkeypatch.setattr(proofs.ArchiveFolder, "tile", tile)

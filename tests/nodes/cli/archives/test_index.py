@@ -28,7 +28,7 @@ from comity._nodes.cli.archives import index as _index
 from comity._nodes.cli.archives.archive_lookup import open_archive
 from comity._nodes.cli.archives.index import IndexedArchive, index_path
 from comity._nodes.cli.archives.last_read import last_read_path, load_last_read
-from tests.nodes.cli.archives.lookup_support import Validators
+from tests.nodes.cli.archives.lookup_support import LookupPool
 from tests.support.commands import run_command
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day, use_released_contracts
 from tests.support.harnesses.signed_chain import COSIGNERS, POLICY, crossed
@@ -101,7 +101,7 @@ def test_an_index_that_grows_block_by_block_has_the_figures_and_certificates_of_
         assert [lookup.certificate(mrn) for mrn in mrns] == [
             certificate_of_archive(folder / "archive", POLICY, mrn) for mrn in mrns
         ]
-        validators = Validators(book)
+        validators = LookupPool(book)
         for text in (mrns[0], mrns[0][-4:], "declarant", "kz/declarant/agro", "agro"):
             assert list(lookup.find(text)) == validators.answer(text) != [], text
         for kind, text in (("participant", "kz/declarant/agro"), (search.TEXT, search.fold("agro"))):

@@ -25,35 +25,35 @@ from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
-from tests.nodes.cli.archives.mirror_support import Gateway, answering, serve
+from tests.nodes.cli.archives.mirror_support import FakeMirrorGateway, answering, serve
 from tests.nodes.validator.finality.extra_cosignatures_support import PQ, THIRD, further_policy
 from tests.support.commands import run_command
 from tests.support.contracts.rotated import OVERLAP_S, RotatedWorld
-from tests.support.harnesses.toy_chain import ORIGIN, Replay, World
+from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyChain
 from tests.support.ledger.archives import entries_of, flip, write_archive
 from tests.support.ledger.export import files
 from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(60, 9)
     return grown
 
 
 @pytest.fixture
-def gateway(world: World, tmp_path: Path) -> Gateway:
-    return Gateway(archive_at(world, tmp_path / "served", world.chain.height))
+def gateway(world: ToyChain, tmp_path: Path) -> FakeMirrorGateway:
+    return FakeMirrorGateway(archive_at(world, tmp_path / "served", world.chain.height))
 
 
 @pytest.fixture
-def url(gateway: Gateway) -> Iterator[str]:
+def url(gateway: FakeMirrorGateway) -> Iterator[str]:
     yield from answering(gateway)
 
 
 @pytest.fixture
-def options(world: World, tmp_path: Path, url: str) -> list[str]:
+def options(world: ToyChain, tmp_path: Path, url: str) -> list[str]:
     """What every call of the mirror here has in common."""
     (tmp_path / "border.policy").write_bytes(world.policy())
     key = tmp_path / "registrar.key"
@@ -70,7 +70,7 @@ def options(world: World, tmp_path: Path, url: str) -> list[str]:
     ]
 
 
-def archive_at(world: World, directory: Path, height: int) -> Path:
+def archive_at(world: ToyChain, directory: Path, height: int) -> Path:
     record = world.chain.block(height)
     size = record.first + record.count + 1
     export_archive(
@@ -79,7 +79,7 @@ def archive_at(world: World, directory: Path, height: int) -> Path:
     return directory
 
 
-def other_history(world: World, directory: Path, height: int) -> Path:
+def other_history(world: ToyChain, directory: Path, height: int) -> Path:
     """The same log but for its second entry, cosigned by everybody."""
     record = world.chain.block(height)
     entries = entries_of(world)[: record.first + record.count + 1]
@@ -89,7 +89,7 @@ def other_history(world: World, directory: Path, height: int) -> Path:
 
 @pytest.mark.parametrize("command", ["mirror", "export"])
 def test_a_policy_that_requires_extra_cosignatures_gets_the_checkpoint_that_has_them(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path, command: str
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path, command: str
 ) -> None:
     policy = tmp_path / "border.policy"
     policy.write_bytes(further_policy(world))
@@ -125,7 +125,7 @@ def test_a_policy_that_requires_extra_cosignatures_gets_the_checkpoint_that_has_
 
 
 def test_a_mirror_is_brought_up_to_date_and_fetches_only_what_is_new(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     whole = gateway.folder
     gateway.folder = archive_at(world, tmp_path / "before", 40)
@@ -166,7 +166,7 @@ class Replaced:
 
 
 def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_file(
-    gateway: Gateway, options: list[str], tmp_path: Path
+    gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     replaced, mine, policy = Replaced(tmp_path / "replaced"), tmp_path / "mine", tmp_path / "border.policy"
     policy.write_bytes(replaced.policies["old"])
@@ -204,7 +204,7 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
 
 
 def test_a_mirror_runs_until_stopped_and_survives_an_outage(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     stages = [archive_at(world, tmp_path / f"at{height}", height) for height in (10, 20, 30)]
     looks = 0
@@ -232,7 +232,12 @@ NOTHING_YET = b'{"type": "%s", "status": 404}' % type_of("not_found").encode()
 
 @pytest.mark.parametrize(("status", "body"), [(403, b"<p>maintenance</p>"), (404, NOTHING_YET)])
 def test_a_mirror_waits_for_a_proxy_and_for_the_first_checkpoint(
-    gateway: Gateway, options: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, status: int, body: bytes
+    gateway: FakeMirrorGateway,
+    options: list[str],
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    status: int,
+    body: bytes,
 ) -> None:
     answer, looks = gateway.answer, 0
 
@@ -261,7 +266,7 @@ def test_an_unreachable_gateway_with_once_exits_with_3(tmp_path: Path, options: 
 
 @pytest.mark.parametrize(("present", "offered"), [(40, 60), (60, 60), (60, 40)])
 def test_a_conflicting_history_stops_the_mirror_and_both_checkpoints_are_saved(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path, present: int, offered: int
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path, present: int, offered: int
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", present)
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
@@ -287,7 +292,7 @@ def test_a_conflicting_history_stops_the_mirror_and_both_checkpoints_are_saved(
 
 
 def test_new_evidence_does_not_overwrite_earlier_evidence(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
@@ -303,7 +308,7 @@ def test_new_evidence_does_not_overwrite_earlier_evidence(
 
 
 def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_run(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
@@ -326,7 +331,7 @@ def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_r
 
 
 def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_conflict(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
@@ -348,7 +353,7 @@ def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_c
 
 
 def test_a_gateway_that_is_behind_is_waited_for(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_OK
     before = files(tmp_path / "mine")
@@ -359,7 +364,9 @@ def test_a_gateway_that_is_behind_is_waited_for(
 
 
 @pytest.mark.parametrize("path", ["tile/0/000", "tile/entries/000", "tile/1/000.p/2", "checkpoint"])
-def test_one_altered_byte_stops_the_mirror(gateway: Gateway, options: list[str], tmp_path: Path, path: str) -> None:
+def test_one_altered_byte_stops_the_mirror(
+    gateway: FakeMirrorGateway, options: list[str], tmp_path: Path, path: str
+) -> None:
     altered = gateway.folder / path
     altered.write_bytes(flip(40)(altered.read_bytes()))
     result = run_command("mirror", tmp_path / "mine", *options)
@@ -370,7 +377,7 @@ def test_one_altered_byte_stops_the_mirror(gateway: Gateway, options: list[str],
 
 @pytest.mark.parametrize("where", ["folder", "site"])
 def test_an_archive_on_any_web_server_serves_proofs_by_itself(
-    world: World, gateway: Gateway, tmp_path: Path, where: str
+    world: ToyChain, gateway: FakeMirrorGateway, tmp_path: Path, where: str
 ) -> None:
     raw = world.chain.entry(300)
     (tmp_path / "border.policy").write_bytes(world.policy())
@@ -421,14 +428,14 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
         (["mirror", "x", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}"], "--as"),
     ],
 )  # fmt: skip
-def test_usage_errors_name_what_is_expected(world: World, tmp_path: Path, arguments: list[str], says: str) -> None:
+def test_usage_errors_name_what_is_expected(world: ToyChain, tmp_path: Path, arguments: list[str], says: str) -> None:
     (tmp_path / "p").write_bytes(world.policy())
     result = run_command(*(each.replace("{policy}", str(tmp_path / "p")) for each in arguments))
     assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
 
 
 def test_a_checkpoint_emptied_by_a_power_cut_is_fetched_again(
-    world: World, gateway: Gateway, options: list[str], tmp_path: Path
+    world: ToyChain, gateway: FakeMirrorGateway, options: list[str], tmp_path: Path
 ) -> None:
     mine = tmp_path / "mine"
     assert run_command("mirror", mine, "--once", *options).exit_code == EXIT_OK
@@ -457,10 +464,10 @@ def test_a_corrupt_local_checkpoint_is_reported_without_blaming_the_gateway(
 
 
 def test_each_run_repairs_one_slice_and_adds_a_finished_month(
-    gateway: Gateway, options: list[str], world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    gateway: FakeMirrorGateway, options: list[str], world: ToyChain, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity._contracts.audit.replay.ContractReplay", Replay)
-    later = World()
+    later = ToyChain()
     later.grow(60, 9)
     month_end, later.time_ms = later.chain.size, later.time_ms + 40 * 86_400_000
     later.grow(1)

@@ -13,16 +13,16 @@ from comity._contracts.queries.trade import TradeTotal, document
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, RealLedger, Step
+from tests.support.harnesses.signed_chain import CROSSED, DECLARED, POLICY, SignedChain, Step
 from tests.support.ledger.corridor import ORIGIN
 from tests.support.nodes.light_install import run_light
-from tests.support.nodes.state_lists import Book, lodging
+from tests.support.nodes.state_lists import ListedChain, lodging
 
 
 @pytest.fixture(scope="module")
-def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int, list[TradeTotal]]]:
+def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[ListedChain, Path, dict[int, list[TradeTotal]]]:
     """A ledger, its archive, and the validator's totals at each size."""
-    book = Book()
+    book = ListedChain()
     book.whole()
     said = {}
     for step in [lodging(900), *DECLARED, *CROSSED]:
@@ -35,7 +35,7 @@ def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int
 
 
 def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
-    book: tuple[Book, Path, dict[int, list[TradeTotal]]],
+    book: tuple[ListedChain, Path, dict[int, list[TradeTotal]]],
 ) -> None:
     _, folder, said = book
     sizes = [size for size, before in zip(list(said)[1:], said.values(), strict=False) if said[size] != before]
@@ -52,7 +52,7 @@ def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
 
 
 def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
-    book: tuple[Book, Path, dict[int, list[TradeTotal]]],
+    book: tuple[ListedChain, Path, dict[int, list[TradeTotal]]],
 ) -> None:
     _, folder, said = book
     found = run_light("trade", folder / "archive", "--policy", folder / "a.policy")
@@ -64,7 +64,7 @@ def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
 
 
 def test_an_invalid_archive_gives_no_figures(
-    book: tuple[Book, Path, dict[int, list[TradeTotal]]], tmp_path: Path
+    book: tuple[ListedChain, Path, dict[int, list[TradeTotal]]], tmp_path: Path
 ) -> None:
     _, folder, _ = book
     policy = ("--policy", folder / "a.policy")
@@ -84,7 +84,7 @@ def test_an_invalid_archive_gives_no_figures(
 
 
 def test_goods_are_grouped_by_code_and_country_with_trucks_and_unsealed_values(tmp_path: Path) -> None:
-    ledger = RealLedger()
+    ledger = SignedChain()
     goods = [
         {"hs": "100199", "description": "wheat", "mass_g": 20_000_000, "value": {"amount": 500, "currency": "KZT"}},
         {"hs": "100199", "description": "wheat", "mass_g": 3_000_500, "value": {"amount": 70, "currency": "KZT"}},

@@ -15,18 +15,18 @@ from tests.nodes.cli.declarations.exports_support import BLOCK_STATEMENTS, STATE
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import write_archive
 from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    return World()
+def world() -> ToyChain:
+    return ToyChain()
 
 
 @pytest.fixture
-def archive(tmp_path: Path, world: World) -> Path:
+def archive(tmp_path: Path, world: ToyChain) -> Path:
     write_archive(tmp_path / "archive", entries_of(STATEMENTS), world)
     (tmp_path / "border.policy").write_bytes(world.policy())
     return tmp_path / "archive"
@@ -85,7 +85,7 @@ def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
 
 def test_an_archive_that_is_not_final_under_the_policy_is_not_exported_from(archive: Path) -> None:
     stranger = archive.with_name("stranger.policy")
-    stranger.write_bytes(World(seed="stranger").policy())
+    stranger.write_bytes(ToyChain(seed="stranger").policy())
     result = run_command("export", archive, "--policy", stranger, "--format", "epcis", "--movement", c.MRN)
     assert result.exit_code == EXIT_FAILED
 

@@ -39,7 +39,7 @@ FIRST = ("--set", "dispatch_country=CN", "--set", "destination_country=KZ", "--m
 ANSWERS = ("--answer", "mass_unit=kg", "--answer", "codes.Filter=842123")
 
 
-class Ledger:
+class FakeSupplierClient:
     """Stands in for the gateway's client."""
 
     def __init__(self):
@@ -86,7 +86,7 @@ def ledger(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COMITY_SETTINGS", str(tmp_path / "settings/import.toml"))
     Path("key.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
-    ledger, network = Ledger(), import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    ledger, network = FakeSupplierClient(), import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
     monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(ledger))
     monkeypatch.setattr(lodged_queries, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])

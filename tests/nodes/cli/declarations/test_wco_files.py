@@ -13,7 +13,7 @@ from comity._nodes.exit_status import EXIT_OK
 from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
 from tests.support.commands import run_command
 from tests.support.formats.wco import lodged
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import write_archive
 
 EXAMPLE = Path(__file__).resolve().parents[4] / "docs" / "examples" / "wheat.xml"
@@ -34,7 +34,7 @@ export archive --policy kz-kgd.policy --format wco --declaration KZ26-000001
 
 
 def test_the_example_is_signed_without_a_network(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    world = World()
+    world = ToyChain()
     write_archive(tmp_path / "archive", entries_of(STATEMENTS), world)
     (tmp_path / "kz-kgd.policy").write_bytes(world.policy())
     (tmp_path / "phyto.pdf").write_bytes(b"a certificate")

@@ -8,7 +8,7 @@ import pytest
 from comity._contracts.proofs.journey.file import encode_journey
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import DECLARED, POLICY, RealLedger
+from tests.support.harnesses.signed_chain import DECLARED, POLICY, SignedChain
 from tests.support.proofs.assessment import played
 from tests.support.proofs.journey import CorridorLedger, citation, content
 
@@ -95,5 +95,5 @@ def test_a_journey_names_the_trust_file_that_is_missing(tmp_path):
 
 
 def test_a_status_proof_says_what_it_is_about_without_verbose(verify, tmp_path):
-    (tmp_path / "status").write_bytes(RealLedger().send(DECLARED[0]).status_proof(f"declaration/{c.UCR}"))
+    (tmp_path / "status").write_bytes(SignedChain().send(DECLARED[0]).status_proof(f"declaration/{c.UCR}"))
     assert f"declaration {c.UCR} is lodged in version 1" in verify("status").output

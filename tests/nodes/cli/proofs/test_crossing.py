@@ -14,18 +14,18 @@ from comity._ledger.installation import install_command
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.signed_chain import POLICY, RealLedger, crossed
+from tests.support.harnesses.signed_chain import POLICY, SignedChain, crossed
 from tests.support.ledger import corridor
 from tests.support.nodes.light_install import run_light
 
 
 @pytest.fixture(scope="module")
-def book() -> RealLedger:
+def book() -> SignedChain:
     return crossed()
 
 
 @pytest.fixture
-def archive(tmp_path: Path, book: RealLedger) -> Path:
+def archive(tmp_path: Path, book: SignedChain) -> Path:
     book.export(tmp_path / "archive")
     (tmp_path / "border.policy").write_bytes(POLICY)
     return tmp_path / "archive"
@@ -128,7 +128,7 @@ def test_an_impossible_certificate_gives_an_error(
 
 
 def test_a_gateway_is_asked_as_the_named_participant_and_for_the_declarations_too(
-    archive: Path, book: RealLedger, monkeypatch: pytest.MonkeyPatch
+    archive: Path, book: SignedChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked: list[object] = []
 
@@ -151,7 +151,7 @@ def test_a_gateway_is_asked_as_the_named_participant_and_for_the_declarations_to
 
 
 def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused(
-    archive: Path, book: RealLedger, monkeypatch: pytest.MonkeyPatch
+    archive: Path, book: SignedChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     @contextmanager
     def lying(*_: object) -> Iterator[object]:

@@ -23,7 +23,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.proof import Proof, format_proof
 from tests.support.browser.cases import good
 from tests.support.commands import run_command
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.ledger.bundles import BUNDLES, LAST, WORLD, two_roots
 
 
@@ -118,7 +118,7 @@ def test_two_checkpoints_that_two_people_were_shown_become_evidence(folder: Path
     honest = run("make", folder / "true", folder / "mine", *policy, *archive, *out)
     assert honest.exit_code == 1
     assert "do not contradict" in honest.output
-    (folder / "unsigned").write_bytes(World(seed="strangers").note(Checkpoint(ORIGIN, LAST + 1, bytes(32))))
+    (folder / "unsigned").write_bytes(ToyChain(seed="strangers").note(Checkpoint(ORIGIN, LAST + 1, bytes(32))))
     assert run("make", folder / "unsigned", folder / "mine", *policy, *out).exit_code == 1
     assert not (folder / "c.evidence").exists()
     assert run("make", folder / "mine", folder / "same", *policy, "--out", folder / "a.evidence").exit_code != 0

@@ -113,7 +113,7 @@ class Side:
         assert "Mount its disk" in post.run(f"! systemctl start comity-backup-archive@{self.site.backup}.service 2>&1")
 
 
-class Road:
+class RoadDevices:
     """The weighbridges, cameras and barriers of all lanes, and empty trucks that pass them."""
 
     def __init__(self, russia, china):
@@ -224,7 +224,7 @@ def found_by(sides):
     for side in sides:
         side.apply()
     telephone(sides, Side.comity)
-    road = Road(*sides)
+    road = RoadDevices(*sides)
     for side in sides:
         side.apply()
     first, *others = [(side, name) for side in sides for name in reversed(side.machines)]

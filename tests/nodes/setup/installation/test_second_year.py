@@ -19,7 +19,7 @@ GATEWAY = "ru-fts-gateway-1"
 BLOCKS_TO_ROLL_OUT = 30
 
 
-class Post:
+class InstalledPost:
     def __init__(self, russia, china, road):
         self.russia = russia
         self.china = china
@@ -237,7 +237,7 @@ def remove_an_officer(post):
 
 
 def live_through(folder, bundle, changes):
-    post = Post(*found_post(folder, bundle))
+    post = InstalledPost(*found_post(folder, bundle))
     for change in changes:
         change(post)
         post.check()

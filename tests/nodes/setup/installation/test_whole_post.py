@@ -13,7 +13,7 @@ from comity._contracts.catalogue import default_versions
 from comity._nodes.setup.installation.programs import new_key_files, new_secrets, settings_of
 from comity._nodes.setup.installation.settings import with_defaults
 from tests.nodes.setup.installation.namespaces_support import run_isolated, shell
-from tests.nodes.setup.installation.post_support import ORIGIN, Road, found_post, telephone, two_sides
+from tests.nodes.setup.installation.post_support import ORIGIN, RoadDevices, found_post, telephone, two_sides
 from tests.nodes.setup.installation.post_support import bundle as bundle
 from tests.support.releases.history import RELEASES
 from tests.support.releases.networks import sources
@@ -83,7 +83,7 @@ def adopt_and_upgrade(folder, bundle, earlier):
         applied = side.apply()
         assert (applied.count("assign_steps"), applied.count("require_steps")) == (2, 0)
         assert "participant.key" not in applied
-    road, done = Road(*sides), threading.Event()
+    road, done = RoadDevices(*sides), threading.Event()
     road.cross()
 
     def drive():

@@ -5,9 +5,9 @@ from __future__ import annotations
 from comity._ledger.statement import Statement
 from comity._nodes.validator.execution.executor import ExecutedBlock
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.support.harnesses.memory_validators import Node, World
+from tests.support.harnesses.memory_validators import MemoryValidator, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 
 
 def block(*statements: Statement | bytes, proposer: str = "cn-gacc-1", after_ms: int = 0) -> bytes:
@@ -15,6 +15,6 @@ def block(*statements: Statement | bytes, proposer: str = "cn-gacc-1", after_ms:
     return encode_block(proposer, WORLD.time_ms + after_ms, raws)
 
 
-def run(node: Node, *payloads: bytes) -> list[ExecutedBlock]:
+def run(node: MemoryValidator, *payloads: bytes) -> list[ExecutedBlock]:
     first = node.execution.applied + 1
     return [node.execution.execute(first + number, payload, 0) for number, payload in enumerate(payloads)]

@@ -32,7 +32,7 @@ from comity._nodes.validator.indexes.dwell_index import INTERVAL
 from comity._nodes.validator.intake.submit_replies import REASON, to_result
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.execution.executor_support import WORLD, block, run
-from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
 
 
 def test_an_accepted_statement_is_on_the_log_and_signed() -> None:
@@ -118,7 +118,7 @@ def test_an_issuers_cti_counts_once_in_a_block_and_across_blocks() -> None:
 
 
 def test_a_block_of_rejected_statements_leaves_no_trace() -> None:
-    node, stranger = WORLD.node(), World(time_ms=WORLD.time_ms)
+    node, stranger = WORLD.node(), MemoryValidators(time_ms=WORLD.time_ms)
     before = node.whole()
     (executed,) = run(node, block(stranger.enrol()))
     assert isinstance(executed.results[0][1], Rejected)
@@ -170,7 +170,7 @@ class AwayKey:
 
 @pytest.mark.parametrize("which", ["log", "cosigner"])
 def test_while_a_key_is_unavailable_blocks_are_executed_and_the_intent_is_signed_later(which: str) -> None:
-    world = World()
+    world = MemoryValidators()
     key = AwayKey(world.log_keys["kz-kgd"] if which == "log" else world.cosigners["kz-kgd-1"])
     node = world.node("kz-kgd-1")
     payload = encode_block("cn-gacc-1", world.time_ms, [world.enrol().raw])
@@ -193,7 +193,7 @@ def test_while_a_key_is_unavailable_blocks_are_executed_and_the_intent_is_signed
 
 
 def test_the_newest_checkpoint_is_signed_when_the_key_returns() -> None:
-    world = World()
+    world = MemoryValidators()
     key = AwayKey(world.cosigners["kz-kgd-1"])
     node = world.node("kz-kgd-1")
     key.away = True
@@ -402,7 +402,7 @@ def test_a_ledger_with_another_root_than_was_signed_is_not_used() -> None:
 
 def test_rejected_blocks_are_reexecuted_after_a_restart_with_the_same_result() -> None:
     store = MemoryStore()
-    node, stranger = WORLD.node(store=store), World(time_ms=WORLD.time_ms)
+    node, stranger = WORLD.node(store=store), MemoryValidators(time_ms=WORLD.time_ms)
     order = [block(WORLD.enrol()), block(stranger.enrol()), b"", b"lie"]
     run(node, *order)
     again = WORLD.node(store=store.reopen())

@@ -9,13 +9,13 @@ from comity._contracts.kernel.parameters import read_parameters
 from comity._ledger.statement import sign_statement
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.nodes.validator.execution.executor_support import run
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 LEAD = 3
 
 
 def approved(governance, **more):
-    world = World()
+    world = MemoryValidators()
     contracts = {**world.genesis.contracts, "governance": governance}
     world.genesis = replace(world.genesis, contracts=contracts, parameters={"effect_lead_blocks": LEAD})
 
@@ -60,7 +60,7 @@ def test_empty_blocks_are_recorded_until_the_proposal_is_in_force():
 
 def test_rejected_statements_do_not_shorten_the_wait():
     node = approved(5)
-    run(node, block(node, World().enrol()))
+    run(node, block(node, MemoryValidators().enrol()))
     assert node.chain.height == 1
 
 

@@ -11,9 +11,9 @@ from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.store.interface import StoreUnavailable
 from comity._nodes.validator.execution.signature_checks import CACHE_MAX_STATEMENTS, SignatureChecker
 from comity._nodes.validator.metrics import Metrics
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 KEY = WORLD.registrars["kz-kgd"].public
 
 

@@ -30,10 +30,10 @@ from comity._nodes.validator.execution.signature_process import (
     serve_requests,
 )
 from comity._nodes.validator.metrics import Metrics
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.waiting import PATIENCE_S
 
-WORLD = World()
+WORLD = MemoryValidators()
 KEY = WORLD.registrars["kz-kgd"].public
 OTHER = WORLD.registrars["cn-gacc"].public
 GOOD = [WORLD.enrol() for _ in range(3)]

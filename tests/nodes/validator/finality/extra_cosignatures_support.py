@@ -17,7 +17,7 @@ from comity._ledger.tlog.note import (
     parse_note,
 )
 from comity._nodes.validator.finality.witness_client import WitnessResponse
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 NOW_S = 1_795_400_000
 URL = "https://witness.example/w1"
@@ -25,7 +25,7 @@ THIRD = NoteSigner(sha256(b"a third party's witness").digest())
 PQ = {name: MlDsaCosigner(sha256(name.encode()).digest()) for name in ("kz-kgd-1", "cn-gacc-1")}
 
 
-def further_policy(world: World, quorum: str = "all") -> bytes:
+def further_policy(world: ToyChain, quorum: str = "all") -> bytes:
     lines = [f"witness {name}-pq {format_vkey(key.verifier(name))}" for name, key in PQ.items()]
     lines.append(f"witness w1 {format_vkey(THIRD.verifier('witness.example/w1', COSIGNATURE_V1))} {URL}")
     lines.append(f"group further {quorum} kz-kgd-1-pq cn-gacc-1-pq w1")
@@ -63,7 +63,7 @@ class HonestWitness:
         return WitnessResponse(200, "text/plain", format_signature(line).encode())
 
 
-def finalise(world: World) -> int:
+def finalise(world: ToyChain) -> int:
     world.chain.put_cosigned(world.chain.size, world.note())
     return world.chain.size
 

@@ -20,7 +20,7 @@ from comity._nodes.validator.finality.history_keeper import FILE_NAME, HistoryKe
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.roster import Roster, change_of
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.support.harnesses.signed_chain import RealLedger, corridor_registrar
+from tests.support.harnesses.signed_chain import SignedChain, corridor_registrar
 from tests.support.ledger.periods import CN, KZ, Periods, signer_step
 
 
@@ -34,7 +34,7 @@ class Files(DataFiles):
 
 class Validators:
     def __init__(self, folder: Path, *, is_empty: bool = False) -> None:
-        self.ledger = Periods(book=RealLedger(contracts={"registry": 3, "governance": 3}, is_empty=is_empty))
+        self.ledger = Periods(book=SignedChain(contracts={"registry": 3, "governance": 3}, is_empty=is_empty))
         self.chain = self.ledger.chain
         self.genesis = self.ledger.book.genesis
         self.folder = folder

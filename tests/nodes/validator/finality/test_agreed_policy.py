@@ -9,7 +9,7 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.finality.agreed_policy import AgreedPolicyReader
 from tests.support.contracts.extra_cosigners import further, in_force
 from tests.support.contracts.governing import Governed, contract
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.agreed_cosigners import DEMANDED
 
 
@@ -20,7 +20,7 @@ def test_a_partly_written_block_causes_no_error() -> None:
     in_force(ledger, "kz/versions")
     ledger.agree("kz/further", further(DEMANDED))
     height = in_force(ledger, "kz/further")
-    members, there = parse_policy(World().policy()), []
+    members, there = parse_policy(ToyChain().policy()), []
 
     def block(asked_for: int) -> SimpleNamespace:
         if not there:
@@ -38,7 +38,7 @@ def test_the_policy_changes_at_the_agreed_height() -> None:
     ledger = Governed.begin()
     ledger.agree("kz/versions", contract("governance", 1, 3))
     in_force(ledger, "kz/versions")
-    members = parse_policy(World().policy())
+    members = parse_policy(ToyChain().policy())
     chain = SimpleNamespace(state=ledger.state, block=lambda height: SimpleNamespace(first=height * 10))
     asked = AgreedPolicyReader(chain, lambda: members)  # type: ignore[arg-type]
     assert asked() == members

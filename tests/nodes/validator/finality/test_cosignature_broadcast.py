@@ -16,9 +16,9 @@ from comity._nodes.validator.finality.cosignature_broadcast import LATE_S, Cosig
 from comity._nodes.validator.finality.cosigning import FinalityTracker, SignedCheckpoint
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.storage.rollback_detector import RollbackDetector
-from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 ROOT = bytes(range(32))
 CHECKPOINT = Checkpoint(ORIGIN, 5, ROOT)
 COLLEAGUE, OTHERS = "kz-kgd-2", ["cn-gacc-1", "cn-gacc-2"]

@@ -20,9 +20,9 @@ from comity._nodes.validator.finality.cosigning import (
     FinalityTracker,
     SigningIntent,
 )
-from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 ROOT = bytes(range(32))
 
 
@@ -169,7 +169,7 @@ def test_a_signature_of_another_size_does_not_count_when_replayed() -> None:
 
 def test_a_line_by_an_unknown_key_is_ignored() -> None:
     finality = executed(5)
-    stranger = World()
+    stranger = MemoryValidators()
     assert finality.receive("cn-gacc-1", 5, ROOT, stranger.lines("cn-gacc-1", checkpoint(5)), no_root) is None
     assert finality.conclude() is None
 
@@ -371,7 +371,7 @@ def test_another_root_signed_only_by_a_log_key_is_attributed_to_its_authority() 
 def test_with_a_majority_policy_the_missing_validators_are_named(
     signers: tuple[str, ...], lacking: dict[str, tuple[str, ...]]
 ) -> None:
-    world = World()
+    world = MemoryValidators()
     policy = parse_policy(policy_text(world.genesis, "kz-kgd", majority=True).encode())
     finality = FinalityTracker(world.genesis, policy, None)
     assert finality.lacking() == {}
@@ -385,7 +385,7 @@ def test_with_a_majority_policy_the_missing_validators_are_named(
 
 
 def test_where_only_the_line_of_the_log_key_is_missing_its_authority_is_named_and_no_validator() -> None:
-    world = World()
+    world = MemoryValidators()
     finality = world.finality()
     checkpoint = Checkpoint(ORIGIN, 5, bytes(32))
     finality.executed(checkpoint)

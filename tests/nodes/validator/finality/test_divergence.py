@@ -13,9 +13,9 @@ from comity._nodes.validator.finality.cosigning import Divergence
 from comity._nodes.validator.finality.divergence import LIES_MAX, PATIENCE_S, PAUSE_LAST_S, DivergenceMonitor
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.metrics import Metrics
-from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 OURS = bytes(range(32))
 THEIRS = bytes(32)
 

@@ -21,9 +21,9 @@ from comity._nodes.validator.finality.evidence_store import FINAL, SELF_CONTRADI
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.metrics import Metrics
 from tests.nodes.validator.execution.executor_support import block, run
-from tests.support.harnesses.memory_validators import ORIGIN, Node, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidator, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 LIE = bytes(32)
 LIAR = "cn-gacc-1"
 
@@ -31,7 +31,7 @@ LIAR = "cn-gacc-1"
 class Validator:
     """The part of a validator that hears lies: execution, finality, divergences and bundles."""
 
-    def __init__(self, folder: Path, files: DataFiles | None = None, node: Node | None = None) -> None:
+    def __init__(self, folder: Path, files: DataFiles | None = None, node: MemoryValidator | None = None) -> None:
         self.folder = folder
         self.node = node or WORLD.node("kz-kgd-1")
         self.finality: FinalityTracker = WORLD.finality()

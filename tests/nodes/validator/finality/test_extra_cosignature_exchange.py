@@ -27,7 +27,7 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     keys_of,
 )
 from tests.nodes.validator.finality.history_support import Validators
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 INTERVAL_S = 30
 CLOSED = WitnessResponse(503, "text/plain", b"closed")
@@ -75,7 +75,7 @@ def environment(clock):
 
 @pytest.fixture
 def world():
-    world = World()
+    world = ToyChain()
     finalise(world)
     return world
 

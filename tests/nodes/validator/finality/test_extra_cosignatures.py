@@ -46,19 +46,19 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     further_policy,
     keys_of,
 )
-from tests.support.harnesses.toy_chain import ORIGIN, World
+from tests.support.harnesses.toy_chain import ORIGIN, ToyChain
 from tests.support.ledger.exchanged import Exchanged
 
 
 @pytest.fixture
-def world() -> World:
-    made = World()
+def world() -> ToyChain:
+    made = ToyChain()
     made.grow(3)
     finalise(made)
     return made
 
 
-def further(world: World, name: str = "kz-kgd-1", quorum: str = "all") -> ExtraCosignatureCollector:
+def further(world: ToyChain, name: str = "kz-kgd-1", quorum: str = "all") -> ExtraCosignatureCollector:
     return ExtraCosignatureCollector(
         name, world.chain, world.store, parse_policy(further_policy(world, quorum)), keys_of(name)
     )
@@ -74,7 +74,7 @@ def tell(draft: CosignatureDraft, to: ExtraCosignatureCollector, at_s: float = 1
     return to.receive(draft.checkpoint.size, draft.checkpoint.root, draft.all_lines(), at_s, NOW_S + 1)
 
 
-def test_a_note_is_stored_once_all_required_cosigners_have_signed(world: World) -> None:
+def test_a_note_is_stored_once_all_required_cosigners_have_signed(world: ToyChain) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     draft = begun(kz)
     assert kz.newest is None
@@ -93,7 +93,7 @@ def test_a_note_is_stored_once_all_required_cosigners_have_signed(world: World) 
     assert kz.at_or_after(size + 1) is None
 
 
-def test_a_note_is_stored_once_a_full_disk_has_space_again(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_note_is_stored_once_a_full_disk_has_space_again(world: ToyChain, monkeypatch: pytest.MonkeyPatch) -> None:
     """Nothing new is ordered, and everybody has signed: nobody sends another line that it could go with."""
     collecting = further(world, quorum="any")
     write = world.store.write
@@ -133,13 +133,13 @@ def test_a_witness_still_counts_after_all_validators_were_replaced() -> None:
     assert verify_checkpoint(note, led_on).size == size == world.chain.size
 
 
-def test_stored_notes_survive_a_restart(world: World) -> None:
+def test_stored_notes_survive_a_restart(world: ToyChain) -> None:
     kz = further(world, quorum="any")
     begun(kz)
     assert further(world).newest == kz.newest is not None
 
 
-def test_only_the_newest_size_gets_a_timestamp(world: World) -> None:
+def test_only_the_newest_size_gets_a_timestamp(world: ToyChain) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     draft = begun(kz)
     assert [cosignature_timestamp_s(line) for line in draft.further.values()] == [NOW_S]
@@ -150,7 +150,7 @@ def test_only_the_newest_size_gets_a_timestamp(world: World) -> None:
     assert times == {"kz-kgd-1": NOW_S, "cn-gacc-1": 0}
 
 
-def test_our_times_never_go_back(world: World) -> None:
+def test_our_times_never_go_back(world: ToyChain) -> None:
     kz = further(world)
     begun(kz)
     world.grow(1)
@@ -160,7 +160,7 @@ def test_our_times_never_go_back(world: World) -> None:
     assert [cosignature_timestamp_s(line) for line in later.further.values()] == [NOW_S]
 
 
-def test_one_draft_is_started_per_interval_and_reused_while_nothing_is_new(world: World) -> None:
+def test_one_draft_is_started_per_interval_and_reused_while_nothing_is_new(world: ToyChain) -> None:
     kz = further(world)
     draft = begun(kz)
     assert kz.begin(1.0, NOW_S, 30) is draft
@@ -171,7 +171,7 @@ def test_one_draft_is_started_per_interval_and_reused_while_nothing_is_new(world
 
 
 def test_no_draft_is_started_before_anything_is_final() -> None:
-    empty = World()
+    empty = ToyChain()
     assert further(empty).begin(0.0, NOW_S, 30) is None
 
 
@@ -179,7 +179,7 @@ def altered(draft: CosignatureDraft, **changes: object) -> Sequence[NoteSignatur
     return [replace(line, **changes) for line in draft.all_lines()]  # type: ignore[arg-type]
 
 
-def test_nothing_is_signed_for_a_peer_without_a_valid_extra_cosignature(world: World) -> None:
+def test_nothing_is_signed_for_a_peer_without_a_valid_extra_cosignature(world: ToyChain) -> None:
     draft = begun(further(world))
     size, root, lines = draft.checkpoint.size, draft.checkpoint.root, draft.all_lines()
     for what, brought in {
@@ -199,7 +199,7 @@ def test_nothing_is_signed_for_a_peer_without_a_valid_extra_cosignature(world: W
         assert cn.newest is None
 
 
-def test_another_root_or_a_size_that_was_not_executed_here_is_not_signed(world: World) -> None:
+def test_another_root_or_a_size_that_was_not_executed_here_is_not_signed(world: ToyChain) -> None:
     draft = begun(further(world))
     cn = further(world, "cn-gacc-1")
     assert cn.receive(draft.checkpoint.size, bytes(32), draft.all_lines(), 0.0, NOW_S) is None
@@ -207,7 +207,7 @@ def test_another_root_or_a_size_that_was_not_executed_here_is_not_signed(world: 
         assert cn.receive(size, draft.checkpoint.root, draft.all_lines(), 1.0, NOW_S) is None
 
 
-def test_repeated_requests_do_not_each_get_a_signature(world: World) -> None:
+def test_repeated_requests_do_not_each_get_a_signature(world: ToyChain) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     first = begun(kz)
     world.grow(1)
@@ -219,7 +219,7 @@ def test_repeated_requests_do_not_each_get_a_signature(world: World) -> None:
     assert tell(second, cn, 60.0) is None  # nothing new to say
 
 
-def test_drafts_do_not_pile_up(world: World) -> None:
+def test_drafts_do_not_pile_up(world: ToyChain) -> None:
     kz = further(world)
     for number in range(MAX_DRAFTS + 3):
         world.grow(1)
@@ -228,7 +228,7 @@ def test_drafts_do_not_pile_up(world: World) -> None:
     assert len(kz._drafts) == MAX_DRAFTS
 
 
-def test_a_validator_without_a_key_still_collects(world: World) -> None:
+def test_a_validator_without_a_key_still_collects(world: ToyChain) -> None:
     kz, observer = further(world), further(world, "kz-kgd-2", "any")
     assert tell(begun(kz), observer) is None
     assert observer.newest is not None
@@ -277,7 +277,7 @@ def test_nothing_is_collected_or_served_once_the_policy_names_no_extra_cosigner(
 # --- asking a witness -------------------------------------------------------------------------------------------------
 
 
-def test_a_witness_is_asked_from_the_size_that_it_knows(world: World) -> None:
+def test_a_witness_is_asked_from_the_size_that_it_knows(world: ToyChain) -> None:
     witness = HonestWitness()
     feed = WitnessClient(URL + "/", world.chain, witness)
     kz = further(world)
@@ -290,7 +290,7 @@ def test_a_witness_is_asked_from_the_size_that_it_knows(world: World) -> None:
     assert witness.requests == 3
 
 
-def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: World) -> None:
+def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: ToyChain) -> None:
     witness = HonestWitness()
     kz = further(world)
     WitnessClient(URL, world.chain, witness).ask(begun(kz))
@@ -303,14 +303,14 @@ def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: 
     assert restarted.ask(draft)  # the same size again: the witness signs it anew
 
 
-def test_a_witness_that_is_ahead_of_us_is_skipped_until_we_catch_up(world: World) -> None:
+def test_a_witness_that_is_ahead_of_us_is_skipped_until_we_catch_up(world: ToyChain) -> None:
     kz = further(world)
     draft = begun(kz)
     with pytest.raises(WitnessRequestFailed, match="already"):
         WitnessClient(URL, world.chain, HonestWitness(size=draft.checkpoint.size + 5, root=bytes(32))).ask(draft)
 
 
-def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> None:
+def test_a_witness_with_another_root_at_our_size_is_reported(world: ToyChain) -> None:
     draft = begun(further(world))
     with pytest.raises(WitnessRequestFailed, match="a different root"):
         WitnessClient(URL, world.chain, HonestWitness(size=draft.checkpoint.size, root=bytes(32))).ask(draft)
@@ -337,14 +337,14 @@ def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> No
     ],
     ids=lambda value: None if isinstance(value, str) else f"{value.status}-{len(value.body)}",
 )
-def test_an_invalid_witness_response_is_an_error(world: World, answer: WitnessResponse, words: str) -> None:
+def test_an_invalid_witness_response_is_an_error(world: ToyChain, answer: WitnessResponse, words: str) -> None:
     draft = begun(further(world))
     with pytest.raises(WitnessRequestFailed, match=words) as caught:
         WitnessClient(URL, world.chain, HonestWitness(fails=answer)).ask(draft)
     assert str(caught.value).isprintable()
 
 
-def test_a_line_that_the_witness_did_not_make_for_this_checkpoint_is_not_stored(world: World) -> None:
+def test_a_line_that_the_witness_did_not_make_for_this_checkpoint_is_not_stored(world: ToyChain) -> None:
     kz = further(world)
     draft = begun(kz)
     older = Checkpoint(ORIGIN, 1, world.chain.root_at(1))
@@ -355,7 +355,7 @@ def test_a_line_that_the_witness_did_not_make_for_this_checkpoint_is_not_stored(
     assert kz.newest is None
 
 
-def test_an_unresponsive_witness_is_retried_with_backoff(world: World) -> None:
+def test_an_unresponsive_witness_is_retried_with_backoff(world: ToyChain) -> None:
     feed = WitnessClient(URL, world.chain, HonestWitness())
     waits, now_s = [], 0.0
     for _ in range(12):
@@ -391,7 +391,7 @@ def test_the_body_of_a_request_is_that_of_the_specification() -> None:
 
 
 def test_lag_is_measured_from_the_oldest_final_entry_without_extra_cosignatures() -> None:
-    world = World()
+    world = ToyChain()
     kz, cn = further(world), further(world, "cn-gacc-1")
     assert kz.health(NOW_S * 1000).lag_ms == 0, "nothing is final"
     world.chain.put_cosigned(1, world.note(Checkpoint(ORIGIN, 1, world.chain.root_at(1))))
@@ -415,7 +415,7 @@ def test_lag_is_measured_from_the_oldest_final_entry_without_extra_cosignatures(
     assert {each.name: each.size for each in kz.health(now_ms).cosigners} == dict.fromkeys(kz.cosigners, covered)
 
 
-def test_validators_that_want_different_signatures_do_not_reply_to_each_other_forever(world: World) -> None:
+def test_validators_that_want_different_signatures_do_not_reply_to_each_other_forever(world: ToyChain) -> None:
     """Each authority may ask for a signature that the other does not know."""
     shared = MlDsaCosigner(bytes([7]) * 32)
     everybody = []

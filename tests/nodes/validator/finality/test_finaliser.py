@@ -11,9 +11,9 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._nodes.validator.finality.divergence import DivergenceMonitor
 from comity._nodes.validator.finality.finaliser import Finaliser
 from comity._nodes.validator.machine.data_files import DataFiles
-from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
 
-WORLD = World()
+WORLD = MemoryValidators()
 ROOT = bytes(range(32))
 
 

@@ -35,7 +35,7 @@ from tests.nodes.validator.finality.extra_cosignatures_support import (
     keys_of,
 )
 from tests.support.commands import run_command
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.waiting import PATIENCE_S
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1")
@@ -75,13 +75,13 @@ def prepared(
 AGREED = (
     "".join(
         line.replace("group further", "group all-three") + "\n"
-        for line in further_policy(World()).decode().split("\n")
+        for line in further_policy(ToyChain()).decode().split("\n")
         if "pq" in line or line.startswith("witness w1")
     )
     + "quorum all-three\n"
 )
 PQ_THIRD = next(
-    line.split()[2] for line in further_policy(World()).decode().split("\n") if line.startswith("witness w1")
+    line.split()[2] for line in further_policy(ToyChain()).decode().split("\n") if line.startswith("witness w1")
 )
 
 
@@ -113,7 +113,7 @@ def test_a_national_key_can_be_added_next_to_the_first(folder: Path, alg: str, n
         load_identity(load_validator_config(config))
 
 
-async def test_a_peer_that_sends_invalid_lines_is_reported(world: World) -> None:
+async def test_a_peer_that_sends_invalid_lines_is_reported(world: ToyChain) -> None:
     room = Room(world, HonestWitness())
     told: list[tuple[str, str]] = []
     exchange = room.exchanges["cn-gacc-1"]
@@ -196,7 +196,7 @@ class Clock:
 class Room:
     """Where everybody hears everybody. One ledger for all: what differs between validators is for other tests."""
 
-    def __init__(self, world: World, witness: HonestWitness) -> None:
+    def __init__(self, world: ToyChain, witness: HonestWitness) -> None:
         self.clock = Clock()
         self.messages: list[tuple[str, peer_pb2.Envelope]] = []
         self.exchanges: dict[str, ExtraCosignatureExchange] = {}
@@ -235,14 +235,14 @@ class Voice:
 
 
 @pytest.fixture
-def world() -> World:
-    made = World()
+def world() -> ToyChain:
+    made = ToyChain()
     made.grow(2)
     finalise(made)
     return made
 
 
-async def test_one_validator_starting_a_draft_gets_all_lines_to_every_validator(world: World) -> None:
+async def test_one_validator_starting_a_draft_gets_all_lines_to_every_validator(world: ToyChain) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     await room.round("kz-kgd-1")
@@ -257,7 +257,7 @@ async def test_one_validator_starting_a_draft_gets_all_lines_to_every_validator(
     assert not room.messages
 
 
-async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(world: World) -> None:
+async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(world: ToyChain) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     plain = parse_policy(world.policy())
@@ -288,7 +288,7 @@ async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(wor
     assert [each.cosigners for each in room.furthers.values()] == [{}] * 3
 
 
-async def test_an_offline_witness_delays_nothing_and_is_retried_later(world: World) -> None:
+async def test_an_offline_witness_delays_nothing_and_is_retried_later(world: ToyChain) -> None:
     away = HonestWitness(fails=WitnessResponse(503, "text/plain", b"closed"))
     room = Room(world, away)
     await room.round(*NAMES)
@@ -305,7 +305,7 @@ async def test_an_offline_witness_delays_nothing_and_is_retried_later(world: Wor
 
 
 async def test_a_validator_that_missed_a_line_gets_it_although_nothing_new_is_ordered(
-    world: World, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room = Room(world, HonestWitness())
     late, further = room.exchanges["cn-gacc-1"], room.furthers["cn-gacc-1"]
@@ -326,7 +326,7 @@ async def test_a_validator_that_missed_a_line_gets_it_although_nothing_new_is_or
     assert not room.messages, "and now everybody is"
 
 
-async def test_a_witness_line_that_a_peer_delivers_first_counts_as_a_success(world: World) -> None:
+async def test_a_witness_line_that_a_peer_delivers_first_counts_as_a_success(world: ToyChain) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     exchange, further = room.exchanges["kz-kgd-1"], room.furthers["kz-kgd-1"]
@@ -347,7 +347,7 @@ async def test_a_witness_line_that_a_peer_delivers_first_counts_as_a_success(wor
     assert feed.is_due(room.clock.monotonic_s())
 
 
-async def test_the_exchange_continues_after_any_error(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_exchange_continues_after_any_error(world: ToyChain, monkeypatch: pytest.MonkeyPatch) -> None:
     room = Room(world, HonestWitness())
     exchange = room.exchanges["kz-kgd-1"]
 
@@ -363,7 +363,7 @@ async def test_the_exchange_continues_after_any_error(world: World, monkeypatch:
 
 
 async def test_a_witness_that_never_finishes_its_response_delays_no_round_and_is_asked_once(
-    world: World, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room = Room(world, HonestWitness())
     exchange, further = room.exchanges["kz-kgd-1"], room.furthers["kz-kgd-1"]
@@ -444,7 +444,7 @@ def test_a_complete_response_is_read_from_a_witness_that_leaves_the_connection_o
             witness.join()
 
 
-def test_an_unreachable_witness_is_an_error(world: World) -> None:
+def test_an_unreachable_witness_is_an_error(world: ToyChain) -> None:
     draft = ExtraCosignatureCollector(
         "kz-kgd-1", world.chain, world.store, parse_policy(further_policy(world)), keys_of("kz-kgd-1")
     ).begin(0.0, 5, 30)

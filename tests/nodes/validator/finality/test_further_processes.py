@@ -32,7 +32,14 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 from tests.nodes.validator.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
 from tests.support import go
 from tests.support.commands import run_command
-from tests.support.harnesses.validator_processes import Border, all_final, gateway_of, make_network, until, wait_ready
+from tests.support.harnesses.validator_processes import (
+    OperatedNetwork,
+    all_final,
+    gateway_of,
+    make_network,
+    until,
+    wait_ready,
+)
 from tests.support.nodes.light_install import run_light
 from tests.support.nodes.witness import VKEY, WITNESS_SOURCES, signer_key
 from tests.support.waiting import PATIENCE_S
@@ -160,7 +167,7 @@ def done(*arguments: str | Path, status: int = 0) -> Result:
     return result
 
 
-class WitnessedBorder(Border):
+class WitnessedBorder(OperatedNetwork):
     """One validator and one gateway of each authority, and what each side has on its disks."""
 
     def __init__(self, directory: Path, witness: Witness) -> None:

@@ -15,12 +15,12 @@ from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignature
 from comity._nodes.validator.finality.proof_service import ProofService, refuse_unless_key
 from tests.nodes.attesters import Network
 from tests.nodes.validator.finality.extra_cosignatures_support import NOW_S, finalise, further_policy, keys_of
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 
 @pytest.fixture
 def world():
-    world = World()
+    world = ToyChain()
     world.append(world.enrol("kz/truck/1"))
     return world
 

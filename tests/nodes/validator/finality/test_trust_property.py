@@ -40,7 +40,7 @@ def accepts(trust: TrustFile, proof: bytes | CrossingPass) -> bool:
     return True
 
 
-class World:
+class KeyHistoryModel:
     def __init__(self, folder: Path, seed: int) -> None:
         self.rng = random.Random(seed)
         self.pass_facts = Periods()._facts  # this ledger has no movement of its own
@@ -208,7 +208,7 @@ class World:
 
 
 def play(folder: Path, seed: int) -> None:
-    world = World(folder, seed)
+    world = KeyHistoryModel(folder, seed)
     events = [
         *(world.traffic, world.replace_registrar_key, world.hand_over, world.replace_log_key, world.cooperate),
         *(world.replace_validators, world.lose_files, world.lie, world.ask_to_sign_a_lie, world.update) * 2,

@@ -11,10 +11,10 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import sign_statement
 from comity._ledger.store.interface import MemoryStore
 from comity._nodes.validator.indexes.log_index import PREFIX, LogIndex
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 KEY = PrivateKey.generate(EDDSA)
-WORLD = World()
+WORLD = MemoryValidators()
 # No contract runs in these logs, so their dwell times must follow from the statements, as up to `escort` 3.
 WORLD.genesis = replace(WORLD.genesis, contracts={**WORLD.genesis.contracts, "escort": 3})
 UCR, OTHER_UCR = "KZ26/AGRO-000001", "KZ26/AGRO-000002"
@@ -33,7 +33,7 @@ def plan(*containers: str, ucr: str = UCR, vehicle: str = "fleet/BKT-0001") -> d
     }
 
 
-class Ledger:
+class UnexecutedChain:
     """A chain and its index. Blocks are appended as in a validator, but no contract runs."""
 
     def __init__(self, store: MemoryStore | None = None) -> None:
@@ -68,8 +68,8 @@ class Ledger:
         if indexed:
             self.index.added(len(statements))
 
-    def reopened(self) -> Ledger:
-        return Ledger(self.store.reopen())
+    def reopened(self) -> UnexecutedChain:
+        return UnexecutedChain(self.store.reopen())
 
     def made_again(self) -> LogIndex:
         while self.index.catch_up():

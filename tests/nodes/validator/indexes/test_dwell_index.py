@@ -16,8 +16,8 @@ from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.validator.indexes import dwell_index as dwell_rows
 from comity._nodes.validator.indexes.dwell_index import TooManyIntervals, complete_blocks, measured_in
-from tests.nodes.cli.archives.lookup_support import Validators
-from tests.nodes.validator.indexes.log_index_support import MRNS, WORLD, Ledger, plan
+from tests.nodes.cli.archives.lookup_support import LookupPool
+from tests.nodes.validator.indexes.log_index_support import MRNS, WORLD, UnexecutedChain, plan
 from tests.support.commands import run_command
 from tests.support.harnesses.signed_chain import POLICY, crossed
 from tests.support.ledger.corridor import ORIGIN
@@ -50,7 +50,7 @@ EVENTS = st.one_of(
 )
 
 
-def kept(ledger: Ledger, size: int, post: str = "", offset_min: int = 0) -> bytes:
+def kept(ledger: UnexecutedChain, size: int, post: str = "", offset_min: int = 0) -> bytes:
     """As a validator answers."""
     size, time_ms = complete_blocks(ledger.chain, size)
     first, last = dwell.default_period(time_ms, offset_min)
@@ -68,7 +68,7 @@ def read(chain: Chain, size: int, post: str = "", offset_min: int = 0) -> bytes:
     return dwell.encode_report(dwell.document("o", reading.size, first, last, post, found, offset_min))
 
 
-def pass_over(ledger: Ledger, mrn: str = MRNS[0]) -> None:
+def pass_over(ledger: UnexecutedChain, mrn: str = MRNS[0]) -> None:
     """One passage as it should be, a block each."""
     ledger.append(("escort.plan", mrn, {**plan(), "truck": "kz/x"}))
     ledger.append(("escort.reach_border", mrn, {}))
@@ -83,7 +83,7 @@ def pass_over(ledger: Ledger, mrn: str = MRNS[0]) -> None:
 @settings(max_examples=10, deadline=None)
 @given(st.lists(st.lists(EVENTS, max_size=5), max_size=8))
 def test_index_and_scan_give_the_same_bytes_at_every_size_of_every_log(blocks: list[list[Any]]) -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     for events in blocks:
         ledger.append(*events)
     for size in range(1, ledger.chain.size + 1):
@@ -92,14 +92,14 @@ def test_index_and_scan_give_the_same_bytes_at_every_size_of_every_log(blocks: l
                 assert kept(ledger, size, post, offset_min) == read(ledger.chain, size, post, offset_min)
 
 
-def took_in_all(ledger: Ledger, size: int = 0) -> dict[tuple[str, str], int]:
+def took_in_all(ledger: UnexecutedChain, size: int = 0) -> dict[tuple[str, str], int]:
     document = json.loads(kept(ledger, size or ledger.chain.size))
     assert all(each["all"]["count"] == 1 for each in document["figures"])
     return {(each["interval"], each["side"]): each["all"]["max_ms"] for each in document["figures"]}
 
 
 def test_a_passage_stores_its_intervals_and_the_effect_of_its_last_decision() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     pass_over(ledger)
     took = took_in_all(ledger)
     assert took == {
@@ -118,7 +118,7 @@ def test_a_passage_stores_its_intervals_and_the_effect_of_its_last_decision() ->
 
 
 def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afterwards() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     for mrn in MRNS:
         pass_over(ledger, mrn)
     mrn, wrong = MRNS[1], ledger.chain.size
@@ -141,7 +141,7 @@ def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afte
 
 
 def test_an_interval_is_dated_in_the_time_zone_of_the_query() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     pass_over(ledger)
     utc_day, size = dwell.day_of(WORLD.time_ms), ledger.chain.size
     offset_min = 840 if WORLD.time_ms % dwell.DAY_MS >= dwell.DAY_MS // 2 else -720  # where it is another day by then
@@ -152,7 +152,7 @@ def test_an_interval_is_dated_in_the_time_zone_of_the_query() -> None:
 
 
 def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     for mrn in MRNS:
         pass_over(ledger, mrn)
     size, time_ms = complete_blocks(ledger.chain, ledger.chain.size)
@@ -175,7 +175,7 @@ def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> No
 
 def test_an_index_rebuilt_in_slices_is_byte_identical(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity._nodes.validator.indexes.log_index.SLICE_ENTRIES", 3)
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     for mrn in MRNS:
         pass_over(ledger, mrn)
     live = ledger.rows()
@@ -186,7 +186,7 @@ def test_an_index_rebuilt_in_slices_is_byte_identical(monkeypatch: pytest.Monkey
 
 
 def test_a_query_with_too_many_intervals_is_refused() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     pass_over(ledger)
     first, last = dwell.default_period(WORLD.time_ms + 60_000)
     assert len(list(measured_in(ledger.store, "", first, last, ledger.chain.size, 7))) == 7
@@ -200,10 +200,10 @@ def archive(tmp_path: Path) -> tuple[Any, Path, Path]:
     ledger = crossed()
     (tmp_path / "policy").write_bytes(POLICY)
     ledger.export(tmp_path / "archive")
-    return Validators(ledger), tmp_path / "archive", tmp_path / "policy"
+    return LookupPool(ledger), tmp_path / "archive", tmp_path / "policy"
 
 
-def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledger, Path, Path]) -> None:
+def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[UnexecutedChain, Path, Path]) -> None:
     ledger, directory, policy = archive
     for size in (ledger.chain.size, ledger.chain.size - 4):
         result = run_command("dwell", directory, "--policy", policy, "--json", "--size", size)
@@ -234,7 +234,7 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
     ],
 )
 def test_the_command_explains_usage_errors(
-    archive: tuple[Ledger, Path, Path], arguments: list[str], status: int, says: str
+    archive: tuple[UnexecutedChain, Path, Path], arguments: list[str], status: int, says: str
 ) -> None:
     _, directory, policy = archive
     result = run_command("dwell", directory, "--policy", policy, *arguments)
@@ -242,7 +242,7 @@ def test_the_command_explains_usage_errors(
 
 
 def test_nothing_is_shown_for_an_archive_that_differs_from_what_was_cosigned(
-    archive: tuple[Ledger, Path, Path],
+    archive: tuple[UnexecutedChain, Path, Path],
 ) -> None:
     _, directory, policy = archive
     assert run_command("dwell", directory / "none", "--policy", policy).exit_code == EXIT_UNAVAILABLE

@@ -16,7 +16,7 @@ POSTS = ("CNBKT", "KZ/BAKHTY")
 SERIES = [(side, name) for name, each in dwell.INTERVALS.items() for side in each.sides]
 
 
-class Post:
+class IntervalIndex:
     """An index that gets one interval, or its cancellation, with each entry."""
 
     def __init__(self):
@@ -47,7 +47,7 @@ def described(passages):
 
 @pytest.mark.parametrize("seed", range(6))
 def test_figures_and_rankings_equal_a_scan(seed, monkeypatch):
-    rng, post, standing = random.Random(seed), Post(), []
+    rng, post, standing = random.Random(seed), IntervalIndex(), []
     monkeypatch.setattr(dwell_times, "_CACHED_DURATIONS", rng.choice([600, 10**6]))
     monkeypatch.setattr(dwell_times, "_SUMMARY_INTERVALS", rng.choice([2, 100]))
     series = rng.sample(SERIES, 2) + SERIES[-2:]
@@ -78,7 +78,7 @@ def test_figures_and_rankings_equal_a_scan(seed, monkeypatch):
 
 
 def test_a_finished_day_is_computed_again_only_where_a_late_record_changes_it(monkeypatch):
-    post, start_ms = Post(), FIRST_DAY * dwell.DAY_MS
+    post, start_ms = IntervalIndex(), FIRST_DAY * dwell.DAY_MS
     for hour in range(48):
         post.record(dwell.Measurement("CNBKT", *SERIES[0], start_ms + hour * HOUR_MS, hour, "M"))
     post.head.last_block.time_ms += 2 * dwell.DAY_MS

@@ -18,7 +18,7 @@ from comity._nodes.validator.indexes.record_index import RecordIndex, index_keys
 from comity._nodes.validator.statesync.restore_archive import verify_by_reexecution
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_post import CN, T
 from tests.support.harnesses.signed_chain import POLICY
 
@@ -37,7 +37,7 @@ def derived(store):
 
 @pytest.fixture(scope="module")
 def border():
-    border = ChainedBorder(NEWEST_ESCORT, phytosanitary="all")
+    border = IndexedPost(NEWEST_ESCORT, phytosanitary="all")
     border.certificate(200)
     ucr = border.wheat(150)
     for state in ("discharged", "handed_over", "offered", "started", "planned"):

@@ -10,7 +10,7 @@ from comity._contracts.queries.work import TrackedState, work_of
 from comity._ledger.errors import Misuse
 from comity._nodes.validator.indexes import log_index, state_lists
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 
 
 def list_all(border):
@@ -19,7 +19,7 @@ def list_all(border):
 
 
 def test_the_start_of_a_truck_does_not_list_the_others_of_its_lot_again(monkeypatch):
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     ucr = border.declare(300)
     *_, last = [border.trip(ucr, "sealed") for _ in range(3)]
     list_all(border)
@@ -32,7 +32,7 @@ def test_the_start_of_a_truck_does_not_list_the_others_of_its_lot_again(monkeypa
 
 def test_a_trucks_tasks_depend_only_on_the_declarant_of_its_declaration(monkeypatch):
     """The lists rely on this, because they do not follow the changes of a declaration to other records."""
-    border = ChainedBorder(NEWEST_ESCORT, phytosanitary="all")
+    border = IndexedPost(NEWEST_ESCORT, phytosanitary="all")
     border.certificate(90)
     ucr = border.wheat(30)
     mrn = border.trip(ucr, None)
@@ -51,7 +51,7 @@ def test_a_trucks_tasks_depend_only_on_the_declarant_of_its_declaration(monkeypa
 
 
 def test_a_search_among_too_many_similar_names_is_refused(monkeypatch):
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     names = [f"Soft milling wheat in bulk, silo {number}" for number in range(4)]
     border.declare(4, goods=[{"hs": "100199", "description": name, "mass_g": 1_000_000} for name in names])
     query = search.fold("Soft milling wheat in bulk, silo none")

@@ -12,7 +12,7 @@ from comity._nodes.validator.indexes.list_encoding import AT, PREFIX, ROW, ROWS_
 from comity._nodes.validator.indexes.state_lists import StateLists
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 
 
 def rows(store, prefix=PREFIX):
@@ -38,7 +38,7 @@ def listed_anew(border):
 @pytest.fixture
 def border():
     """A lot whose certificate is suspended under its trucks. Only the first of those have been listed."""
-    border = ChainedBorder(NEWEST_ESCORT, phytosanitary="all")
+    border = IndexedPost(NEWEST_ESCORT, phytosanitary="all")
     certificate = border.certificate(300)
     ucr = border.wheat(300)
     border.trip(ucr, "offered")

@@ -19,7 +19,7 @@ from comity._ledger.tlog.entry import BlockRecord, parse_entry
 from comity._nodes.validator.indexes import log_index
 from comity._nodes.validator.indexes.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.nodes.validator.indexes.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
+from tests.nodes.validator.indexes.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, UnexecutedChain, plan
 from tests.support.waiting import until
 
 BOX, OTHER_BOX = "CSQU3054383", "CBHU3202732"
@@ -29,7 +29,7 @@ def content(*containers: str) -> dict[str, Any]:
     return {"containers": list(containers), "documents": [{"kind": "invoice", "number": BOX}]}
 
 
-def a_crossing(ledger: Ledger) -> None:
+def a_crossing(ledger: UnexecutedChain) -> None:
     ledger.append(("declaration.lodge", UCR, {"content": content(BOX)}))
     ledger.append(
         ("declaration.accept", UCR, {"number": "55301/221126/0000123"}),
@@ -63,7 +63,7 @@ def a_crossing(ledger: Ledger) -> None:
     ],
 )
 def test_every_identifier_leads_to_its_records_newest_first(kind: str, text: str, keys: list[str]) -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     assert ledger.find(kind, text) == keys
     assert ledger.find(kind, text, newest_first=False) == keys[::-1]
@@ -88,7 +88,7 @@ def test_every_identifier_leads_to_its_records_newest_first(kind: str, text: str
     ],
 )
 def test_a_text_is_found_as_people_type_it(typed: str, mention: tuple[str, str]) -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     ledger.append(
         ("escort.incident", MRNS[1], {"code": "vehicle_changed", "vehicle": "CN/新G12345"}),
@@ -101,7 +101,7 @@ def test_a_text_is_found_as_people_type_it(typed: str, mention: tuple[str, str])
 
 
 def test_a_declaration_is_found_by_its_parties_documents_and_first_goods() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     goods = [{"description": f"Пшеница, партия {number}"} for number in range(MAX_NAMES_PER_STATEMENT)]
     named = {"consignee": "塔城粮油", "parties": [{"name": "Abai Agro", "contact": "Aliya"}], "goods": goods}
     ledger.append(("declaration.lodge", UCR, {"content": {**named, "documents": [{"number": "INV 2026/117"}]}}))
@@ -115,7 +115,7 @@ def test_a_declaration_is_found_by_its_parties_documents_and_first_goods() -> No
 
 
 def test_matches_of_a_part_come_in_pages_without_gap_or_repetition() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     mrns = [f"26KZ{number:014}" for number in range(12)]
     # The part occurs twice in each seal, and each seal is named by four movements.
     seals = [{"seals": [{"id": f"XYZ{number % 3}XYZ"}]} for number in range(12)]
@@ -129,7 +129,7 @@ def test_matches_of_a_part_come_in_pages_without_gap_or_repetition() -> None:
 
 
 def test_a_result_has_the_first_entry_of_its_record_and_the_last_mention() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     ((found,), more) = ledger.index.find("vehicle", "KZ/123ABC02", limit=5)
     first, last = (parse_entry(ledger.chain.entry(index)) for index in (found.first_entry, found.last_entry))
@@ -140,7 +140,7 @@ def test_a_result_has_the_first_entry_of_its_record_and_the_last_mention() -> No
 
 def test_a_telemetry_batch_leads_first_to_the_movement_that_named_it_first() -> None:
     """Not to the older movement, and not to the one that repeats it."""
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     ledger.append(("escort.plan", MRNS[1], plan(BOX)))
     ledger.append(("escort.plan", MRNS[0], plan(OTHER_BOX)))
     batch = {"batch": {"sha256": bytes(range(32))}}
@@ -156,7 +156,7 @@ def test_a_telemetry_batch_leads_first_to_the_movement_that_named_it_first() -> 
 
 
 def test_hundreds_of_crossings_of_one_container_come_in_pages_without_gap_or_repetition() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     mrns = [f"26KZ{number:014}" for number in range(300)]
     for start in range(0, 300, 100):
         ledger.append(*(("escort.plan", mrn, plan(BOX)) for mrn in mrns[start : start + 100]))
@@ -228,7 +228,7 @@ def dumb(chain: Chain) -> dict[tuple[str, str], list[str]]:
 @settings(max_examples=15, deadline=None)
 @given(st.lists(st.lists(EVENTS, max_size=4), max_size=8))
 def test_the_index_equals_a_scan_of_any_log_and_is_identical_when_rebuilt(blocks: list[list[Any]]) -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     for events in blocks:
         ledger.append(*events)
     expected = dumb(ledger.chain)
@@ -247,7 +247,7 @@ def test_the_index_equals_a_scan_of_any_log_and_is_identical_when_rebuilt(blocks
 def test_a_missing_index_answers_nothing_and_is_rebuilt_in_slices(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 3)
     monkeypatch.setattr(log_index, "DELETE_KEYS", 2)
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     live = ledger.rows()
     ledger.store.write({AT: b"of another version"})
@@ -280,27 +280,27 @@ class PowerCut(MemoryStore):
 def test_nothing_of_an_index_of_another_version_comes_back_with_a_power_cut(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "DELETE_KEYS", 2)
     store = PowerCut()
-    ledger = Ledger(store)
+    ledger = UnexecutedChain(store)
     a_crossing(ledger)
     live = ledger.rows()
     store.write({AT: b"of another version", PREFIX + b"p/26KZ000000000003J0": b"a passage as it was written then"})
-    Ledger(store).made_again()
-    assert Ledger(store.synced).rows() == live
+    UnexecutedChain(store).made_again()
+    assert UnexecutedChain(store.synced).rows() == live
 
 
 def test_the_deleted_rows_of_another_version_are_compacted_before_the_rebuild() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     rows_at_compaction = []
     a_crossing(ledger)
     ledger.store.write({AT: b"of another version"})
     ledger.store.compact = lambda *_: [rows_at_compaction.append(ledger.rows())]
-    Ledger(ledger.store).made_again()
+    UnexecutedChain(ledger.store).made_again()
     assert rows_at_compaction == [{}]
 
 
 def test_blocks_executed_during_a_rebuild_are_indexed_in_turn(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 2)
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     ledger.store.write(dict.fromkeys(ledger.rows()))
     again = ledger.reopened()
@@ -312,20 +312,20 @@ def test_blocks_executed_during_a_rebuild_are_indexed_in_turn(monkeypatch: pytes
 
 
 def test_blocks_executed_by_a_release_without_the_index_are_indexed_later() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     ledger.append(("escort.plan", "26KZ000000000003J0", plan(BOX)), indexed=False)
     again = ledger.reopened()
     assert again.index.covered == ledger.chain.size - 2
     again.made_again()
-    whole = Ledger()
+    whole = UnexecutedChain()
     a_crossing(whole)
     whole.append(("escort.plan", "26KZ000000000003J0", plan(BOX)))
     assert again.rows() == whole.rows()
 
 
 def test_an_index_that_is_ahead_of_its_ledger_is_rebuilt() -> None:
-    ledger = Ledger()
+    ledger = UnexecutedChain()
     a_crossing(ledger)
     ledger.store.write({AT: ledger.rows()[AT][:-1] + bytes([ledger.chain.size + 1])})
     assert ledger.reopened().index.covered == 0
@@ -344,7 +344,7 @@ class FullDisk(MemoryStore):
 
 def test_a_block_that_could_not_be_written_leaves_no_trace_in_the_index() -> None:
     store = FullDisk()
-    ledger = Ledger(store)
+    ledger = UnexecutedChain(store)
     a_crossing(ledger)
     before = ledger.rows()
     store.full = True
@@ -373,7 +373,7 @@ async def test_a_running_validator_builds_its_index_between_blocks_and_then_exec
     monkeypatch.setattr(log_index, "PAUSE_S", 0.0)
     monkeypatch.setattr(log_index, "RETRY_S", 0.0)
     store = FullDisk()
-    ledger = Ledger(store)
+    ledger = UnexecutedChain(store)
     a_crossing(ledger)
     live = ledger.rows()
     store.write(dict.fromkeys(live))

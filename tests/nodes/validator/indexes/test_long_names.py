@@ -12,7 +12,7 @@ from comity._nodes.validator.indexes import fragment_index, log_index, slices
 from comity._nodes.validator.intake.statement_cost import search_bytes
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
 from tests.support.harnesses.memory_post import AGRO
 from tests.support.harnesses.signed_chain import signing_key
 
@@ -73,7 +73,7 @@ def rows(border):
 @pytest.fixture(scope="module")
 def undeferred():
     """The rows of these names take about 700 kB, which one block writes."""
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     lodge_in_one_block(border, NAMES)
     assert not border.index.write_deferred()
     assert [len(each) for each in answers(border.index)] == [12, 1, 1, 1]
@@ -84,7 +84,7 @@ def undeferred():
 def deferring(undeferred, monkeypatch):
     monkeypatch.setattr(fragment_index, "IMMEDIATE_BYTES", 100_000)
     monkeypatch.setattr(slices, "SLICE_BYTES", 100_000)
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     write = border.store.write
 
     def bounded_write(batch, sync=True):
@@ -123,14 +123,14 @@ def test_a_rebuild_writes_the_rows_of_one_block_in_slices(undeferred, deferring)
     ids=range(7),
 )
 def test_a_budget_is_charged_for_no_fewer_search_rows_than_are_written(name):
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     before_bytes = interface.batch_bytes(rows(border))
     (statement,) = lodge_in_one_block(border, [name])
     assert 0 < interface.batch_bytes(rows(border)) - before_bytes <= search_bytes(statement)
 
 
 async def test_a_name_is_found_if_more_of_it_is_pasted_than_the_index_has():
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     name = "Soft milling wheat of the third class, in bulk, harvested in the Abai region last autumn"
     lodge_in_one_block(border, [name])
     async with gateway_of(border) as ask:

@@ -22,7 +22,7 @@ from comity._nodes.validator.intake import service
 from tests.support.contracts import corridor as c
 from tests.support.contracts import mistyped_lot as lot
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES, NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, FAR, GATE, MILL, STEPPE
 from tests.support.plugins.contained_errors import PlantedError, expected
 
@@ -56,7 +56,7 @@ def derived(border):
 @pytest.fixture
 def border():
     """A border with two released lots of 30 t."""
-    border = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
+    border = IndexedPost(ESCORT_WITH_MISTYPED_MASSES)
     steps = lot.released("30000")
     play(border, *steps)
     for kind, signer, _, payload in steps[3:]:
@@ -343,7 +343,7 @@ def test_a_truck_whose_onward_load_cannot_be_stored_is_set_aside(border, monkeyp
 
 @pytest.mark.parametrize("function", ["mentions", "decode_movement"])
 def test_the_look_up_of_a_rebuild_names_a_trip_that_fails_and_keeps_it_among_the_open_ones(monkeypatch, function):
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     odd = border.trip(border.declare(), None, vehicle="KZ/111AAA02")
     other = border.trip(border.declare(), None, vehicle="KZ/222BBB02")
     for mrn in (odd, other):
@@ -357,7 +357,7 @@ def test_the_look_up_of_a_rebuild_names_a_trip_that_fails_and_keeps_it_among_the
 
 
 async def test_lanes_stop_a_truck_that_neither_the_validator_nor_the_gateway_can_decode(monkeypatch):
-    border = ChainedBorder(NEWEST_ESCORT)
+    border = IndexedPost(NEWEST_ESCORT)
     mrn = border.trip(border.declare(), "started")
     stored = border.state.get(f"escort/{mrn}")
     plant(monkeypatch, state_lists, "cached_record", lambda raw: raw == stored)

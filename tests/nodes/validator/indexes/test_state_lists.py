@@ -28,7 +28,7 @@ from comity._nodes.validator.indexes.log_index import IndexIncomplete
 from comity._nodes.validator.indexes.state_lists import WAITING, RecordsDeferred, StateLists
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.signed_chain import CROSSED, DECLARED
-from tests.support.nodes.state_lists import Book, Facets, lodging
+from tests.support.nodes.state_lists import Facets, ListedChain, lodging
 
 
 def listed(lists: StateLists, name: str, facets: Facets, *, limit: int = 100, newest_first: bool = False) -> list[str]:
@@ -61,7 +61,7 @@ QUESTIONS: list[tuple[str, Facets]] = [
 ]
 
 
-def trade_by_hand(book: Book) -> dict[tuple[str, str], list[int]]:
+def trade_by_hand(book: ListedChain) -> dict[tuple[str, str], list[int]]:
     """Summed over every declaration there is."""
     sums: dict[tuple[str, str], list[int]] = {}
     for key, raw in book.chain.state.items():
@@ -77,7 +77,7 @@ def trade_by_hand(book: Book) -> dict[tuple[str, str], list[int]]:
 
 
 def test_after_every_block_every_list_equals_a_scan_of_all_records() -> None:
-    book = Book()
+    book = ListedChain()
     with pytest.raises(IndexIncomplete):
         book.lists.page(MOVEMENTS, ((ALL,), ()), limit=1)
     book.whole()
@@ -107,7 +107,7 @@ def test_after_every_block_every_list_equals_a_scan_of_all_records() -> None:
 
 def test_lists_that_missed_blocks_are_rebuilt_identically(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 3)
-    kept, behind = Book(), Book()
+    kept, behind = ListedChain(), ListedChain()
     kept.whole()
     behind.whole()
     for number, step in enumerate([*DECLARED, *CROSSED]):
@@ -130,7 +130,7 @@ def test_lists_that_missed_blocks_are_rebuilt_identically(monkeypatch: pytest.Mo
 def test_rows_written_between_blocks_are_synced_before_a_later_block_depends_on_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    book = Book()
+    book = ListedChain()
     book.send(lodging(803))
     book.reopen()._after = ""
     synced: list[bool] = []
@@ -142,7 +142,7 @@ def test_rows_written_between_blocks_are_synced_before_a_later_block_depends_on_
 def test_a_record_is_listed_although_its_block_write_failed_during_a_rebuild(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    book = Book()
+    book = ListedChain()
     book.send(lodging(801))
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 2)
     book.reopen()._after = ""
@@ -177,9 +177,9 @@ def test_a_gate_finds_a_movement_as_soon_as_it_has_reported_something_of_it(even
     assert row_inputs(after) != row_inputs(before), "or the lists would keep the rows of before"
 
 
-def crossing_with_records_waiting() -> tuple[Book, Book]:
+def crossing_with_records_waiting() -> tuple[ListedChain, ListedChain]:
     """Two ledgers of the same blocks: one has listed each record at once, the other has let all wait."""
-    books = Book(), Book()
+    books = ListedChain(), ListedChain()
     for book, is_prompt in zip(books, (True, False), strict=True):
         book.whole()
         book.is_prompt = is_prompt
@@ -187,7 +187,7 @@ def crossing_with_records_waiting() -> tuple[Book, Book]:
     return books
 
 
-def waiting(book: Book) -> list[str]:
+def waiting(book: ListedChain) -> list[str]:
     return [key[len(WAITING) :].decode() for key in book.rows() if key.startswith(WAITING)]
 
 
@@ -222,7 +222,7 @@ def test_the_least_recently_changed_records_are_listed_first() -> None:
     assert late.rows() == at_once.rows()
 
 
-def trust_the_declarant(book: Book, number: int) -> None:
+def trust_the_declarant(book: ListedChain, number: int) -> None:
     terms = {"number": str(number), "partner": "cn-gacc", "holders": [DECLARED[0][1]]}
     book.send(("document.issue", "kz-kgd/system", f"aeo/KZ/{number}", terms))
     book.send(("document.recognise", "cn-gacc/system", f"aeo/KZ/{number}", {}))
@@ -230,7 +230,7 @@ def trust_the_declarant(book: Book, number: int) -> None:
 
 @pytest.mark.parametrize("restart_after", [0, 2])
 def test_a_change_with_many_dependents_costs_a_block_nothing_and_is_listed_in_slices(monkeypatch, restart_after):
-    book = Book(default_versions())
+    book = ListedChain(default_versions())
     book.whole()
     book.send(*map(lodging, range(900, 920)))
     before, listed_records = book.rows(), []
@@ -258,7 +258,7 @@ def test_a_change_with_many_dependents_costs_a_block_nothing_and_is_listed_in_sl
 
 
 def test_a_declaration_whose_goods_have_left_depends_on_no_other_record():
-    book = Book(default_versions())
+    book = ListedChain(default_versions())
     book.whole()
     book.send(*DECLARED, *CROSSED)
     assert f"declaration/{c.UCR}" in listed(book.lists, WORK, ((), (), ()))
@@ -268,7 +268,7 @@ def test_a_declaration_whose_goods_have_left_depends_on_no_other_record():
 def test_a_rebuild_counts_its_records_ahead(monkeypatch):
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 2)
     monkeypatch.setattr(state_lists, "_COUNTED_PER_LISTED", 5)
-    book = Book()
+    book = ListedChain()
     book.send(*map(lodging, range(900, 920)))
     records = sum(key.startswith(state_lists.LISTED_PREFIXES) for key, _ in book.chain.state.items())
     totals = []
@@ -280,7 +280,7 @@ def test_a_rebuild_counts_its_records_ahead(monkeypatch):
 def test_no_stale_page_is_returned_between_a_block_write_and_the_memory_update(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    book = Book()
+    book = ListedChain()
     book.is_prompt = False
     monkeypatch.setattr(book.whole(), "added", lambda: None)
     book.send(lodging(700))
@@ -307,7 +307,7 @@ def test_records_stay_deferred_if_writing_their_rows_fails(monkeypatch: pytest.M
 
 
 def test_malformed_queries_are_refused() -> None:
-    lists = Book().whole()
+    lists = ListedChain().whole()
     for name, facets in (("nothing", ((),)), (MOVEMENTS, ((),)), (MOVEMENTS, ((), (), ()))):
         with pytest.raises(Misuse):
             lists.page(name, facets, limit=1)

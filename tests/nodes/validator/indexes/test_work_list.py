@@ -14,7 +14,7 @@ from comity._nodes.validator.indexes.state_lists import DEPENDENCY, PREFIX, ROW,
 from comity._nodes.validator.intake import service
 from tests.support.contracts.chained_ledger import IndexedChain
 from tests.support.harnesses import indexed_post
-from tests.support.harnesses.indexed_post import ChainedBorder, gateway_of
+from tests.support.harnesses.indexed_post import IndexedPost, gateway_of
 from tests.support.harnesses.memory_post import CN_SYSTEM, KZ_SYSTEM
 from tests.support.harnesses.signed_chain import DECLARED
 from tests.support.tables import trading_day
@@ -86,7 +86,7 @@ def test_whatever_can_be_read_on_a_random_day_equals_a_full_listing(seed, monkey
 
 @pytest.mark.parametrize("restarted", [False, True])
 def test_posts_that_the_work_list_found_reach_the_other_lists(restarted):
-    border = ChainedBorder(NEWEST)
+    border = IndexedPost(NEWEST)
     ucr = border.declare(60)
     border.trip([ucr], "started")
     # The declaration is listed before its truck, and so without the truck's posts.
@@ -101,7 +101,7 @@ def test_posts_that_the_work_list_found_reach_the_other_lists(restarted):
 
 
 async def test_a_queue_shows_a_decision_at_once_and_computes_no_other_list(monkeypatch):
-    border = ChainedBorder(NEWEST)
+    border = IndexedPost(NEWEST)
     monkeypatch.setattr("comity._api.gateway.records.scales.CACHE_TTL_S", 3600)
     async with gateway_of(border) as ask:
         await ask("work")  # one poll in a minute also compares the scales, which needs the totals
@@ -115,7 +115,7 @@ async def test_a_queue_shows_a_decision_at_once_and_computes_no_other_list(monke
 
 
 async def test_a_page_brings_the_state_that_its_tasks_depend_on_as_far_as_it_fits(monkeypatch):
-    border, fetched = ChainedBorder(NEWEST), []
+    border, fetched = IndexedPost(NEWEST), []
     border.must(*DECLARED[0])
     trust_the_declarant(border)
     async with gateway_of(border) as ask:

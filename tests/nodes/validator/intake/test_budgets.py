@@ -16,7 +16,7 @@ from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, Reje
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_validators import HandClock
 from tests.support.harnesses.validator_processes import Signer, gateway_of, make_network, wait_ready
 from tests.support.waiting import PATIENCE_S
@@ -26,7 +26,7 @@ DECLARANT, TRUCK, SYSTEM = "kz/declarant/agro", "kz/truck/t-001", "kz-kgd/system
 
 def budgets(**tuning):
     clock = HandClock(1_000_000)
-    return Budgets(replace(Tuning(), **tuning), clock, c.Ledger.of_corridor().state.get), clock
+    return Budgets(replace(Tuning(), **tuning), clock, c.MemoryLedger.of_corridor().state.get), clock
 
 
 def send(limits, clock, who, count, size_bytes):
@@ -136,7 +136,7 @@ def test_names_with_a_megabyte_of_search_rows_soon_spend_the_budget():
 
 @pytest.mark.parametrize(("signer", "added_bytes"), [(DECLARANT, 10_000), (TRUCK, 0), (SYSTEM, 0)])
 def test_only_a_firm_pays_for_the_record_that_it_rewrites(signer, added_bytes):
-    state = c.Ledger.of_corridor().state.records | {f"escort/{c.MRN}": bytes(100_000)}
+    state = c.MemoryLedger.of_corridor().state.records | {f"escort/{c.MRN}": bytes(100_000)}
     signed = statement(PrivateKey.generate(), signer, 1)
     signer_row_bytes = 11
     assert (
@@ -146,7 +146,7 @@ def test_only_a_firm_pays_for_the_record_that_it_rewrites(signer, added_bytes):
 
 
 def test_an_issuer_at_its_limit_can_do_all_but_let_more_documents_expire():
-    border = ChainedBorder(NEWEST_ESCORT, phytosanitary="all")
+    border = IndexedPost(NEWEST_ESCORT, phytosanitary="all")
     tuning = replace(Tuning(), budget_bytes=100)
     limits = Budgets(tuning, HandClock(0), border.state.get, partial(expiring_bytes, border.store))
 

@@ -28,7 +28,7 @@ from tests.support.access import story as s
 from tests.support.contracts import corridor as c
 from tests.support.contracts import mistyped_lot as lot
 from tests.support.contracts.today import ESCORT_WITH_MISTYPED_MASSES
-from tests.support.harnesses.indexed_post import ChainedBorder
+from tests.support.harnesses.indexed_post import IndexedPost
 from tests.support.harnesses.memory_validators import HandClock
 from tests.support.plugins.contained_errors import PlantedError
 
@@ -38,16 +38,16 @@ LODGE = {"home": "kz-kgd", "partner": "cn-gacc"}
 
 
 @pytest.fixture(scope="module")
-def told() -> s.Story[Any]:
+def told() -> s.AccessStory[Any]:
     return s.in_memory()
 
 
-def lodging(told: s.Story[Any], ucr: str = NEW, **more: Any) -> Statement:
+def lodging(told: s.AccessStory[Any], ucr: str = NEW, **more: Any) -> Statement:
     content = c.content(containers=[], **more)
     return told.book.sign("declaration.lodge", s.FELLOW, ucr, {**LODGE, "content": content})
 
 
-def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.Story[Any]) -> None:
+def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.AccessStory[Any]) -> None:
     chain = told.book.chain
     heavy = lodging(told, goods=HEAVY)
     detail = "content.goods: the net masses together: expected at most 33500000 g, got 99000000"
@@ -71,7 +71,7 @@ def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.St
         assert precheck_payload(chain, left) is None, left.kind
 
 
-async def test_it_is_answered_as_rejected_and_never_ordered(told: s.Story[Any]) -> None:
+async def test_it_is_answered_as_rejected_and_never_ordered(told: s.AccessStory[Any]) -> None:
     good, bad = lodging(told), lodging(told, goods=HEAVY)
     metrics = Metrics("kz-kgd-1")
     checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
@@ -80,7 +80,7 @@ async def test_it_is_answered_as_rejected_and_never_ordered(told: s.Story[Any]) 
     assert asked.raws == [good.raw]
 
 
-async def test_a_validator_that_is_behind_refuses_nothing_permanently(told: s.Story[Any]) -> None:
+async def test_a_validator_that_is_behind_refuses_nothing_permanently(told: s.AccessStory[Any]) -> None:
     """A newer contract, which it has not executed yet, may well take what this one refuses."""
     metrics = Metrics("kz-kgd-1")
     checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
@@ -100,7 +100,7 @@ async def test_a_validator_that_is_behind_refuses_nothing_permanently(told: s.St
 
 
 async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
-    told: s.Story[Any], monkeypatch: pytest.MonkeyPatch
+    told: s.AccessStory[Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Or each of thousands at once would be looked at before the first is refused."""
     metrics, clock = Metrics("kz-kgd-1"), HandClock(1_000_000)
@@ -123,7 +123,7 @@ async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
     assert len(looks) == 2 * (REJECTIONS_MAX - 1)
 
 
-async def test_a_sender_of_many_invalid_payloads_is_rate_limited(told: s.Story[Any]) -> None:
+async def test_a_sender_of_many_invalid_payloads_is_rate_limited(told: s.AccessStory[Any]) -> None:
     """To look at one takes time that every other sender waits for."""
     metrics, clock = Metrics("kz-kgd-1"), HandClock(1_000_000)
     checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
@@ -139,7 +139,7 @@ async def test_a_sender_of_many_invalid_payloads_is_rate_limited(told: s.Story[A
     assert asked.raws == []
 
 
-def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
+def test_a_concurrent_block_write_causes_no_error(told: s.AccessStory[Any]) -> None:
     """Its deadlines may be there in part."""
     chain = told.book.chain
     hour = chain.last_block.time_ms // 3_600_000 if chain.last_block is not None else 0
@@ -154,7 +154,7 @@ def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
 
 
 def test_a_mistyped_mass_is_refused_unless_its_statement_is_on_the_log() -> None:
-    border = ChainedBorder(ESCORT_WITH_MISTYPED_MASSES)
+    border = IndexedPost(ESCORT_WITH_MISTYPED_MASSES)
     *earlier, mistyped = lot.released(lot.SERIAL_NUMBER)[:4]
     for step in earlier:
         border.must(*step)
@@ -168,7 +168,7 @@ def test_a_mistyped_mass_is_refused_unless_its_statement_is_on_the_log() -> None
 
 
 def test_a_statement_on_which_its_contract_fails_is_left_to_execution(
-    told: s.Story[Any], monkeypatch: pytest.MonkeyPatch
+    told: s.AccessStory[Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """An error here would be a 503, which an outbox retries for ever."""
 

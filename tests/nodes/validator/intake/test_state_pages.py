@@ -6,12 +6,12 @@ from hashlib import sha256
 from comity._ledger.state.statestream import _records_in
 from comity._nodes.validator.intake import state_pages
 from comity._nodes.validator.intake.state_pages import MAX_IDLE_S, StatePages
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 
 async def test_an_export_keeps_its_block_until_it_is_idle(clock, monkeypatch):
     monkeypatch.setattr(state_pages, "PAGE_BYTES", 200)
-    world = World()
+    world = ToyChain()
     world.grow(10)
     expected, found = [(key.encode(), value) for key, value in world.chain.state.items()], []
     with ThreadPoolExecutor(1) as reading:

@@ -20,7 +20,7 @@ from comity._nodes.validator.intake.rejection_limits import REJECTIONS_MAX, REJE
 from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.read_index import ReadNotConfirmed
 from tests.nodes.validator.intake.submissions_support import Asked, answers_of
-from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
 from tests.support.waiting import PATIENCE_S
 
 
@@ -36,7 +36,7 @@ async def submitted(
     limits: RejectionLimits | None = None,
     **more: Any,
 ) -> tuple[Any, Asked]:
-    node = World().node()
+    node = MemoryValidators().node()
     checks = SignatureChecker(find_key, node.metrics, ThreadPoolExecutor(1))
     limits = limits or RejectionLimits(HandClock(0))
     return await answers_of(statements, node.chain, checks, limits, node.metrics, **more)
@@ -59,7 +59,7 @@ async def test_a_statement_with_an_unknown_key_is_refused_and_never_ordered(monk
 async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.MonkeyPatch) -> None:
     """The threads that check are gone by then."""
     monkeypatch.setattr("comity._nodes.validator.intake.submissions.KEY_RETRY_S", 0.05)
-    node = World().node()
+    node = MemoryValidators().node()
     looked = asyncio.Event()
     loop = asyncio.get_running_loop()
 
@@ -96,7 +96,7 @@ async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.Monk
     ids=["a stream that breaks off", "a fault of ours"],
 )
 async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said: tuple[str, str]) -> None:
-    node = World().node()
+    node = MemoryValidators().node()
     checks = SignatureChecker(lambda issuer, kid: None, node.metrics, ThreadPoolExecutor(1))
     queue: Any = Asked()
     with capture_logs() as events:

@@ -14,7 +14,7 @@ from comity._ledger.tlog.signed_changes import sign_change
 from comity._nodes.config import load_validator_config
 from comity._nodes.setup.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import NetworkValidator, free_ports
-from tests.support.harnesses.validator_processes import Client, Processes, until
+from tests.support.harnesses.validator_processes import ValidatorClient, ValidatorProcesses, until
 from tests.support.waiting import PATIENCE_S
 
 
@@ -26,7 +26,7 @@ def three_ports() -> tuple[int, int, int]:
 class Operators:
     """Both authorities' operators. They create validators, sign changes with both registrar keys and submit them."""
 
-    def __init__(self, processes: Processes) -> None:
+    def __init__(self, processes: ValidatorProcesses) -> None:
         self.processes = processes
         network = processes.network
         self.genesis = Genesis.decode(network.genesis.read_bytes())
@@ -66,7 +66,7 @@ class Operators:
         return data
 
     async def submit(self, name: str, note: bytes) -> Any:
-        async with Client(self.processes.network, name) as client:
+        async with ValidatorClient(self.processes.network, name) as client:
             return await client.stub.ChangeMembership(
                 validator_pb2.MembershipSubmission(change=note), timeout=PATIENCE_S
             )
@@ -91,7 +91,7 @@ class Operators:
         self.register = self.register.after(self.register.change(steps))
 
     async def membership(self, name: str) -> Any:
-        async with Client(self.processes.network, name) as client:
+        async with ValidatorClient(self.processes.network, name) as client:
             return await client.stub.GetMembership(validator_pb2.MembershipQuery(), timeout=PATIENCE_S)
 
 

@@ -15,14 +15,14 @@ from comity._ledger.tlog.membership import MembershipChange, MembershipRegister,
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.signed_changes import sign_change
 from comity._nodes.validator.membership.roster import Roster, change_of
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 
 class Log:
     """Both registrars, and a Raft log as a leader would write it."""
 
     def __init__(self) -> None:
-        self.world = World()
+        self.world = MemoryValidators()
         self.genesis = self.world.genesis
         self.register = MembershipRegister.of_genesis(self.genesis)
 

@@ -22,10 +22,10 @@ from comity._nodes.validator.membership.active_keys import ActiveKeys
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.transport import certificates
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_sha256
-from tests.support.harnesses.memory_validators import ORIGIN, World
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
 
 KZ, CN = "kz-kgd", "cn-gacc"
-WORLD = World()
+WORLD = MemoryValidators()
 OLD, CN_KEY = WORLD.log_keys[KZ], WORLD.log_keys[CN]
 NEW = NoteSigner.generate()
 ROOT = bytes(range(32))

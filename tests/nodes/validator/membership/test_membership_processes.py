@@ -17,9 +17,9 @@ from comity._ledger.tlog.proof_check import check_proof
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
 from tests.nodes.validator.membership.operators import Operators, promote, remove
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     all_final,
     gateway_of,
     running,
@@ -31,10 +31,12 @@ from tests.support.waiting import PATIENCE_S
 pytestmark = pytest.mark.processes
 
 
-async def check_that_it_serves(processes: Processes, name: str, *, final: Statement, committed: Statement) -> None:
+async def check_that_it_serves(
+    processes: ValidatorProcesses, name: str, *, final: Statement, committed: Statement
+) -> None:
     """Proofs that hold, and reads that have all that was committed."""
     policy = next(path for path in sorted((processes.network.directory / "policy").iterdir()))
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         proof = await client.stub.GetProof(validator_pb2.StatementQuery(id=final.id), timeout=PATIENCE_S)
         assert proof.statement == final.raw
         assert check_proof(policy.read_bytes(), proof.proof, final.raw).holds
@@ -46,7 +48,7 @@ async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path
     async with running(tmp_path / "net") as processes:
         operators = Operators(processes)
         signer = Signer(processes.network)
-        async with Client(processes.network, "kz-kgd-1") as client:
+        async with ValidatorClient(processes.network, "kz-kgd-1") as client:
             before = [signer.enrol() for _ in range(5)]
             await client.submit([statement.raw for statement in before])
             made = operators.make("kz-kgd-3", like="kz-kgd-1")
@@ -64,7 +66,7 @@ async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path
             # Its colleagues away, it stands for its authority alone: it votes, and its cosignature makes final.
             processes.kill("kz-kgd-1")
             during = [signer.enrol() for _ in range(5)]
-        async with Client(processes.network, "kz-kgd-3") as client:
+        async with ValidatorClient(processes.network, "kz-kgd-3") as client:
 
             async def taken() -> bool:
                 results = await client.submit([statement.raw for statement in during])
@@ -86,7 +88,7 @@ async def test_a_neutral_witness_keeps_the_majority_and_represents_no_authority(
         signer = Signer(network)
         report = await Operators(processes).membership("kz-kgd-1")
         assert {member.name: member.role for member in report.members}["harbour-trust-1"] == "witness"
-        async with Client(network, "kz-kgd-1") as client:
+        async with ValidatorClient(network, "kz-kgd-1") as client:
             before = signer.enrol()
             await until(lambda: accepted(client, before))
             await all_final(network, "kz-kgd-1", [before.id])
@@ -134,7 +136,7 @@ async def test_a_linearizable_read_over_http_has_what_was_just_acknowledged_else
     async with running(tmp_path / "net", validators_per_authority=1, witness="harbour-trust") as processes:
         network = processes.network
         signer = Signer(network)
-        async with Client(network, "kz-kgd-1") as client, gateway_of(processes, "cn-gacc") as url:
+        async with ValidatorClient(network, "kz-kgd-1") as client, gateway_of(processes, "cn-gacc") as url:
             authority = next(each for each in network.authorities if each.name == "cn-gacc")
             key = PrivateKey.from_pem(authority.key("registrar").read_bytes())
             token = TokenSigner(key, participant="cn-gacc/registrar", origin=network.origin)
@@ -165,5 +167,5 @@ async def test_a_linearizable_read_over_http_has_what_was_just_acknowledged_else
                 await until(confirmed, what="a linearizable read")
 
 
-async def accepted(client: Client, statement: Statement) -> bool:
+async def accepted(client: ValidatorClient, statement: Statement) -> bool:
     return bool((await client.submit([statement.raw]))[0].HasField("accepted"))

@@ -25,9 +25,9 @@ from comity._ledger.tlog.membership import Role
 from comity._nodes.validator.lifecycle import EXIT_REMOVED
 from tests.nodes.validator.membership.operators import Operators, demote, promote, remove
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     all_final,
     gateway_of,
     running,
@@ -42,7 +42,7 @@ pytestmark = pytest.mark.processes
 class Load:
     """Trucks are enrolled through whoever is there, each statement until it is accepted, as devices do."""
 
-    def __init__(self, processes: Processes, names: Iterable[str]) -> None:
+    def __init__(self, processes: ValidatorProcesses, names: Iterable[str]) -> None:
         self.processes = processes
         self.names = list(names)
         self.accepted: list[Statement] = []
@@ -58,7 +58,7 @@ class Load:
     async def _taken(self, statement: Statement, number: int) -> bool:
         name = self.names[(number + len(self.accepted)) % len(self.names)]
         try:
-            async with Client(self.processes.network, name) as client, asyncio.timeout(scaled(10)):
+            async with ValidatorClient(self.processes.network, name) as client, asyncio.timeout(scaled(10)):
                 return bool((await client.submit([statement.raw]))[0].HasField("accepted"))
         except (grpc.aio.AioRpcError, TimeoutError):
             return False
@@ -84,9 +84,9 @@ class Load:
         await until(there, what=f"{count} more statements accepted")
 
 
-async def raws_of(processes: Processes, name: str) -> list[bytes]:
+async def raws_of(processes: ValidatorProcesses, name: str) -> list[bytes]:
     raws: list[bytes] = []
-    async with Client(processes.network, name) as client:
+    async with ValidatorClient(processes.network, name) as client:
         first, more = 0, True
         while more:
             page = await client.stub.GetEntries(validator_pb2.EntriesQuery(first=first, limit=500))
@@ -113,7 +113,7 @@ async def check_everybody(operators: Operators, names: Iterable[str], statements
     assert all(logs[0].count(statement.raw) == 1 for statement in statements)
 
 
-def exit_status(processes: Processes, name: str) -> int:
+def exit_status(processes: ValidatorProcesses, name: str) -> int:
     return processes.running.pop(name).wait(PATIENCE_S)
 
 
@@ -222,7 +222,7 @@ async def test_all_are_killed_while_a_joint_change_waits_for_the_other_authority
         first, second, third = (f"{side}-{number}" for number in (1, 2, 3))
         signer = Signer(network, side)
         before = [signer.enrol() for _ in range(5)]
-        async with Client(network, first) as client:
+        async with ValidatorClient(network, first) as client:
             await until(lambda: all_accepted(client, before))
         await join(operators, third, like=first, through=first)
         steps = (promote(third), remove(second))
@@ -236,15 +236,15 @@ async def test_all_are_killed_while_a_joint_change_waits_for_the_other_authority
         await operators.change(first, *steps)
         assert await asyncio.to_thread(exit_status, processes, second) == EXIT_REMOVED
         after = [signer.enrol() for _ in range(5)]
-        async with Client(processes.network, third) as client:
+        async with ValidatorClient(processes.network, third) as client:
             await until(lambda: all_accepted(client, after))
         await check_everybody(operators, [first, third, *other], before + after)
         await check_archive(operators, tmp_path, altered=third)
 
 
-async def leading_side(processes: Processes) -> tuple[str, list[str]]:
+async def leading_side(processes: ValidatorProcesses) -> tuple[str, list[str]]:
     """The authority whose validator leads, and the validators of the other."""
-    async with Client(processes.network, "kz-kgd-1") as client:
+    async with ValidatorClient(processes.network, "kz-kgd-1") as client:
 
         async def leader() -> str:
             return str((await client.status()).leader)
@@ -286,12 +286,12 @@ async def handed_in(operators: Operators, name: str, note: bytes) -> None:
         await operators.submit(name, note)
 
 
-async def all_accepted(client: Client, statements: list[Statement]) -> bool:
+async def all_accepted(client: ValidatorClient, statements: list[Statement]) -> bool:
     results = await client.submit([statement.raw for statement in statements])
     return all(result.HasField("accepted") for result in results)
 
 
-async def joint_somewhere(processes: Processes) -> bool:
+async def joint_somewhere(processes: ValidatorProcesses) -> bool:
     return any(
         event.get("event") == "membership_in_force" and event["joint"]
         for name in processes.running

@@ -112,7 +112,7 @@ def _with_ends(participant: Participant, *ends_ms: int | None) -> Participant:
 
 
 def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
-    registrar = c.Ledger.of_corridor().participant("kz-kgd/registrar")
+    registrar = c.MemoryLedger.of_corridor().participant("kz-kgd/registrar")
     assert key_expiries(registrar, NOW_MS) == []
     assert key_expiries(_with_ends(registrar, NOW_MS, None), NOW_MS) == []
     assert key_expiries(_with_ends(registrar, NOW_MS, NOW_MS + 5), NOW_MS) == [
@@ -121,14 +121,14 @@ def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
 
 
 def test_a_revoked_key_is_not_reported_and_does_not_hide_an_expiring_one() -> None:
-    registrar = _with_ends(c.Ledger.of_corridor().participant("kz-kgd/registrar"), None, NOW_MS)
+    registrar = _with_ends(c.MemoryLedger.of_corridor().participant("kz-kgd/registrar"), None, NOW_MS)
     keys: tuple[EnrolledKey, ...] = (replace(registrar.keys[0], state=REVOKED), registrar.keys[1])
     assert len(key_expiries(replace(registrar, keys=keys), NOW_MS)) == 1
     assert key_expiries(replace(registrar, keys=keys[:1]), NOW_MS) == []
 
 
 def _expiry(
-    ledger: c.Ledger, directory: Path, clock: MovedClock, names: list[str], *, shown: bool = False
+    ledger: c.MemoryLedger, directory: Path, clock: MovedClock, names: list[str], *, shown: bool = False
 ) -> ExpiryMonitor:
     """`shown`: whether a peer has shown a certificate that ends in six days."""
     ca = directory / "ca.pem"
@@ -146,7 +146,7 @@ def _expiry(
 
 
 def test_a_validator_reports_both_registrars_and_its_own_customs_and_rereads_the_ledger(tmp_path: Path) -> None:
-    ledger, clock = c.Ledger.of_corridor(), MovedClock(NOW_MS)
+    ledger, clock = c.MemoryLedger.of_corridor(), MovedClock(NOW_MS)
     for name in ("cn-gacc/registrar", "kz-kgd/system", "kz/truck/t-001"):
         ending = _with_ends(ledger.participant(name), NOW_MS + 20 * DAY_MS)
         ledger.state.records[participant_key(name)] = ending.encode()
@@ -164,7 +164,7 @@ def test_a_validator_reports_both_registrars_and_its_own_customs_and_rereads_the
 
 def test_the_number_of_participants_read_is_bounded(tmp_path: Path) -> None:
     read: list[str] = []
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     names = [f"registry/kz-kgd/{number:05}" for number in range(2 * MAX_PARTICIPANTS)]
     expiry = _expiry(ledger, tmp_path, MovedClock(NOW_MS), names)
     get = ledger.state.get
@@ -174,7 +174,7 @@ def test_the_number_of_participants_read_is_bounded(tmp_path: Path) -> None:
 
 
 def test_trucks_and_terminals_are_counted_by_band_however_many_there_are(tmp_path: Path) -> None:
-    ledger, clock = c.Ledger.of_corridor(), MovedClock(NOW_MS)
+    ledger, clock = c.MemoryLedger.of_corridor(), MovedClock(NOW_MS)
     truck = ledger.participant("kz/truck/t-001")
     days = [None, -100, -1, 3, 7, 8, 30, 31, 90, 91] * 100
     names = []
@@ -202,7 +202,7 @@ def test_trucks_and_terminals_are_counted_by_band_however_many_there_are(tmp_pat
 
 
 def test_no_more_than_a_few_are_counted_at_a_time(tmp_path: Path) -> None:
-    ledger, clock = c.Ledger.of_corridor(), MovedClock(NOW_MS)
+    ledger, clock = c.MemoryLedger.of_corridor(), MovedClock(NOW_MS)
     truck = ledger.participant("kz/truck/t-001")
     names = [f"registry/kz/truck/{number:05}" for number in range(3 * COUNTED_AT_ONCE)]
     ledger.state.records.update(dict.fromkeys(names, truck.encode()))
@@ -214,7 +214,7 @@ def test_no_more_than_a_few_are_counted_at_a_time(tmp_path: Path) -> None:
 
 
 def test_the_certificates_of_peers_are_reported(tmp_path: Path) -> None:
-    expiry = _expiry(c.Ledger.of_corridor(), tmp_path, MovedClock(NOW_MS), [], shown=True)
+    expiry = _expiry(c.MemoryLedger.of_corridor(), tmp_path, MovedClock(NOW_MS), [], shown=True)
     assert [each.what for each in expiry.nearing()] == ["certificate of cn-gacc-1"]
 
 

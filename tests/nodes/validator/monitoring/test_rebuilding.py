@@ -6,14 +6,14 @@ from types import SimpleNamespace
 from comity._nodes.validator.indexes import log_index, state_lists
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.monitoring.status import StatusReport, StatusSources
-from tests.support.nodes.state_lists import Book, lodging
+from tests.support.nodes.state_lists import ListedChain, lodging
 
 
 def test_an_operator_waits_for_both_indexes_and_sees_their_progress(monkeypatch):
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 1)
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 5)
     monkeypatch.setattr(StatusReport, "_readiness", lambda _: (True, "ready", "ready"))
-    book = Book().send(*map(lodging, range(900, 904)))
+    book = ListedChain().send(*map(lodging, range(900, 904)))
     index, size = LogIndex(book.store, book.chain), book.chain.size
     report = StatusReport(
         replace(

@@ -22,7 +22,7 @@ from tests.support.waiting import PATIENCE_S, until
 CLOCK = HandClock(1_795_000_000_000)
 
 
-class Disk(MemoryStore):
+class CountingDisk(MemoryStore):
     """A fake disk that counts its contents and refuses writes when full."""
 
     def __init__(self) -> None:
@@ -43,10 +43,10 @@ class Disk(MemoryStore):
         super().write(batch, sync)
 
 
-class Group:
+class OrderingGroup:
     """The ordering services of several validators, connected by direct calls."""
 
-    def __init__(self, membership: Membership, disks: dict[str, Disk], applied: int = 0) -> None:
+    def __init__(self, membership: Membership, disks: dict[str, CountingDisk], applied: int = 0) -> None:
         self.nodes: dict[str, RaftOrdering] = {}
         self.cut: set[str] = set()
         for name, disk in disks.items():
@@ -71,8 +71,10 @@ class Group:
 
 
 @contextlib.asynccontextmanager
-async def group(membership: Membership, disks: dict[str, Disk], applied: int = 0) -> AsyncIterator[Group]:
-    made = Group(membership, disks, applied)
+async def group(
+    membership: Membership, disks: dict[str, CountingDisk], applied: int = 0
+) -> AsyncIterator[OrderingGroup]:
+    made = OrderingGroup(membership, disks, applied)
     tasks = [asyncio.create_task(node.run()) for node in made.nodes.values()]
     try:
         yield made

@@ -9,7 +9,7 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.ordering.entry_relay import EntrySource, ReferenceResolver, ReferenceSender, _digest
 from comity._nodes.validator.transport.link import LinkStatus
 from tests.support.harnesses.memory_validators import HandClock
-from tests.support.harnesses.raft_group import Group
+from tests.support.harnesses.raft_group import RaftGroup
 
 VOTERS = Membership(Configuration({"k1": "kz", "c1": "cn", "c2": "cn"}))
 MIB = 1024 * 1024
@@ -21,7 +21,7 @@ def links() -> dict[str, LinkStatus]:
 
 @pytest.mark.parametrize("padding", [{"source": "x" * MIB}, {"sha256": bytes(MIB)}], ids=["source", "hash"])
 def test_a_waiting_request_keeps_nothing_of_a_size_that_the_peer_chooses(padding: dict) -> None:
-    source = EntrySource(Group(VOTERS).elect("k1").nodes["c1"], lambda *_: True, links, HandClock(0))
+    source = EntrySource(RaftGroup(VOTERS).elect("k1").nodes["c1"], lambda *_: True, links, HandClock(0))
     reference = peer_pb2.EntryReference(**{"first": 5, "last": 5, "last_term": 1, "sha256": bytes(32), **padding})
     source.request("c2", reference)
     assert sum(each.reference.ByteSize() for waiting in source._waiting.values() for each in waiting) < 100
@@ -44,7 +44,7 @@ def test_relayed_entries_that_wait_for_earlier_ones_count_towards_the_limit() ->
 
 def test_a_follower_whose_relay_failed_is_no_longer_treated_as_relayed() -> None:
     """Otherwise its window does not apply to the whole entries that it is sent next."""
-    group = Group(VOTERS).elect("k1")
+    group = RaftGroup(VOTERS).elect("k1")
     sender = ReferenceSender(group.nodes["k1"], links, HandClock(0), 5)
     group.nodes["k1"].propose(bytes(1000))
     for message in group.work("k1"):

@@ -26,7 +26,7 @@ from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN
 MEMBERSHIP = Membership(Configuration({"a-1": "a", "b-1": "b"}))
 
 
-class World:
+class MemoryOrdering:
     """An order on a disk in memory, of blocks of given sizes."""
 
     def __init__(self) -> None:
@@ -60,27 +60,27 @@ def counted(tail: LogRetention, applied: int) -> int:
 
 
 def test_blocks_beyond_the_byte_limit_may_be_compacted() -> None:
-    world = World()
+    world = MemoryOrdering()
     world.append(*[1000] * 160)
     position = counted(world.tail(max_bytes=50_000), 160)
     assert world.kept(position) <= 50_000 < world.kept(position - BUCKET)
 
 
 def test_blocks_beyond_the_count_limit_may_be_compacted() -> None:
-    world = World()
+    world = MemoryOrdering()
     world.append(*[1] * 160)
     assert counted(world.tail(max_entries=100, max_bytes=50_000), 160) == 60
 
 
 def test_unexecuted_blocks_are_retained_however_large() -> None:
-    world = World()
+    world = MemoryOrdering()
     world.append(*[100_000] * 64)
     assert counted(world.tail(max_bytes=1), 20) <= 20
     assert counted(world.tail(max_bytes=1), 0) <= 0
 
 
 def test_a_long_log_is_measured_incrementally_after_startup() -> None:
-    world = World()
+    world = MemoryOrdering()
     world.append(*[COUNT_BYTES // 4] * 64)
     tail = world.tail(max_bytes=2 * COUNT_BYTES)
     tail.compactable_index(64)
@@ -89,7 +89,7 @@ def test_a_long_log_is_measured_incrementally_after_startup() -> None:
 
 
 def test_compacted_blocks_no_longer_count() -> None:
-    world = World()
+    world = MemoryOrdering()
     world.append(*[1000] * 160)
     tail = world.tail(max_bytes=10**9)
     assert counted(tail, 160) <= 0
@@ -146,7 +146,7 @@ _STEPS = st.lists(
 def test_retention_always_meets_the_limits_with_little_excess(
     steps: list[tuple[str, object]], max_bytes: int, max_entries: int
 ) -> None:
-    world, applied = World(), 0
+    world, applied = MemoryOrdering(), 0
     tail = world.tail(max_entries=max_entries, max_bytes=max_bytes)
     for what, value in steps:
         if what == "append" and isinstance(value, list):

@@ -33,7 +33,7 @@ from comity._nodes.validator.ordering import raft_ordering as ordering_module
 from comity._nodes.validator.ordering.blocks import block_proposer, block_time_ms, encode_block
 from comity._nodes.validator.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
-from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
+from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
 from tests.support.waiting import PATIENCE_S, until
 
 ALONE = Membership(Configuration({"a-1": "a"}))
@@ -42,7 +42,7 @@ FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}
 
 
 async def test_submitted_payloads_are_delivered_everywhere_in_the_same_order() -> None:
-    async with group(PAIR, {"a-1": Disk(), "b-1": Disk()}) as made:
+    async with group(PAIR, {"a-1": CountingDisk(), "b-1": CountingDisk()}) as made:
         leader = await made.leader()
         for number in range(50):
             leader.submit(b"%d" % number)
@@ -51,7 +51,7 @@ async def test_submitted_payloads_are_delivered_everywhere_in_the_same_order() -
 
 
 async def test_event_loop_delay_is_measured() -> None:
-    async with group(ALONE, {"a-1": Disk()}) as made:
+    async with group(ALONE, {"a-1": CountingDisk()}) as made:
         leader = await made.leader()
         leader._metrics.gauges(dict, {})
         time.sleep(0.3)  # noqa: ASYNC251, as whatever keeps the event loop would
@@ -62,7 +62,7 @@ async def test_event_loop_delay_is_measured() -> None:
 
 
 async def test_a_follower_says_who_leads() -> None:
-    async with group(PAIR, {"a-1": Disk(), "b-1": Disk()}) as made:
+    async with group(PAIR, {"a-1": CountingDisk(), "b-1": CountingDisk()}) as made:
         leader = await made.leader()
         (follower,) = (node for node in made.nodes.values() if node is not leader)
         await until(lambda: follower.leader)
@@ -74,7 +74,7 @@ async def test_a_follower_says_who_leads() -> None:
 async def test_entries_that_do_not_fit_in_memory_are_read_from_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ordering_module, "WAITING_MAX_BYTES", 25)
     monkeypatch.setattr(ordering_module, "TAKE_MAX_BYTES", 40)
-    async with group(ALONE, {"a-1": Disk()}) as made:
+    async with group(ALONE, {"a-1": CountingDisk()}) as made:
         leader = await made.leader()
         expected = [b"%09d" % number for number in range(60)]
         for payload in expected[:40]:
@@ -87,7 +87,7 @@ async def test_entries_that_do_not_fit_in_memory_are_read_from_disk(monkeypatch:
 
 
 async def test_delivery_resumes_after_the_applied_index_on_restart() -> None:
-    disk = Disk()
+    disk = CountingDisk()
     async with group(ALONE, {"a-1": disk}) as made:
         leader = await made.leader()
         for number in range(10):
@@ -100,7 +100,7 @@ async def test_delivery_resumes_after_the_applied_index_on_restart() -> None:
 
 async def test_a_follower_with_a_full_disk_acknowledges_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ordering_module, "DISK_RETRY_S", 0.02)
-    disks = {"a-1": Disk(), "b-1": Disk()}
+    disks = {"a-1": CountingDisk(), "b-1": CountingDisk()}
     async with group(PAIR, disks) as made:
         leader = await made.leader()
         await until(lambda: leader.committed)  # the opening of its term
@@ -116,7 +116,7 @@ async def test_a_follower_with_a_full_disk_acknowledges_nothing(monkeypatch: pyt
 
 async def test_a_temporarily_unreadable_raft_log_is_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ordering_module, "DISK_RETRY_S", 0.02)
-    disk = Disk()
+    disk = CountingDisk()
     async with group(ALONE, {"a-1": disk}) as made:
         leader = await made.leader()
         leader.submit(b"x")
@@ -133,7 +133,7 @@ async def test_a_leader_that_stepped_down_while_its_disk_hung_has_nothing_to_han
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(ordering_module, "DISK_RETRY_S", 0.02)
-    disks = {"a-1": Disk(), "b-1": Disk()}
+    disks = {"a-1": CountingDisk(), "b-1": CountingDisk()}
     async with group(PAIR, disks) as made:
         leader = await made.leader()
         (name,) = (name for name, node in made.nodes.items() if node is leader)
@@ -153,7 +153,7 @@ async def test_the_ready_loop_exits_if_its_ticker_fails(monkeypatch: pytest.Monk
     def tick(_: RawNode) -> None:
         raise UnknownDurableState("entry 7 is missing")
 
-    run = asyncio.create_task(Group(ALONE, {"a-1": Disk()}).nodes["a-1"].run())
+    run = asyncio.create_task(OrderingGroup(ALONE, {"a-1": CountingDisk()}).nodes["a-1"].run())
     monkeypatch.setattr(RawNode, "tick", tick)
     with pytest.raises(UnknownDurableState):
         async with asyncio.timeout(PATIENCE_S):
@@ -161,7 +161,7 @@ async def test_the_ready_loop_exits_if_its_ticker_fails(monkeypatch: pytest.Monk
 
 
 async def test_a_message_that_no_honest_peer_sends_is_dropped_and_counted() -> None:
-    async with group(PAIR, {"a-1": Disk(), "b-1": Disk()}) as made:
+    async with group(PAIR, {"a-1": CountingDisk(), "b-1": CountingDisk()}) as made:
         leader = await made.leader()
         term = leader.term
         other = "b-1" if leader.leader == "a-1" else "a-1"
@@ -193,7 +193,7 @@ async def test_a_future_dated_block_is_never_committed_and_its_sender_loses_lead
 async def test_a_leader_whose_clock_is_ahead_leaves_nothing_that_blocks_the_others() -> None:
     """What it wrote down nobody would take, and where one more is away, nobody could lead without its vote."""
     names = ["a-1", "a-2", "b-1", "b-2"]
-    async with group(FOUR, {name: Disk() for name in names}) as made:
+    async with group(FOUR, {name: CountingDisk() for name in names}) as made:
         leader = await made.leader()
         await until(lambda: all(node.committed for node in made.nodes.values()))
         name = next(name for name, node in made.nodes.items() if node is leader)
@@ -212,7 +212,7 @@ async def test_a_leader_whose_clock_is_ahead_leaves_nothing_that_blocks_the_othe
 
 
 async def test_one_slow_clock_blocks_nobody() -> None:
-    async with group(FOUR, {name: Disk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
+    async with group(FOUR, {name: CountingDisk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
         leader = await made.leader()
         name = next(name for name, node in made.nodes.items() if node is leader)
         slow = next(other for other in made.nodes if other != name)
@@ -232,7 +232,7 @@ async def test_a_block_in_another_name_is_never_committed_and_its_sender_loses_l
 async def check_lie_is_not_committed(monkeypatch: pytest.MonkeyPatch, lie: Callable[[str], bytes]) -> None:
     monkeypatch.setattr(ordering_module, "IGNORE_LEADER_S", 0.3)
     names = ["a-1", "a-2", "b-1", "b-2"]
-    async with group(FOUR, {name: Disk() for name in names}) as made:
+    async with group(FOUR, {name: CountingDisk() for name in names}) as made:
         liar = await made.leader()
         honest = {name: node for name, node in made.nodes.items() if node is not liar}
         liar.submit(lie(next(name for name, node in made.nodes.items() if node is liar)))
@@ -249,7 +249,7 @@ async def test_an_unauthorised_change_is_refused_and_its_sender_loses_leadership
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(ordering_module, "IGNORE_LEADER_S", 0.3)
-    async with group(FOUR, {name: Disk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
+    async with group(FOUR, {name: CountingDisk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
         liar = await made.leader()
         await until(lambda: liar.committed)  # before its term is open, it makes no change at all
         honest = [node for node in made.nodes.values() if node is not liar]
@@ -275,7 +275,7 @@ async def test_entries_after_a_hung_write_do_not_count_as_the_leaders_offence() 
     )
     node = RaftOrdering(
         Config(id="a-1", seed=1),
-        RaftStore(Disk(), node="a-1", network=bytes(32), membership=PAIR),
+        RaftStore(CountingDisk(), node="a-1", network=bytes(32), membership=PAIR),
         tick_ms=1000,
         send=lambda to, envelope: True,
         metrics=Metrics("a-1"),
@@ -300,7 +300,7 @@ async def test_entries_after_a_hung_write_do_not_count_as_the_leaders_offence() 
 
 async def test_blocks_of_earlier_terms_carry_the_names_of_their_own_leaders() -> None:
     """Whoever leads sends what others proposed before: that is no lie."""
-    disks = {"a-1": Disk(), "b-1": Disk()}
+    disks = {"a-1": CountingDisk(), "b-1": CountingDisk()}
     first = encode_block("a-1", CLOCK.time_ms, [b"one"])
     async with group(PAIR, disks) as made:
         leader = await made.leader()
@@ -333,7 +333,7 @@ def test_the_proposer_of_an_invalid_block_is_none_or_a_slice_of_it(payload: byte
 
 
 async def test_a_passive_leader_hands_over_and_orders_nothing_more() -> None:
-    async with group(PAIR, {"a-1": Disk(), "b-1": Disk()}) as made:
+    async with group(PAIR, {"a-1": CountingDisk(), "b-1": CountingDisk()}) as made:
         leader = await made.leader()
         (other,) = (node for node in made.nodes.values() if node is not leader)
         leader.submit(b"before")

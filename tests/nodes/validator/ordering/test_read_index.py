@@ -15,7 +15,7 @@ from comity._nodes.validator.ordering.raft_ordering import NotLeading, RaftOrder
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity._nodes.validator.transport import codec as wire
-from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken
+from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
 from tests.support.waiting import PATIENCE_S, until
 
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
@@ -28,15 +28,15 @@ def patient(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(reading, name, PATIENCE_S)
 
 
-def disks() -> dict[str, Disk]:
-    return {name: Disk() for name in FOUR.electors}
+def disks() -> dict[str, CountingDisk]:
+    return {name: CountingDisk() for name in FOUR.electors}
 
 
 def reads_of(node: RaftOrdering, applied: int = 1 << 60) -> ReadBarrier:
     return ReadBarrier(node, lambda: applied, lambda: None)
 
 
-async def committed(made: Group, payload: bytes) -> int:
+async def committed(made: OrderingGroup, payload: bytes) -> int:
     leader = next(node for name, node in made.nodes.items() if node.leading and name not in made.cut)
     leader.submit(payload)
     before = leader.committed
@@ -152,7 +152,7 @@ async def test_a_halted_validator_confirms_nothing() -> None:
 
 async def test_a_read_response_from_before_a_restart_matches_no_later_read() -> None:
     """Its position is from before what has been committed meanwhile."""
-    disk, sent = Disk(), list[Message]()
+    disk, sent = CountingDisk(), list[Message]()
 
     def send(to: str, envelope: peer_pb2.Envelope) -> bool:
         sent.append(wire.from_raft(envelope.raft, "a-1", to))
@@ -191,7 +191,7 @@ async def test_a_read_response_from_before_a_restart_matches_no_later_read() -> 
 # --- beside the thread that executes --------------------------------------------------------------------------------
 
 
-class Ledger:
+class SlowChain:
     """Its store shows a block before its head does, for as long as the disk takes."""
 
     def __init__(self) -> None:
@@ -211,7 +211,7 @@ class Ledger:
 
 
 async def test_a_read_during_a_block_write_sees_all_or_none_of_the_block() -> None:
-    ledger = Ledger()
+    ledger = SlowChain()
     assert await read_consistently(ledger, ledger.read) == (1, 1)
     ledger.begin()
     assert ledger.read() == (1, 2), "half of it is there to be seen"
@@ -223,7 +223,7 @@ async def test_a_read_during_a_block_write_sees_all_or_none_of_the_block() -> No
 
 
 async def test_a_read_is_retried_if_a_block_write_starts_during_it() -> None:
-    ledger = Ledger()
+    ledger = SlowChain()
     times: list[int] = []
 
     def read() -> tuple[int, int]:
@@ -242,7 +242,7 @@ async def test_a_read_fails_instead_of_waiting_for_a_very_slow_disk(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(reading, "CONSISTENT_READ_TIMEOUT_S", 0.01)
-    ledger = Ledger()
+    ledger = SlowChain()
     ledger.begin()
     with pytest.raises(ReadNotConfirmed, match="a block is being written, and the disk is slow"):
         await read_consistently(ledger, ledger.read)

@@ -26,7 +26,7 @@ from comity._nodes.validator.statesync.fetch import SnapshotFetcher
 from comity._nodes.validator.statesync.serve import SnapshotServer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, RaftLogBase
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import make_builder
 from tests.support.waiting import until
 
@@ -54,8 +54,8 @@ def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(60, statements=9)
     grown.chain.put_cosigned(grown.chain.size, grown.note())
     return grown
@@ -68,7 +68,7 @@ def honest(number: int, piece: Piece) -> Piece:
 class Peers:
     """Servers of one ledger. `lies` alter, drop or interrupt the n-th piece that a server sends."""
 
-    def __init__(self, world: World, names: tuple[str, ...] = tuple(AUTHORITY_OF)) -> None:
+    def __init__(self, world: ToyChain, names: tuple[str, ...] = tuple(AUTHORITY_OF)) -> None:
         self.names = list(names)
         self.executor = ThreadPoolExecutor(1)
         self.lies: dict[str, Lie] = {}
@@ -102,7 +102,7 @@ class Peers:
 
 def make_catch_up(
     data: Path,
-    world: World,
+    world: ToyChain,
     peers: Peers,
     own: Chain | None = None,
     open_store: Callable[[Path], Store] = LevelDBStore,
@@ -147,7 +147,7 @@ async def trouble_of(catching_up: SnapshotFetcher, needed: int = 1) -> str:
     return catching_up.trouble
 
 
-def check(data: Path, world: World) -> None:
+def check(data: Path, world: ToyChain) -> None:
     store = LevelDBStore(data / STAGING / LEDGER)
     chain = Chain.open(store, thorough=True)
     assert (chain.size, chain.root, chain.applied) == (world.chain.size, world.chain.root, world.chain.applied)

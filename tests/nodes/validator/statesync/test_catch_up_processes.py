@@ -17,8 +17,8 @@ from comity._nodes.validator.storage.repair import check, repair
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
 from tests.support.harnesses.validator_processes import (
-    Client,
     Signer,
+    ValidatorClient,
     all_final,
     make_network,
     until,
@@ -34,7 +34,7 @@ BLOCKS = 60
 ENTRIES = 6000
 
 
-async def one_block_each(client: Client, statements: list[Statement]) -> None:
+async def one_block_each(client: ValidatorClient, statements: list[Statement]) -> None:
     for statement in statements:
         while True:
             results = await client.submit([statement.raw])
@@ -64,7 +64,7 @@ async def test_a_validator_that_was_offline_too_long_catches_up_by_snapshot_and_
     try:
         await wait_ready(network, processes.running)
         before = [signer.enrol() for _ in range(3)]
-        async with Client(network, "cn-gacc-1") as client:
+        async with ValidatorClient(network, "cn-gacc-1") as client:
             await one_block_each(client, before)
             processes.kill("kz-kgd-2")
             during = [signer.enrol() for _ in range(BLOCKS)]
@@ -114,7 +114,7 @@ async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repair
     processes.start()
     try:
         await wait_ready(network, processes.running)
-        async with Client(network, "cn-gacc-1") as client:
+        async with ValidatorClient(network, "cn-gacc-1") as client:
             before = [signer.enrol() for _ in range(BLOCKS)]
             await one_block_each(client, before)
             await all_final(network, lost, [statement.id for statement in before])
@@ -169,10 +169,10 @@ async def test_a_new_validator_killed_during_download_and_installation_still_cat
         await wait_ready(network, [newcomer])
         processes.kill("cn-gacc-1")
         statement = Signer(network).enrol()
-        async with Client(network, "kz-kgd-1") as client:
+        async with ValidatorClient(network, "kz-kgd-1") as client:
             await one_block_each(client, [statement])
         await all_final(network, newcomer, [statement.id])
-        async with Client(network, newcomer) as client, Client(network, "kz-kgd-1") as other:
+        async with ValidatorClient(network, newcomer) as client, ValidatorClient(network, "kz-kgd-1") as other:
             assert (await client.status()).size == (await other.status()).size > ENTRIES * 9 // 10
         assert not (processes.validator(newcomer).config.parent / "data" / "catch-up").exists()
         # And what it signed binds it from now on: without it, it does not start under its name.
@@ -193,7 +193,7 @@ async def test_an_authority_recovers_before_its_new_validator_has_the_old_entrie
     try:
         await wait_ready(network, processes.running)
         old = [signer.enrol() for _ in range(300)]
-        async with Client(network, "cn-gacc-1") as client:
+        async with ValidatorClient(network, "cn-gacc-1") as client:
             await until(partial(all_accepted, client, old))
             await one_block_each(client, [signer.enrol() for _ in range(BLOCKS)])
         for name in ("cn-gacc-1", "cn-gacc-2"):
@@ -209,7 +209,7 @@ async def test_an_authority_recovers_before_its_new_validator_has_the_old_entrie
         await until(partial(said, processes, "kz-kgd-3", "old_entries_complete"), what="the old entries")
         assert not await said(processes, "kz-kgd-3", "snapshot_executed_again")
         await wait_ready(network, ["kz-kgd-3"])
-        async with Client(network, "kz-kgd-3") as client:
+        async with ValidatorClient(network, "kz-kgd-3") as client:
             new = signer.enrol()
             await until(partial(all_accepted, client, [old[0], new]))
         await all_final(network, "kz-kgd-3", [old[0].id, new.id])
@@ -219,5 +219,5 @@ async def test_an_authority_recovers_before_its_new_validator_has_the_old_entrie
             processes.kill(name)
 
 
-async def all_accepted(client: Client, statements: list[Statement]) -> bool:
+async def all_accepted(client: ValidatorClient, statements: list[Statement]) -> bool:
     return all(result.HasField("accepted") for result in await client.submit([each.raw for each in statements]))

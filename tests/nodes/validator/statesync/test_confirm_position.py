@@ -17,15 +17,15 @@ from comity._nodes.validator.statesync.confirm_position import PositionConfirmer
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, SnapshotPosition
 from comity._nodes.validator.transport.fetching import PeerFailed
 from tests.nodes.validator.statesync.fetch_support import MEMBERS, TERM, Peers, make_catch_up, run
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 
 PLACE = SnapshotPosition(40, 3, sha256(b"members").digest(), 12)
 Position = peer_pb2.Position
 
 
 @pytest.fixture
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(5, statements=9)
     grown.chain.put_cosigned(grown.chain.size, grown.note())
     return grown
@@ -106,7 +106,7 @@ def test_an_unreadable_record_prevents_startup() -> None:
     ("peers", "alone"), [(("cn-gacc-1",), True), (("cn-gacc-1", "kz-kgd-2"), False), (("kz-kgd-2", "cn-gacc-1"), False)]
 )
 async def test_the_unconfirmed_marker_is_stored_with_the_new_ledger(
-    world: World, tmp_path: Path, peers: tuple[str, ...], alone: bool
+    world: ToyChain, tmp_path: Path, peers: tuple[str, ...], alone: bool
 ) -> None:
     assert await run(make_catch_up(tmp_path, world, Peers(world, peers)))
     store = LevelDBStore(tmp_path / STAGING / LEDGER)

@@ -14,7 +14,7 @@ from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes
 from tests.nodes.validator.statesync.fetch_support import Peers, check, impatient, make_catch_up, run, trouble_of, world
 from tests.nodes.validator_support import made
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.harnesses.validator_processes import make_network
 from tests.support.waiting import PATIENCE_S, until
 
@@ -37,7 +37,7 @@ def telling(peers: Peers, ledger_bytes: int, *names: str) -> Peers:
     return peers
 
 
-async def test_a_snapshot_waits_until_there_is_room_for_it(world: World, tmp_path: Path) -> None:
+async def test_a_snapshot_waits_until_there_is_room_for_it(world: ToyChain, tmp_path: Path) -> None:
     peers, disk = telling(Peers(world), 10 * GIB), Disk()
     pieces: list[int] = []
     for name in peers.names:
@@ -56,7 +56,9 @@ async def test_a_snapshot_waits_until_there_is_room_for_it(world: World, tmp_pat
     check(tmp_path, world)
 
 
-async def test_a_peer_that_overstates_its_ledger_size_does_not_block_catching_up(world: World, tmp_path: Path) -> None:
+async def test_a_peer_that_overstates_its_ledger_size_does_not_block_catching_up(
+    world: ToyChain, tmp_path: Path
+) -> None:
     peers = telling(Peers(world), 1 << 63, "cn-gacc-1")
     assert await run(make_catch_up(tmp_path, world, peers, files=Disk()))
     assert len(peers.asked()) == 2
@@ -64,7 +66,7 @@ async def test_a_peer_that_overstates_its_ledger_size_does_not_block_catching_up
 
 
 async def test_a_snapshot_of_unknown_size_that_filled_the_disk_is_retried_only_with_more_free_space(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     """A sender of the release before does not say what its ledger takes."""
     disk, written = Disk(), 0

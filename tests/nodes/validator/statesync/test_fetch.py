@@ -42,14 +42,14 @@ from tests.nodes.validator.statesync.fetch_support import (
     trouble_of,
     world,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.waiting import PATIENCE_S, until
 
 __all__ = ["impatient", "world"]  # fixtures
 
 
 async def test_a_snapshot_is_fetched_from_the_leader_if_our_authority_confirms_its_position(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     peers = Peers(world)
     catching_up = make_catch_up(tmp_path, world, peers)
@@ -59,10 +59,12 @@ async def test_a_snapshot_is_fetched_from_the_leader_if_our_authority_confirms_i
     check(tmp_path, world)
 
 
-async def test_a_snapshot_cosigned_by_new_members_is_accepted_once_they_are_known(world: World, tmp_path: Path) -> None:
+async def test_a_snapshot_cosigned_by_new_members_is_accepted_once_they_are_known(
+    world: ToyChain, tmp_path: Path
+) -> None:
     """Whoever was away while validators were exchanged begins with the members of before, and refuses everybody."""
     of_now = parse_policy(world.policy())
-    of_before = dataclasses.replace(of_now, witnesses=parse_policy(World(seed="before").policy()).witnesses)
+    of_before = dataclasses.replace(of_now, witnesses=parse_policy(ToyChain(seed="before").policy()).witnesses)
     known = [of_before]
     catching_up = make_catch_up(tmp_path, world, Peers(world), policies=lambda: list(known))
     catching_up.need(1)
@@ -75,7 +77,7 @@ async def test_a_snapshot_cosigned_by_new_members_is_accepted_once_they_are_know
     check(tmp_path, world)
 
 
-async def test_verified_data_is_kept_when_the_peer_dies_and_another_resumes(world: World, tmp_path: Path) -> None:
+async def test_verified_data_is_kept_when_the_peer_dies_and_another_resumes(world: ToyChain, tmp_path: Path) -> None:
     peers = Peers(world)
 
     def die(number: int, piece: Piece) -> Piece:
@@ -90,7 +92,7 @@ async def test_verified_data_is_kept_when_the_peer_dies_and_another_resumes(worl
     check(tmp_path, world)
 
 
-async def test_verified_data_survives_a_restart(world: World, tmp_path: Path) -> None:
+async def test_verified_data_survives_a_restart(world: ToyChain, tmp_path: Path) -> None:
     peers = Peers(world, ("cn-gacc-1", "kz-kgd-2"))
     stuck = asyncio.Event()
 
@@ -117,7 +119,7 @@ async def test_verified_data_survives_a_restart(world: World, tmp_path: Path) ->
 
 @pytest.mark.parametrize("which", ["beginning", "hashes", "bundle", "state"])
 async def test_a_peer_that_alters_a_piece_is_refused_and_another_is_tried(
-    world: World, tmp_path: Path, which: str
+    world: ToyChain, tmp_path: Path, which: str
 ) -> None:
     peers = Peers(world)
 
@@ -156,7 +158,7 @@ class SmallDisk(LevelDBStore):
 
 
 async def test_a_peer_that_fills_the_disk_with_state_is_abandoned_and_the_space_is_freed(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     records = {sha256(name).digest(): name for name in (b"junk/%d" % number for number in range(40))}
     names = [records[path] for path in sorted(records)]
@@ -188,7 +190,7 @@ async def test_a_peer_that_fills_the_disk_with_state_is_abandoned_and_the_space_
 
 @pytest.mark.parametrize("what", ["applied", "term", "membership"])
 async def test_a_false_raft_log_position_is_contradicted_by_the_other_authority(
-    world: World, tmp_path: Path, what: str
+    world: ToyChain, tmp_path: Path, what: str
 ) -> None:
     peers = Peers(world)
 
@@ -217,7 +219,7 @@ async def test_a_false_raft_log_position_is_contradicted_by_the_other_authority(
 
 
 async def test_one_contradicting_validator_blocks_nothing_if_another_of_its_authority_confirms(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     peers = Peers(world)
     no = Piece(position=peer_pb2.Position(verdict=peer_pb2.Position.NO))
@@ -229,7 +231,7 @@ async def test_one_contradicting_validator_blocks_nothing_if_another_of_its_auth
 
 
 async def test_an_unresponsive_validator_is_skipped_for_another_of_its_authority(
-    world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    world: ToyChain, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(positions, "POSITION_ANSWER_S", 0.01)
     peers = Peers(world)
@@ -247,19 +249,19 @@ async def test_an_unresponsive_validator_is_skipped_for_another_of_its_authority
     check(tmp_path, world)
 
 
-async def test_confirmation_by_one_authority_alone_is_not_enough(world: World, tmp_path: Path) -> None:
+async def test_confirmation_by_one_authority_alone_is_not_enough(world: ToyChain, tmp_path: Path) -> None:
     peers = Peers(world, ("kz-kgd-2",))
     assert "no validator of cn-gacc confirms" in await trouble_of(make_catch_up(tmp_path, world, peers))
 
 
 async def test_the_other_authority_is_trusted_if_none_of_our_validators_is_reachable(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
     """What it could lie about decides elections, not what is final; and there may be no colleague any more."""
     assert await run(make_catch_up(tmp_path, world, Peers(world, ("cn-gacc-1",))))
 
 
-async def test_entries_that_the_present_ledger_has_are_not_sent(world: World, tmp_path: Path) -> None:
+async def test_entries_that_the_present_ledger_has_are_not_sent(world: ToyChain, tmp_path: Path) -> None:
     store = MemoryStore()
     store.write(dict(world.store.iterate(b"", b"\xff")))
     peers = Peers(world)
@@ -270,16 +272,16 @@ async def test_entries_that_the_present_ledger_has_are_not_sent(world: World, tm
 
 
 async def test_a_local_ledger_that_differs_from_the_cosigned_log_stops_the_validator(
-    world: World, tmp_path: Path
+    world: ToyChain, tmp_path: Path
 ) -> None:
-    other = World(seed="other")
+    other = ToyChain(seed="other")
     other.grow(40, statements=9)
     catching_up = make_catch_up(tmp_path, world, Peers(world), other.chain)
     with pytest.raises(UnknownDurableState, match="keep the folder as evidence"):
         await run(catching_up)
 
 
-async def test_a_peer_that_is_behind_the_needed_index_is_not_used(world: World, tmp_path: Path) -> None:
+async def test_a_peer_that_is_behind_the_needed_index_is_not_used(world: ToyChain, tmp_path: Path) -> None:
     needed = world.chain.applied + 1
     assert f"expected {needed}" in await trouble_of(make_catch_up(tmp_path, world, Peers(world)), needed)
 
@@ -287,7 +289,7 @@ async def test_a_peer_that_is_behind_the_needed_index_is_not_used(world: World, 
 async def test_a_false_snapshot_notice_is_dropped_once_the_raft_log_advances(
     tmp_path: Path,
 ) -> None:
-    world, behind = World(), World(seed="own")
+    world, behind = ToyChain(), ToyChain(seed="own")
     behind.grow(2)
     catching_up = make_catch_up(tmp_path, world, Peers(world, ()), behind.chain)
     catching_up.need(2**60, "cn-gacc-1")
@@ -302,7 +304,7 @@ async def test_a_false_snapshot_notice_is_dropped_once_the_raft_log_advances(
         await task
 
 
-async def test_pieces_in_an_invalid_order_are_refused(world: World, tmp_path: Path) -> None:
+async def test_pieces_in_an_invalid_order_are_refused(world: ToyChain, tmp_path: Path) -> None:
     for dropped in ("beginning", "hashes", "bundle", "end"):
         peers = Peers(world)
         seen: list[int] = []
@@ -323,11 +325,11 @@ async def test_pieces_in_an_invalid_order_are_refused(world: World, tmp_path: Pa
 # --- who serves -----------------------------------------------------------------------------------------------------
 
 
-def server_of(world: World, **more: Any) -> SnapshotServer:
+def server_of(world: ToyChain, **more: Any) -> SnapshotServer:
     return SnapshotServer(world.store, world.chain, NETWORK, lambda _: (TERM, MEMBERS), ThreadPoolExecutor(1), **more)
 
 
-async def test_a_position_is_confirmed_only_for_the_height_that_followed_it(world: World) -> None:
+async def test_a_position_is_confirmed_only_for_the_height_that_followed_it(world: ToyChain) -> None:
     server = server_of(world)
     applied, height = world.chain.applied, world.chain.height
     position = peer_pb2.Position
@@ -352,7 +354,7 @@ async def test_repeated_requests_for_a_non_final_state_share_one_session(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(catch_up_serving, "FINAL_WAIT_S", 1e9)
-    young = World()
+    young = ToyChain()
     young.grow(2)
     server = server_of(young)
     request = peer_pb2.FetchRequest(network=NETWORK)
@@ -364,7 +366,7 @@ async def test_repeated_requests_for_a_non_final_state_share_one_session(
     assert (await asked[-1]).HasField("beginning")
 
 
-async def test_two_dishonest_peers_cannot_take_the_session_of_another_party(world: World) -> None:
+async def test_two_dishonest_peers_cannot_take_the_session_of_another_party(world: ToyChain) -> None:
     """Each takes a piece now and then, so that its session never ends."""
     parties = {"kz-kgd-1": "kz-kgd", "kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc"}
     server = server_of(world, party_of=parties.__getitem__)
@@ -381,7 +383,7 @@ async def test_two_dishonest_peers_cannot_take_the_session_of_another_party(worl
         await session.aclose()
 
 
-async def test_sessions_are_few_and_one_for_each_peer(world: World) -> None:
+async def test_sessions_are_few_and_one_for_each_peer(world: ToyChain) -> None:
     server = server_of(world)
     request = peer_pb2.FetchRequest(network=NETWORK)
     first, second, other, third = (server.serve(peer, request) for peer in ("a", "b", "o", "c"))
@@ -402,7 +404,7 @@ async def test_sessions_are_few_and_one_for_each_peer(world: World) -> None:
     assert server.sessions == 0
 
 
-async def test_another_network_an_invalid_start_and_a_non_final_state_are_refused(world: World) -> None:
+async def test_another_network_an_invalid_start_and_a_non_final_state_are_refused(world: ToyChain) -> None:
     server = server_of(world)
     for request, why in (
         (peer_pb2.FetchRequest(network=b"\x01" * 32), "another network"),
@@ -411,7 +413,7 @@ async def test_another_network_an_invalid_start_and_a_non_final_state_are_refuse
     ):
         with pytest.raises(FetchRefused, match=why):
             await anext(server.serve("a", request))
-    young = World()
+    young = ToyChain()
     young.grow(2)
     with pytest.raises(FetchRefused, match="is final"):
         await anext(server_of(young).serve("a", peer_pb2.FetchRequest(network=NETWORK)))

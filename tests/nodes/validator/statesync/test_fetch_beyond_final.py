@@ -32,22 +32,22 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 
 
 @pytest.fixture
-def world() -> World:
+def world() -> ToyChain:
     """With blocks that were never cosigned: the other side has lost its validators."""
-    grown = World()
+    grown = ToyChain()
     grown.grow(30, statements=9)
     grown.chain.put_cosigned(grown.chain.size, grown.note())
     return grown
 
 
-def peers_of(**worlds: World) -> Peers:
+def peers_of(**worlds: ToyChain) -> Peers:
     """Of the side that is left, by name."""
     peers = Peers(next(iter(worlds.values())), ())
     peers.names = [name.replace("_", "-") for name in worlds]
@@ -61,14 +61,16 @@ def peers_of(**worlds: World) -> Peers:
 
 
 def recovering(
-    data: Path, world: World, peers: Peers, execute_again: Callable[[Chain], None], **more: Any
+    data: Path, world: ToyChain, peers: Peers, execute_again: Callable[[Chain], None], **more: Any
 ) -> SnapshotFetcher:
     catching_up = make_catch_up(data, world, peers, recovering=lambda: True, execute_again=execute_again, **more)
     catching_up.set_authorities(dict.fromkeys(peers.names, "cn-gacc"))
     return catching_up
 
 
-async def test_a_snapshot_that_fails_re_execution_leaves_nothing_in_the_next_one(world: World, tmp_path: Path) -> None:
+async def test_a_snapshot_that_fails_re_execution_leaves_nothing_in_the_next_one(
+    world: ToyChain, tmp_path: Path
+) -> None:
     """The disk is full then, say. Records that are gone meanwhile would be found for ever."""
     world.grow(5)
     sizes: list[int] = []
@@ -92,14 +94,16 @@ async def test_a_snapshot_that_fails_re_execution_leaves_nothing_in_the_next_one
     store.close()
 
 
-def liar_beside(world: World) -> World:
+def liar_beside(world: ToyChain) -> ToyChain:
     """One that has the same up to now, and makes up the rest."""
-    liar = World(world.store.reopen())
+    liar = ToyChain(world.store.reopen())
     liar.keys, liar.genesis, liar.time_ms, liar._count = world.keys, world.genesis, world.time_ms, 5000
     return liar
 
 
-async def test_a_forged_log_tail_does_not_stop_a_validator_that_has_the_true_one(world: World, tmp_path: Path) -> None:
+async def test_a_forged_log_tail_does_not_stop_a_validator_that_has_the_true_one(
+    world: ToyChain, tmp_path: Path
+) -> None:
     liar = liar_beside(world)
     world.grow(60, statements=9)
     liar.grow(60, statements=9)
@@ -114,7 +118,7 @@ async def test_a_forged_log_tail_does_not_stop_a_validator_that_has_the_true_one
 
 @pytest.mark.parametrize(("longer", "dies"), [(0, True), (60, True), (0, False)])
 async def test_a_peer_that_forges_the_log_tail_does_not_block_catching_up(
-    world: World, tmp_path: Path, longer: int, dies: bool
+    world: ToyChain, tmp_path: Path, longer: int, dies: bool
 ) -> None:
     """Its entries are here when it goes, also after a restart, and no others lead on from them."""
     liar = liar_beside(world)
@@ -150,7 +154,7 @@ async def test_a_peer_that_forges_the_log_tail_does_not_block_catching_up(
     check(tmp_path, world)
 
 
-def test_an_interrupted_re_execution_frees_its_disk_space(world: World, tmp_path: Path) -> None:
+def test_an_interrupted_re_execution_frees_its_disk_space(world: ToyChain, tmp_path: Path) -> None:
     class Full(LevelDBStore):
         def write(self, batch: Batch, sync: bool = True) -> None:
             raise StoreUnavailable("the disk is full")

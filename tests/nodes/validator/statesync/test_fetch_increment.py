@@ -44,7 +44,7 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import genesis_state_root
 from tests.support.waiting import PATIENCE_S, until
 
@@ -57,7 +57,7 @@ class Away:
     """A network that went on, and the folder of a validator that was away."""
 
     def __init__(self) -> None:
-        self.world = World()
+        self.world = ToyChain()
         self.world.grow(BLOCKS_BEFORE, statements=9)
         # Records that nobody touches again.
         self.world.append(*(self.world.add("kz/truck/0", f"still/{number}") for number in range(300)))
@@ -224,7 +224,7 @@ async def test_an_increment_is_still_used_after_waiting_for_the_membership(
     away: Away, tmp_path: Path, ledger: Store
 ) -> None:
     of_now = parse_policy(away.world.policy())
-    of_before = dataclasses.replace(of_now, witnesses=parse_policy(World(seed="before").policy()).witnesses)
+    of_before = dataclasses.replace(of_now, witnesses=parse_policy(ToyChain(seed="before").policy()).witnesses)
     known = [of_before]
     caught = catching_up(tmp_path, away, Peers(away.world), ledger, policies=lambda: list(known))
     caught.need(1)

@@ -10,9 +10,9 @@ import pytest
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
 from tests.support.harnesses.validator_processes import (
-    Client,
-    Processes,
     Signer,
+    ValidatorClient,
+    ValidatorProcesses,
     accepted,
     all_final,
     until,
@@ -26,7 +26,7 @@ RELEASE_0_4_0 = "d7419673"
 @pytest.mark.processes
 async def test_newcomers_of_either_release_get_all_entries_from_the_other(tmp_path: Path) -> None:
     earlier = sources(RELEASE_0_4_0, tmp_path / "earlier", "comity", compiled=True)
-    processes = Processes(network_made_by(earlier, tmp_path / "net"))
+    processes = ValidatorProcesses(network_made_by(earlier, tmp_path / "net"))
     signer = Signer(processes.network)
     keep_a_short_order(processes)
     processes.start("kz-kgd-1", "cn-gacc-1", "cn-gacc-2")
@@ -34,7 +34,7 @@ async def test_newcomers_of_either_release_get_all_entries_from_the_other(tmp_pa
     try:
         await wait_ready(processes.network, processes.running)
         old = [signer.enrol() for _ in range(300)]
-        async with Client(processes.network, "cn-gacc-1") as client:
+        async with ValidatorClient(processes.network, "cn-gacc-1") as client:
             await client.submit([each.raw for each in old])
             for each in (old[0], *(signer.enrol() for _ in range(40))):
                 await accepted(client, each)

@@ -47,7 +47,7 @@ from tests.nodes.validator.statesync.fetch_support import (
     make_catch_up,
     run,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.load.recovery import measure_recovery
 from tests.support.waiting import until
 
@@ -87,7 +87,7 @@ class Network(Peers):
     """Servers of one ledger that cosign its summaries, and a newcomer. Those in `older` run release 0.4.0."""
 
     def __init__(self, folder: Path) -> None:
-        self.world = world = World()
+        self.world = world = ToyChain()
         world.grow(95, statements=9)
         world.chain.put_cosigned(world.chain.size, world.note())
         super().__init__(world)
@@ -350,7 +350,7 @@ async def test_a_recovery_starts_from_the_last_final_state_or_else_re_executes_e
 
 
 def test_the_benchmark_counts_fewer_bytes_until_cosigning_and_leaves_the_ledger_unchanged(tmp_path: Path) -> None:
-    world = World()
+    world = ToyChain()
     world.grow(110, statements=9)
     before = list(world.store.iterate(b"", b"\xff"))
     measured = measure_recovery(world.store, tmp_path / "summaries")

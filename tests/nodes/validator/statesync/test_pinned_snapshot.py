@@ -24,24 +24,24 @@ from tests.nodes.validator.statesync.fetch_support import (
     run,
     trouble_of,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.waiting import PATIENCE_S
 
 __all__ = ["impatient"]
 
 
-def make_final(world: World) -> None:
+def make_final(world: ToyChain) -> None:
     world.chain.put_cosigned(world.chain.size, world.note())
 
 
 @pytest.fixture
-def world() -> World:
-    grown = World()
+def world() -> ToyChain:
+    grown = ToyChain()
     grown.grow(20, statements=9)
     return grown
 
 
-def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: World) -> None:
+def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: ToyChain) -> None:
     held = PinnedSnapshot(world.store, world.chain, refresh_entries=5)
     assert held.refresh() == 0  # taken, and not final yet
     then = world.chain.applied
@@ -59,7 +59,7 @@ def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: World
     held.close()
 
 
-def test_a_returned_snapshot_is_reused_unless_a_newer_one_replaced_it(world: World) -> None:
+def test_a_returned_snapshot_is_reused_unless_a_newer_one_replaced_it(world: ToyChain) -> None:
     held = PinnedSnapshot(world.store, world.chain, refresh_entries=5)
     held.refresh()
     make_final(world)
@@ -83,7 +83,7 @@ def test_a_returned_snapshot_is_reused_unless_a_newer_one_replaced_it(world: Wor
 
 @pytest.mark.parametrize("holds", [False, True])
 async def test_a_validator_returning_while_finality_is_stalled_gets_the_last_final_state(
-    world: World, tmp_path: Path, holds: bool
+    world: ToyChain, tmp_path: Path, holds: bool
 ) -> None:
     """Its only colleague signs another root than the others, say. Without this, nobody could ever sign theirs."""
     peers, executor = Peers(world), ThreadPoolExecutor(1)
@@ -112,7 +112,7 @@ async def test_a_validator_returning_while_finality_is_stalled_gets_the_last_fin
 
 @pytest.mark.parametrize("comes_out_again", [True, False])
 async def test_after_an_authority_is_lost_non_final_entries_are_re_executed_before_being_trusted(
-    world: World, tmp_path: Path, comes_out_again: bool
+    world: ToyChain, tmp_path: Path, comes_out_again: bool
 ) -> None:
     """The others have executed what the lost never cosigned. Its new validators sign it only if they get the same."""
     peers, executor = Peers(world), ThreadPoolExecutor(1)

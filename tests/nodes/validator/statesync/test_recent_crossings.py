@@ -19,8 +19,8 @@ from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.statesync.catch_up_processes_support import keep_a_short_order, said
 from tests.support.harnesses import validator_processes as nodes
 from tests.support.harnesses.validator_processes import (
-    Client,
     Signer,
+    ValidatorClient,
     accepted,
     all_final,
     gateway_of,
@@ -45,7 +45,7 @@ GATE = "kz/gate/g-0"
 
 
 async def send(network, name, raws):
-    async with Client(network, name) as client:
+    async with ValidatorClient(network, name) as client:
         ids = [await accepted(client, parse_statement(raw)) for raw in raws]
     await all_final(network, name, ids[-1:])
 
@@ -53,7 +53,7 @@ async def send(network, name, raws):
 async def recover(processes, monkeypatch):
     """Bury what is on the ledger under two bundles, and replace the only validator of Kazakhstan."""
     network, signer = processes.network, Signer(processes.network)
-    async with Client(network, "cn-gacc-1") as client:
+    async with ValidatorClient(network, "cn-gacc-1") as client:
         while (await client.status()).size < 512:
             await client.submit([signer.enrol().raw for _ in range(100)])
     await send(network, "cn-gacc-1", [signer.enrol().raw for _ in range(40)])

@@ -43,8 +43,8 @@ from comity._nodes.validator.storage.scrub import walk_ledger
 from tests.nodes.validator.membership.operators import Operators, promote
 from tests.support.commands import run_command
 from tests.support.harnesses.validator_processes import (
-    Client,
     Signer,
+    ValidatorClient,
     all_final,
     gateway_of,
     running,
@@ -74,7 +74,7 @@ def note_of(network: Network, checkpoint: Checkpoint) -> bytes:
 
 
 @dataclass(frozen=True)
-class Corridor:
+class ArchivedNetwork:
     """A network whose ledger has whole crossings, and the archive of it."""
 
     network: Network
@@ -86,7 +86,7 @@ class Corridor:
 
 
 @pytest.fixture(scope="module")
-def corridor(tmp_path_factory: pytest.TempPathFactory) -> Corridor:
+def corridor(tmp_path_factory: pytest.TempPathFactory) -> ArchivedNetwork:
     directory = tmp_path_factory.mktemp("corridor")
     network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
     workload = Workload(network, 8, seed=3)
@@ -101,10 +101,10 @@ def corridor(tmp_path_factory: pytest.TempPathFactory) -> Corridor:
     stored = dict(ledger.store.iterate(b"", FIRST_FOREIGN_KEY))
     entries = tuple(chain.entries(0, chain.size))
     ledger.store.close()
-    return Corridor(network, policy, directory / "archive", stored, entries, chain.height)
+    return ArchivedNetwork(network, policy, directory / "archive", stored, entries, chain.height)
 
 
-def newcomer(corridor: Corridor, directory: Path, notes: Sequence[bytes] = ()) -> ValidatorConfig:
+def newcomer(corridor: ArchivedNetwork, directory: Path, notes: Sequence[bytes] = ()) -> ValidatorConfig:
     made = make_new_validator(
         directory,
         name="kz-kgd-3",
@@ -121,7 +121,7 @@ def restore_into(config: ValidatorConfig, archive: Path, policy: bytes, **option
     return restore(archive, config, identity, policy, open_store=open_checksummed, threads=1, **options)  # type: ignore[arg-type]
 
 
-def forged(corridor: Corridor, directory: Path, entries: list[bytes]) -> Path:
+def forged(corridor: ArchivedNetwork, directory: Path, entries: list[bytes]) -> Path:
     """The archive of these entries, whatever they are: both authorities signed it."""
     leaves = [sha256(b"\x00" + entry).digest() for entry in entries]
     write_tiles(directory, entries)
@@ -132,7 +132,9 @@ def forged(corridor: Corridor, directory: Path, entries: list[bytes]) -> Path:
     return directory
 
 
-def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(corridor: Corridor, tmp_path: Path) -> None:
+def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(
+    corridor: ArchivedNetwork, tmp_path: Path
+) -> None:
     config = newcomer(corridor, tmp_path / "new")
     policy = corridor.network.authorities[0].policy
     result = run_command("restore", corridor.archive, "--config", config.path, "--policy", policy, "--json")
@@ -157,7 +159,7 @@ def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(corrid
         store.close()
 
 
-def refused(corridor: Corridor, tmp_path: Path, archive: Path, policy: bytes | None = None) -> str:
+def refused(corridor: ArchivedNetwork, tmp_path: Path, archive: Path, policy: bytes | None = None) -> str:
     """Restore, which has to fail, and leave a validator that has not started."""
     config = newcomer(corridor, tmp_path / "new")
     before = sorted(config.data.iterdir())
@@ -168,56 +170,58 @@ def refused(corridor: Corridor, tmp_path: Path, archive: Path, policy: bytes | N
     return result.output
 
 
-def test_a_policy_without_the_log_key_gets_advice_on_writing_a_new_one(corridor: Corridor, tmp_path: Path) -> None:
+def test_a_policy_without_the_log_key_gets_advice_on_writing_a_new_one(
+    corridor: ArchivedNetwork, tmp_path: Path
+) -> None:
     policy = parse_policy(corridor.policy)
     other = log_verifier(ORIGIN, NoteSigner(bytes(range(32))).public_key)
     told = refused(corridor, tmp_path, corridor.archive, format_policy(replace(policy, logs=(Log(other),))))
     assert "make a new one with comity governance policy" in told
 
 
-def last_block(corridor: Corridor) -> tuple[list[bytes], list[bytes], BlockRecord]:
+def last_block(corridor: ArchivedNetwork) -> tuple[list[bytes], list[bytes], BlockRecord]:
     """Entries before the last block, its statements, its record."""
     record = BlockRecord.decode(corridor.entries[-1])
     return list(corridor.entries[: record.first]), list(corridor.entries[record.first : -1]), record
 
 
-def with_signature_of_another(corridor: Corridor) -> list[bytes]:
+def with_signature_of_another(corridor: ArchivedNetwork) -> list[bytes]:
     before, statements, record = last_block(corridor)
     other = next(raw for raw in before if raw[:1] == b"\xd2")
     return [*before, statements[0][:-64] + other[-64:], *statements[1:], record.encode()]
 
 
-def with_another_state_root(corridor: Corridor) -> list[bytes]:
+def with_another_state_root(corridor: ArchivedNetwork) -> list[bytes]:
     before, statements, record = last_block(corridor)
     return [*before, *statements, replace(record, state_root=bytes(32)).encode()]
 
 
-def with_a_statement_left_out(corridor: Corridor) -> list[bytes]:
+def with_a_statement_left_out(corridor: ArchivedNetwork) -> list[bytes]:
     before, statements, record = last_block(corridor)
     return [*before, *statements[:-1], replace(record, count=record.count - 1).encode()]
 
 
-def with_a_statement_twice(corridor: Corridor) -> list[bytes]:
+def with_a_statement_twice(corridor: ArchivedNetwork) -> list[bytes]:
     before, statements, record = last_block(corridor)
     twice = next(raw for raw in before if raw[:1] == b"\xd2")
     return [*before, *statements, twice, replace(record, count=record.count + 1).encode()]
 
 
-def with_a_time_that_goes_back(corridor: Corridor) -> list[bytes]:
+def with_a_time_that_goes_back(corridor: ArchivedNetwork) -> list[bytes]:
     before, statements, record = last_block(corridor)
     earlier = BlockRecord.decode(before[-1]).time_ms - 1
     return [*before, *statements, replace(record, time_ms=earlier).encode()]
 
 
-def that_end_within_a_block(corridor: Corridor) -> list[bytes]:
+def that_end_within_a_block(corridor: ArchivedNetwork) -> list[bytes]:
     return list(corridor.entries[:-1])
 
 
-def with_a_second_genesis(corridor: Corridor) -> list[bytes]:
+def with_a_second_genesis(corridor: ArchivedNetwork) -> list[bytes]:
     return [*corridor.entries, corridor.entries[0]]
 
 
-def with_garbage(corridor: Corridor) -> list[bytes]:
+def with_garbage(corridor: ArchivedNetwork) -> list[bytes]:
     return [*corridor.entries, b"\xd2garbage", corridor.entries[-1]]
 
 
@@ -235,20 +239,20 @@ def with_garbage(corridor: Corridor) -> list[bytes]:
     ],
 )
 def test_a_cosigned_log_that_no_honest_validator_would_execute_is_refused(
-    corridor: Corridor, tmp_path: Path, altered: Callable[[Corridor], list[bytes]], says: str
+    corridor: ArchivedNetwork, tmp_path: Path, altered: Callable[[ArchivedNetwork], list[bytes]], says: str
 ) -> None:
     assert says in refused(corridor, tmp_path, forged(corridor, tmp_path / "forged", altered(corridor)))
 
 
 @pytest.mark.parametrize("path", ["tile/entries/000", "checkpoint"])
-def test_one_altered_byte_is_refused(corridor: Corridor, tmp_path: Path, path: str) -> None:
+def test_one_altered_byte_is_refused(corridor: ArchivedNetwork, tmp_path: Path, path: str) -> None:
     archive = forged(corridor, tmp_path / "archive", list(corridor.entries))
     (archive / path).write_bytes(flip(2000 if path != "checkpoint" else 40)((archive / path).read_bytes()))
     refused(corridor, tmp_path, archive)
 
 
 def test_restored_data_is_durable_before_it_becomes_the_ledger(
-    corridor: Corridor, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    corridor: ArchivedNetwork, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A synced write takes along only what is in the same log of LevelDB."""
     done: list[str] = []
@@ -270,13 +274,13 @@ def test_restored_data_is_durable_before_it_becomes_the_ledger(
     assert done[-3:] == ["written", "flushed", "synced"]
 
 
-def test_a_policy_that_is_not_met_restores_nothing(corridor: Corridor, tmp_path: Path) -> None:
+def test_a_policy_that_is_not_met_restores_nothing(corridor: ArchivedNetwork, tmp_path: Path) -> None:
     policy = corridor.policy.replace(b"group cn any cn-gacc-1 cn-gacc-2", b"group cn all cn-gacc-1 cn-gacc-2")
     assert policy != corridor.policy
     refused(corridor, tmp_path, corridor.archive, policy)
 
 
-def test_an_interruption_leaves_a_validator_that_has_not_started(corridor: Corridor, tmp_path: Path) -> None:
+def test_an_interruption_leaves_a_validator_that_has_not_started(corridor: ArchivedNetwork, tmp_path: Path) -> None:
     config = newcomer(corridor, tmp_path / "new")
 
     def stop(done: int, _: int) -> None:
@@ -291,7 +295,7 @@ def test_an_interruption_leaves_a_validator_that_has_not_started(corridor: Corri
 
 
 def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_is_left_alone(
-    corridor: Corridor, tmp_path: Path
+    corridor: ArchivedNetwork, tmp_path: Path
 ) -> None:
     config = newcomer(corridor, tmp_path / "new")
     options = ("--config", config.path, "--policy", corridor.network.authorities[0].policy)
@@ -307,7 +311,7 @@ def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_i
 
 
 def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_membership_changes(
-    corridor: Corridor, tmp_path: Path
+    corridor: ArchivedNetwork, tmp_path: Path
 ) -> None:
     """With the policy file of before. Without the changes the restored validator would not have started."""
     network = corridor.network
@@ -354,7 +358,7 @@ async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_p
     async with running(tmp_path / "net", validators_per_authority=1) as processes:
         operators, signer = Operators(processes), Signer(processes.network)
         policy = processes.network.authorities[0].policy
-        async with Client(processes.network, "kz-kgd-1") as client:
+        async with ValidatorClient(processes.network, "kz-kgd-1") as client:
             before = [signer.enrol() for _ in range(5)]
             await client.submit([statement.raw for statement in before])
             await all_final(processes.network, "kz-kgd-1", [statement.id for statement in before])
@@ -375,7 +379,7 @@ async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_p
             assert len(found) == len(before)
         processes.start("kz-kgd-1", "cn-gacc-1")
         await wait_ready(processes.network, ["kz-kgd-1", "cn-gacc-1"])
-        async with Client(processes.network, "kz-kgd-1") as client:
+        async with ValidatorClient(processes.network, "kz-kgd-1") as client:
             since = [signer.enrol() for _ in range(5)]
             await client.submit([statement.raw for statement in since])
         await operators.change("kz-kgd-1", made.step)

@@ -17,18 +17,18 @@ from comity._nodes.validator.finality.cosigning import INTENT_KEY
 from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.record_names import describe_ledger_record, describe_raft_record
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 
 
 def filled(store: Store) -> Chain:
-    world = World()
+    world = MemoryValidators()
     node = world.node(store=store)
     for height in range(1, 4):
         node.execution.execute(height, node_block(world), 0)
     return node.chain
 
 
-def node_block(world: World) -> bytes:
+def node_block(world: MemoryValidators) -> bytes:
     return encode_block("kz-kgd-1", world.time_ms + 1, (world.enrol().raw, world.enrol().raw))
 
 

@@ -31,7 +31,7 @@ from comity._nodes.validator.storage.install_snapshot import (
     install_staged_snapshot,
     read_raft_log_base,
 )
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.snapshots import pieces_of, receive
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
@@ -74,7 +74,7 @@ class DyingFiles(DataFiles):
         self._operate(f"keep {path.name}", lambda: super(DyingFiles, self).keep(path, data))
 
 
-def intent_of(world: World, size: int) -> bytes:
+def intent_of(world: ToyChain, size: int) -> bytes:
     return SigningIntent(size, world.chain.root_at(size), 1_800_000_000).encode()
 
 
@@ -83,7 +83,7 @@ def copied(source: Store, target: Store) -> Store:
     return target
 
 
-def prepare(data: Path, world: World) -> None:
+def prepare(data: Path, world: ToyChain) -> None:
     """An old ledger of a few entries in which we signed something, and the whole of a newer one in staging."""
     world.append(world.enrol("kz/truck/0"))
     store = copied(world.store, LevelDBStore(data / LEDGER))
@@ -94,7 +94,7 @@ def prepare(data: Path, world: World) -> None:
     stage(data, world)
 
 
-def stage(data: Path, world: World) -> None:
+def stage(data: Path, world: ToyChain) -> None:
     staging = LevelDBStore(data / STAGING / LEDGER)
     receive(world, pieces_of(world), staging)
     staging.write({ORDER_BASE: RaftLogBase(world.chain.applied, 7, MEMBERS).encode()})
@@ -102,8 +102,8 @@ def stage(data: Path, world: World) -> None:
 
 
 @pytest.fixture(scope="module")
-def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, World]:
-    data, world = tmp_path_factory.mktemp("prepared") / "data", World()
+def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, ToyChain]:
+    data, world = tmp_path_factory.mktemp("prepared") / "data", ToyChain()
     prepare(data, world)
     return data, world
 
@@ -119,7 +119,7 @@ def look(data: Path) -> tuple[int, bytes | None, RaftLogBase | None]:
 
 
 def test_the_new_ledger_keeps_the_signing_intent_and_the_notes_of_issued_proofs(
-    prepared: tuple[Path, World], tmp_path: Path
+    prepared: tuple[Path, ToyChain], tmp_path: Path
 ) -> None:
     data, world = tmp_path / "data", prepared[1]
     shutil.copytree(prepared[0], data)
@@ -134,7 +134,7 @@ def test_the_new_ledger_keeps_the_signing_intent_and_the_notes_of_issued_proofs(
 
 
 def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
-    prepared: tuple[Path, World], tmp_path: Path
+    prepared: tuple[Path, ToyChain], tmp_path: Path
 ) -> None:
     source, world = prepared
     rehearsal = DyingFiles()
@@ -160,7 +160,9 @@ def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
             assert not (data / STAGING / LEDGER).exists()
 
 
-def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple[Path, World], tmp_path: Path) -> None:
+def test_an_incomplete_ledger_is_left_for_the_download_to_resume(
+    prepared: tuple[Path, ToyChain], tmp_path: Path
+) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     for missing in (ORDER_BASE, HEAD):
@@ -172,7 +174,7 @@ def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple
         assert look(data)[0] == OLD_SIZE
 
 
-def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
+def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, ToyChain], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     assert install_staged_snapshot(data, LevelDBStore, DataFiles())
@@ -184,7 +186,7 @@ def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, Wor
 
 
 def test_nothing_is_installed_without_the_old_ledger_because_its_signatures_are_unknown(
-    prepared: tuple[Path, World], tmp_path: Path
+    prepared: tuple[Path, ToyChain], tmp_path: Path
 ) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
@@ -193,7 +195,7 @@ def test_nothing_is_installed_without_the_old_ledger_because_its_signatures_are_
 
 
 def test_a_cosigned_log_that_is_not_the_one_we_executed_stops_the_validator(
-    prepared: tuple[Path, World], tmp_path: Path
+    prepared: tuple[Path, ToyChain], tmp_path: Path
 ) -> None:
     """Both authorities signed it, and we signed another: somebody's keys made two logs, and people must look."""
     data, fork = tmp_path / "data", copy(prepared[1])
@@ -208,7 +210,7 @@ def test_a_cosigned_log_that_is_not_the_one_we_executed_stops_the_validator(
     assert (data / STAGING / LEDGER).exists()
 
 
-def test_a_staging_folder_torn_by_a_power_cut_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
+def test_a_staging_folder_torn_by_a_power_cut_is_discarded(prepared: tuple[Path, ToyChain], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     for path in (data / STAGING / LEDGER).iterdir():

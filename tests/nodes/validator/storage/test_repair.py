@@ -24,17 +24,17 @@ from comity._nodes.validator.storage.repair import RepairRefused, check, read_ob
 from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.nodes.stored import Stored, make
 from tests.support.commands import run_command
-from tests.support.harnesses.memory_validators import World
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.ledger.leveldb import make_unreadable
 
 
 @pytest.fixture(scope="module")
-def world() -> World:
-    return World()
+def world() -> MemoryValidators:
+    return MemoryValidators()
 
 
 @pytest.fixture(scope="module")
-def whole(tmp_path_factory: pytest.TempPathFactory, world: World) -> Path:
+def whole(tmp_path_factory: pytest.TempPathFactory, world: MemoryValidators) -> Path:
     """A folder with a log and tables in both stores, as after some days."""
     data = tmp_path_factory.mktemp("whole") / "data"
     make(data, world, blocks=3)
@@ -55,7 +55,7 @@ def listing(folder: Path) -> dict[str, bytes]:
     return {str(path.relative_to(folder)): path.read_bytes() for path in sorted(folder.rglob("*")) if path.is_file()}
 
 
-def archive(data: Path, world: World) -> list[bytes]:
+def archive(data: Path, world: MemoryValidators) -> list[bytes]:
     """Start on a folder as a validator would, and read everything."""
     stored = Stored(data, world)
     try:
@@ -141,7 +141,9 @@ def test_damage_in_obsolete_records_is_found_before_compaction_meets_it(tmp_path
 
 
 @pytest.mark.parametrize("how", ["flipped", "removed", "emptied", "torn"])
-def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(data: Path, world: World, how: str) -> None:
+def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(
+    data: Path, world: MemoryValidators, how: str
+) -> None:
     expected = archive(data, world)
     if how == "flipped":
         flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
@@ -180,7 +182,7 @@ def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(data
 
 
 def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
-    data: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    data: Path, world: MemoryValidators, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
 
@@ -197,7 +199,7 @@ def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
     assert done.aside == data / "ledger.damaged-1"
 
 
-def test_a_second_damaged_ledger_is_kept_beside_the_first(data: Path, world: World) -> None:
+def test_a_second_damaged_ledger_is_kept_beside_the_first(data: Path, world: MemoryValidators) -> None:
     for number in (1, 2):
         flip(data, "ledger", store_keys.numbered_key(store_keys.ENTRY, 7))
         _, done = repair(data)
@@ -226,7 +228,7 @@ def test_a_damaged_ledger_without_a_signing_watermark_is_not_repaired(data: Path
         repair(data)
 
 
-def test_a_ledger_restored_from_an_older_copy_is_found_and_repaired(data: Path, world: World) -> None:
+def test_a_ledger_restored_from_an_older_copy_is_found_and_repaired(data: Path, world: MemoryValidators) -> None:
     older = data.parent / "older"
     shutil.copytree(data / "ledger", older)
     for count in (3, 1):
@@ -344,7 +346,7 @@ FLIPS = (0.02, 0.3, 0.6, 0.97)
 
 @pytest.mark.parametrize("part", ["ledger", "order"])
 def test_whatever_happens_to_a_file_the_archive_is_the_same_or_nothing_starts(
-    whole: Path, tmp_path: Path, world: World, part: str
+    whole: Path, tmp_path: Path, world: MemoryValidators, part: str
 ) -> None:
     """Every kind of file, flipped in every region and cut anywhere: never silently another ledger, order or vote."""
     expected = listing_of_stores(whole, tmp_path / "expected", world)
@@ -386,7 +388,7 @@ def test_whatever_happens_to_a_file_the_archive_is_the_same_or_nothing_starts(
     assert refused > unharmed
 
 
-def listing_of_stores(data: Path, copy: Path | None, world: World) -> tuple[object, ...]:
+def listing_of_stores(data: Path, copy: Path | None, world: MemoryValidators) -> tuple[object, ...]:
     """All of both stores, as a start that looks at everything would find them."""
     if copy is not None:
         shutil.copytree(data, copy)
@@ -411,7 +413,7 @@ def run(*arguments: str) -> tuple[int, str]:
     return done.exit_code, done.output
 
 
-def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: World) -> None:
+def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: MemoryValidators) -> None:
     code, text = run("check", str(data))
     assert code == 0
     assert "ledger  intact" in text
@@ -457,7 +459,7 @@ def test_a_damaged_folder_is_not_downgraded(data: Path) -> None:
 
 
 def test_a_downgrade_interrupted_at_its_last_step_leaves_a_folder_that_every_release_opens(
-    data: Path, world: World, monkeypatch: pytest.MonkeyPatch
+    data: Path, world: MemoryValidators, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     expected = archive(data, world)
     taken_back = []
@@ -477,7 +479,7 @@ def test_a_downgrade_interrupted_at_its_last_step_leaves_a_folder_that_every_rel
         assert archive(data, world) == expected
 
 
-def test_a_folder_with_a_signing_floor_is_not_downgraded(data: Path, world: World) -> None:
+def test_a_folder_with_a_signing_floor_is_not_downgraded(data: Path, world: MemoryValidators) -> None:
     shutil.rmtree(data / "ledger")
     _, done = repair(data)
     assert done is not None

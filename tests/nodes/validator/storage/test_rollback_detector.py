@@ -19,10 +19,17 @@ from comity._nodes.validator.storage.repair import RepairRefused, check, repair
 from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER, SIGNED_MAX, RollbackDetector
 from comity._nodes.validator.transport import codec as wire
 from tests.nodes.processes_support import submit_until_accepted
-from tests.support.harnesses.memory_validators import ORIGIN, World
-from tests.support.harnesses.validator_processes import Client, Signer, all_final, make_network, until, wait_ready
+from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
+from tests.support.harnesses.validator_processes import (
+    Signer,
+    ValidatorClient,
+    all_final,
+    make_network,
+    until,
+    wait_ready,
+)
 
-WORLD = World()
+WORLD = MemoryValidators()
 NAME, PEER = "kz-kgd-1", "cn-gacc-2"
 ROOT = bytes(range(32))
 
@@ -88,7 +95,7 @@ async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does
     try:
         processes.start()
         await wait_ready(network, [each.name for each in network.validators])
-        async with Client(network, NAME) as client:
+        async with ValidatorClient(network, NAME) as client:
             first = signer.enrol()
             await submit_until_accepted(client, [first])
             await all_final(network, PEER, [first.id])

@@ -16,7 +16,7 @@ from comity._ledger.store.interface import MemoryStore, Store
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
 from tests.nodes.stored import Stored
-from tests.support.harnesses.memory_validators import HandClock, World
+from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
 from tests.support.ledger.leveldb import make_unreadable
 from tests.support.waiting import PATIENCE_S, until
 
@@ -27,7 +27,7 @@ def filled() -> dict[str, MemoryStore]:
     disks: dict[str, MemoryStore] = {"ledger": MemoryStore(), "order": MemoryStore()}
     from pathlib import Path
 
-    stored = Stored(Path("."), World(), lambda path: ChecksummedStore(disks[path.name]))
+    stored = Stored(Path("."), MemoryValidators(), lambda path: ChecksummedStore(disks[path.name]))
     for _ in range(5):
         stored.append(60)
         stored.execute()
@@ -139,7 +139,7 @@ def test_a_store_that_grows_meanwhile_is_read_as_it_was() -> None:
     from pathlib import Path
 
     disks: dict[str, MemoryStore] = {"ledger": MemoryStore(), "order": MemoryStore()}
-    stored = Stored(Path("."), World(), lambda path: ChecksummedStore(disks[path.name]))
+    stored = Stored(Path("."), MemoryValidators(), lambda path: ChecksummedStore(disks[path.name]))
     stored.append(70)
     stored.execute()
     steps = walk_ledger(stored.ledger.view())

@@ -17,7 +17,7 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.storage import signing_watermark
 from comity._nodes.validator.storage.signing_watermark import SigningWatermark, WatermarkRecord, max_ledger_growth
-from tests.support.harnesses.memory_validators import Node, World
+from tests.support.harnesses.memory_validators import MemoryValidator, MemoryValidators
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
 
@@ -35,12 +35,14 @@ class CountingStore(MemoryStore):
 class Part:
     """What of a validator keeps promises: an order, a ledger, execution."""
 
-    def __init__(self, world: World, order: MemoryStore | None = None, ledger: MemoryStore | None = None) -> None:
+    def __init__(
+        self, world: MemoryValidators, order: MemoryStore | None = None, ledger: MemoryStore | None = None
+    ) -> None:
         self.world = world
         self.order_disk = CountingStore() if order is None else order
         self.ledger_disk = CountingStore() if ledger is None else ledger
         self.order = RaftStore(self.order_disk, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP)
-        self.node: Node = world.node(store=self.ledger_disk)
+        self.node: MemoryValidator = world.node(store=self.ledger_disk)
         stored = self.ledger_disk.get(INTENT_KEY)
         self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
@@ -68,7 +70,7 @@ class Part:
         return Part(self.world, self.order_disk.reopen(), self.ledger_disk.reopen() if ledger is None else ledger)
 
 
-def block(world: World, statements: int) -> bytes:
+def block(world: MemoryValidators, statements: int) -> bytes:
     return encode_block("kz-kgd-1", world.time_ms + 1, [world.enrol().raw for _ in range(statements)])
 
 
@@ -81,7 +83,7 @@ def test_a_watermark_record_round_trips() -> None:
 
 
 def test_nothing_is_signed_above_the_ceiling_on_the_disk_and_the_ceiling_costs_no_sync() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     syncs = part.order_disk.syncs  # type: ignore[attr-defined]
     for index in range(1, 8):
         part.append(index, [block(part.world, index % 3)])
@@ -94,7 +96,7 @@ def test_nothing_is_signed_above_the_ceiling_on_the_disk_and_the_ceiling_costs_n
 
 
 def test_a_size_above_the_ceiling_is_not_signed() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     part.append(1, [block(part.world, 2)])
     low = part.promise
     part.order.put_promise(WatermarkRecord(low.ceiling - 1).encode())
@@ -111,7 +113,7 @@ def test_a_size_above_the_ceiling_is_not_signed() -> None:
 def test_the_ceiling_covers_every_signature_under_appends_truncation_execution_and_restarts(
     steps: list[tuple[str, int]],
 ) -> None:
-    part, term = Part(World()), 1
+    part, term = Part(MemoryValidators()), 1
     for what, count in steps:
         applied, last = part.node.execution.applied, part.order.last_index()
         if what == "append":
@@ -134,7 +136,7 @@ def test_the_ceiling_covers_every_signature_under_appends_truncation_execution_a
 def test_while_nothing_is_executed_the_ceiling_is_kept_in_little_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     """A validator that has halted follows the order for as long as people need."""
     monkeypatch.setattr(signing_watermark, "MAX_PENDING", 4)
-    part = Part(World())
+    part = Part(MemoryValidators())
     for index in range(1, 21):
         part.append(index, [block(part.world, index % 3)])
     assert len(part.promises._pending) <= 4
@@ -148,7 +150,7 @@ def test_while_nothing_is_executed_the_ceiling_is_kept_in_little_memory(monkeypa
 
 
 def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_part() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     part.append(1, [block(part.world, 2), block(part.world, 3)])
     part.execute(1)
     part.order_disk.write({b"p": None})
@@ -157,7 +159,7 @@ def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_par
 
 
 def test_a_stale_ledger_is_detected() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     part.append(1, [block(part.world, 1)])
     part.execute()
     old = part.ledger_disk.reopen()
@@ -171,7 +173,7 @@ def test_a_stale_ledger_is_detected() -> None:
 
 
 def test_a_ledger_of_another_history_is_noticed() -> None:
-    part, other = Part(World()), Part(World())
+    part, other = Part(MemoryValidators()), Part(MemoryValidators())
     for each in (part, other):
         each.append(1, [block(each.world, 1)])
         each.execute()
@@ -195,7 +197,7 @@ def without_ledger(part: Part) -> Part:
 
 
 def test_a_rebuilt_ledger_signs_only_above_the_floor() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     for index in range(1, 5):
         part.append(index, [block(part.world, 2)])
         part.execute()
@@ -217,7 +219,7 @@ def test_a_rebuilt_ledger_signs_only_above_the_floor() -> None:
 
 
 def test_a_restart_during_the_rebuild_never_lowers_the_floor() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     for index in range(1, 5):
         part.append(index, [block(part.world, 2)])
         part.execute()
@@ -235,7 +237,7 @@ def test_a_restart_during_the_rebuild_never_lowers_the_floor() -> None:
 
 
 def test_a_ledger_lost_a_second_time_signs_nothing_that_the_one_in_between_signed() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     part.append(1, [block(part.world, 2)])
     part.execute()
     second = without_ledger(part)
@@ -257,7 +259,7 @@ def test_a_ledger_lost_a_second_time_signs_nothing_that_the_one_in_between_signe
 
 
 def test_a_rebuilt_ledger_that_contradicts_a_signed_root_stops_the_validator() -> None:
-    part = Part(World())
+    part = Part(MemoryValidators())
     for index in range(1, 4):
         part.append(index, [block(part.world, 2)])
         part.execute()

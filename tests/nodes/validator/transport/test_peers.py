@@ -34,7 +34,7 @@ from comity._nodes.validator.transport.protocol_versions import (
     VersionRange,
 )
 from comity._nodes.validator.transport.stream_runner import StreamRunner
-from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Client, until
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, ValidatorClient, until
 from tests.support.waiting import PATIENCE_S
 
 NETWORK_ID = bytes(32)
@@ -529,9 +529,9 @@ async def test_a_gateway_of_the_other_authority_is_not_answered(network: Network
     validator = Validator(config, load_identity(config))
     await validator.start()
     try:
-        async with Client(network, "kz-kgd-1") as own:
+        async with ValidatorClient(network, "kz-kgd-1") as own:
             assert (await own.status()).validator == "kz-kgd-1"
-        async with Client(network, "kz-kgd-1", as_gateway="cn-gacc-gateway-1") as other:
+        async with ValidatorClient(network, "kz-kgd-1", as_gateway="cn-gacc-gateway-1") as other:
             with pytest.raises(grpc.aio.AioRpcError) as error:
                 await other.status()
             assert error.value.code() is grpc.StatusCode.UNAVAILABLE  # TLS: another CA

@@ -9,7 +9,7 @@ from comity._api.bridge.lane.core.matching import identify
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
-from tests.support.harnesses.lane_on_contracts import EXIT, PassLedger
+from tests.support.harnesses.lane_on_contracts import EXIT, PassPost
 from tests.support.harnesses.memory_post import bolt, grams
 from tests.support.lanes.single_trucks import PLATE, TRAILER, trip
 
@@ -27,7 +27,7 @@ NOTHING = {**ONLY_PLATE, "vehicle": ""}
 
 @cache
 def _journey():
-    ledger = PassLedger()
+    ledger = PassPost()
     mrn = trip(ledger, "", containers=[CONTAINER], seals=[bolt(SEAL, CONTAINER)])
     records = {}
     for milestone in ("planned", "loaded", "sealed", "started", "at_border", "offered", "handed_over", "arrived"):

@@ -38,7 +38,7 @@ from tests.support.formats.epcis import (
 )
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.odd_records import histories as h
-from tests.support.odd_records.borders import ProvingBorder
+from tests.support.odd_records.borders import ProvingPost
 
 
 def events_of(name: str) -> list[dict[str, Any]]:
@@ -122,7 +122,7 @@ def events_after(*more: tuple[str, str, dict[str, Any]], last: str) -> list[dict
 
 
 def test_a_broken_seal_that_the_report_does_not_name_is_exported_and_no_seal_is_taken_off(tmp_path: Path) -> None:
-    border = ProvingBorder()
+    border = ProvingPost()
     for step in (*h.recognised(h.content()), *h.departure(h.UCR), h.escort("incident", h.T1, code="01")):
         assert border.play(step) is Outcome.ACCEPTED
     border.export(tmp_path / "archive")
@@ -224,7 +224,7 @@ def test_a_longer_log_has_the_same_events_and_then_more(name: str) -> None:
 def test_the_tracked_state_matches_the_contract(name: str) -> None:
     """The contract executes the same statements: custody, liability, vehicle, containers and seals must be its."""
     version = 3 if name in TALES_3 else 2
-    ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", version), "recognise")
+    ledger = c.to_declaration(c.MemoryLedger.of_corridor().under("escort", version), "recognise")
     history = tales.history(TALES[name], c.MRN)
     crossing = MovementTracker(history)
     for (kind, iss, payload), recorded in zip(TALES[name], history.entries, strict=True):

@@ -148,7 +148,7 @@ def test_a_corrected_number_replaces_the_wrong_one() -> None:
 
 @pytest.mark.parametrize("name", TALES)
 def test_the_contract_accepts_the_sample_statements(name: str) -> None:
-    ledger = c.Ledger.of_corridor()
+    ledger = c.MemoryLedger.of_corridor()
     for kind, iss, payload in TALES[name]:
         assert ledger.send(kind, iss, c.UCR, payload) is Outcome.ACCEPTED, (kind, ledger.detail)
     versions = [version for _, _, version in told(name)]

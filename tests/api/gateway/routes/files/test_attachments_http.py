@@ -42,13 +42,13 @@ from tests.support.gateway.attachments_http import (
     sealed,
     sha,
 )
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 
-async def get(running: Running, who: str, data: bytes, statement: str = "") -> httpx.Response:
+async def get(running: ServedGateway, who: str, data: bytes, statement: str = "") -> httpx.Response:
     query = {"statement": statement} if statement else {}
     return await running.http.get(f"/v1/attachments/{sha(data)}", params=query, headers=running.auth(who))
 
@@ -57,7 +57,7 @@ def code(response: httpx.Response) -> tuple[int, str]:
     return response.status_code, code_of(response.json()["type"])
 
 
-async def test_a_batch_is_stored_once_and_returned_unchanged(running: Running) -> None:
+async def test_a_batch_is_stored_once_and_returned_unchanged(running: ServedGateway) -> None:
     first, second = await put(running, TRUCK, BATCH), await put(running, TRUCK, BATCH)
     assert (first.status_code, second.status_code) == (201, 200)
     assert AttachmentResult.model_validate(first.json()).new
@@ -66,7 +66,7 @@ async def test_a_batch_is_stored_once_and_returned_unchanged(running: Running) -
     assert (back.status_code, back.headers["content-type"], back.content) == (200, TELEMETRY.media_type, BATCH)
 
 
-async def test_only_callers_who_may_see_the_statement_may_read_its_batch(running: Running) -> None:
+async def test_only_callers_who_may_see_the_statement_may_read_its_batch(running: ServedGateway) -> None:
     await put(running, TRUCK, BATCH)
     put_movement(running.ledger, movement(MRNS[0]))
     statement = signed_statement(running.people[TRUCK], sub=MRNS[0], payload={"batch": batch_payload(BATCH)})
@@ -83,7 +83,7 @@ async def test_only_callers_who_may_see_the_statement_may_read_its_batch(running
     assert code(await get(running, carrier, b"other", statement.id_hex)) == (404, "not_found")
 
 
-async def test_only_customs_and_the_sender_may_read_an_envelope(running: Running) -> None:
+async def test_only_customs_and_the_sender_may_read_an_envelope(running: ServedGateway) -> None:
     publish_keys(running)
     envelope = sealed()
     assert (await put(running, DECLARANT, envelope, ENVELOPE.media_type)).status_code == 201
@@ -110,14 +110,14 @@ REFUSED: list[tuple[str, str, bytes, str, str, tuple[int, str]]] = [
 ]
 
 
-async def test_a_refused_upload_stores_nothing(running: Running) -> None:
+async def test_a_refused_upload_stores_nothing(running: ServedGateway) -> None:
     store = running.gateway.attaching.store
     for what, who, data, media_type, name, expected in REFUSED:
         assert code(await put(running, who, data, media_type, name)) == expected, what
         assert (len(store), store.used_bytes) == (0, 0), what
 
 
-async def test_nobody_sends_or_reads_without_a_token(running: Running) -> None:
+async def test_nobody_sends_or_reads_without_a_token(running: ServedGateway) -> None:
     headers = {"content-type": TELEMETRY.media_type}
     path = f"/v1/attachments/{sha(BATCH)}"
     for response in (
@@ -128,7 +128,7 @@ async def test_nobody_sends_or_reads_without_a_token(running: Running) -> None:
         assert code(response) == (401, "token_missing")
 
 
-async def test_a_participant_that_has_used_its_quota_gets_an_error(running: Running) -> None:
+async def test_a_participant_that_has_used_its_quota_gets_an_error(running: ServedGateway) -> None:
     large = encode_telemetry([Fix(at_ms, 1_000_000, 1_000_000, 0) for at_ms in range(1, 13_000)])
     assert (await put(running, TRUCK, large)).status_code == 201
     other = encode_telemetry([Fix(at_ms, 1_000_000, 1_000_000, 1) for at_ms in range(1, 13_000)])
@@ -136,7 +136,7 @@ async def test_a_participant_that_has_used_its_quota_gets_an_error(running: Runn
     assert (await put(running, "kz/truck/t-002", other)).status_code == 201
 
 
-async def test_copies_by_customs_are_not_limited_by_their_quota(running: Running) -> None:
+async def test_copies_by_customs_are_not_limited_by_their_quota(running: ServedGateway) -> None:
     large_batch = encode_telemetry([Fix(step, 1, 2, 3) for step in range(1_000_000_000, 1_000_030_000)])
     statement = signed_statement(running.people[TRUCK], sub=MRNS[0], payload={"batch": batch_payload(large_batch)})
     running.ledger.append(statement.raw)
@@ -147,7 +147,7 @@ async def test_copies_by_customs_are_not_limited_by_their_quota(running: Running
     assert copied.status_code == 201
 
 
-async def test_slow_uploads_hold_few_slots_and_release_them(running: Running) -> None:
+async def test_slow_uploads_hold_few_slots_and_release_them(running: ServedGateway) -> None:
     more = asyncio.Event()
 
     async def slowly() -> AsyncIterator[bytes]:
@@ -170,7 +170,7 @@ async def test_slow_uploads_hold_few_slots_and_release_them(running: Running) ->
     assert (await put(running, TRUCK, BATCH)).status_code == 200
 
 
-async def test_a_declaration_is_accepted_only_after_its_envelope_is_uploaded(running: Running) -> None:
+async def test_a_declaration_is_accepted_only_after_its_envelope_is_uploaded(running: ServedGateway) -> None:
     publish_keys(running)
     envelope = sealed()
     payload = {"content": {"envelope_sha256": hashlib.sha256(envelope).digest()}}
@@ -196,7 +196,7 @@ async def test_a_declaration_is_accepted_only_after_its_envelope_is_uploaded(run
     assert (again.status_code, again.json()["duplicate"]) == (200, True)
 
 
-async def test_a_large_declaration_is_accepted_only_with_a_matching_goods_list(running: Running) -> None:
+async def test_a_large_declaration_is_accepted_only_with_a_matching_goods_list(running: ServedGateway) -> None:
     content, goods = fold(UCR, large.content(count=120), large.salts())
     headers = {"content-type": 'application/cose; cose-type="cose-sign1"'}
 
@@ -222,7 +222,7 @@ async def test_a_large_declaration_is_accepted_only_with_a_matching_goods_list(r
     assert code(await get(running, "kz/carrier/sary", goods.encode())) == (404, "not_found")
 
 
-async def test_an_envelope_about_another_subject_is_refused(running: Running) -> None:
+async def test_an_envelope_about_another_subject_is_refused(running: ServedGateway) -> None:
     publish_keys(running)
     envelope = seal_envelope("24KZKGDASTYK000000001", OPENINGS, KEYS).encode()
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)
@@ -247,7 +247,7 @@ async def test_an_envelope_about_another_subject_is_refused(running: Running) ->
     assert running.ledger.submissions == []
 
 
-async def test_a_batch_is_not_accepted_as_an_envelope(running: Running) -> None:
+async def test_a_batch_is_not_accepted_as_an_envelope(running: ServedGateway) -> None:
     assert (await put(running, TRUCK, BATCH)).status_code == 201
     payload = {"content": {"envelope_sha256": hashlib.sha256(BATCH).digest()}}
     statement = signed_statement(
@@ -259,7 +259,7 @@ async def test_a_batch_is_not_accepted_as_an_envelope(running: Running) -> None:
     assert running.ledger.submissions == []
 
 
-async def test_a_missing_envelope_fails_only_its_own_statement_in_a_sequence_or_stream(running: Running) -> None:
+async def test_a_missing_envelope_fails_only_its_own_statement_in_a_sequence_or_stream(running: ServedGateway) -> None:
     import grpc.aio
 
     from comity._api.proto.gateway_pb2_grpc import GatewayStub
@@ -281,7 +281,7 @@ async def test_a_missing_envelope_fails_only_its_own_statement_in_a_sequence_or_
     assert problems[plain.id] == ""
 
 
-async def test_an_envelope_must_be_sealed_to_a_key_of_each_authority(running: Running) -> None:
+async def test_an_envelope_must_be_sealed_to_a_key_of_each_authority(running: ServedGateway) -> None:
     publish_keys(running)
     only_home = sealed({"kz-kgd": KZ.public})
     assert code(await put(running, DECLARANT, only_home, ENVELOPE.media_type)) == (422, "envelope_not_sealed_to_all")
@@ -291,7 +291,7 @@ async def test_an_envelope_must_be_sealed_to_a_key_of_each_authority(running: Ru
 
 @pytest.mark.parametrize(("ago_s", "taken"), [(3_599, True), (3_601, False)])
 async def test_a_replaced_key_is_accepted_for_the_maximum_age_of_a_statement(
-    running: Running, ago_s: int, taken: bool
+    running: ServedGateway, ago_s: int, taken: bool
 ) -> None:
     """The maximum age is a governed parameter."""
     running.ledger.records[parameter_key("iat_skew_hard_s")] = encode_parameter(3_600)
@@ -310,7 +310,7 @@ async def test_a_replaced_key_is_accepted_for_the_maximum_age_of_a_statement(
         assert CN.kid.hex() in response.json()["detail"]
 
 
-async def test_the_keys_are_shown_to_all_with_the_statement_that_published_each(running: Running) -> None:
+async def test_the_keys_are_shown_to_all_with_the_statement_that_published_each(running: ServedGateway) -> None:
     empty = EnvelopeKeysDocument.model_validate((await running.http.get("/v1/envelope-keys")).json())
     assert {(a.authority, len(a.keys)) for a in empty.authorities} == {("cn-gacc", 0), ("kz-kgd", 0)}
     publish_keys(running)
@@ -318,7 +318,7 @@ async def test_the_keys_are_shown_to_all_with_the_statement_that_published_each(
     assert {a.authority: a.keys[-1].public for a in shown.authorities} == {n: k.hex() for n, k in KEYS.items()}
 
 
-async def test_any_participant_may_read_and_prove_the_publication_of_a_key(running: Running) -> None:
+async def test_any_participant_may_read_and_prove_the_publication_of_a_key(running: ServedGateway) -> None:
     payload = {"authority": "cn-gacc", "key": CN.public}
     registrar = PrivateKey.generate(EDDSA)
     statement = signed_statement(
@@ -333,7 +333,7 @@ async def test_any_participant_may_read_and_prove_the_publication_of_a_key(runni
     assert response.status_code == 200
 
 
-async def test_only_the_gateways_own_authority_may_delete(running: Running) -> None:
+async def test_only_the_gateways_own_authority_may_delete(running: ServedGateway) -> None:
     await put(running, TRUCK, BATCH)
     path = f"/v1/attachments/{sha(BATCH)}"
     for who in ("cn-gacc/system", TRUCK, "kz/auditor"):
@@ -344,7 +344,7 @@ async def test_only_the_gateways_own_authority_may_delete(running: Running) -> N
     assert code(await get(running, TRUCK, BATCH)) == (404, "not_found")
 
 
-async def test_metrics_count_stored_and_damaged_files(running: Running) -> None:
+async def test_metrics_count_stored_and_damaged_files(running: ServedGateway) -> None:
     await put(running, TRUCK, BATCH)
     text = (await running.http.get(running.metrics_url)).text
     assert 'comity_gateway_attachments{kind="telemetry"} 1.0' in text
@@ -388,7 +388,7 @@ def test_the_client_retries_and_rejects_bytes_with_a_wrong_hash() -> None:
 
 
 async def test_a_file_expires_only_when_the_cosigners_clocks_agree(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await put(running, TRUCK, BATCH)
     now_s, finality = int(time.time()), running.gateway.pool.finality
@@ -413,7 +413,7 @@ async def test_a_file_expires_only_when_the_cosigners_clocks_agree(
     assert not await survives_a_sweep()
 
 
-async def test_one_route_returns_all_items_whether_inline_or_in_a_goods_list(running: Running) -> None:
+async def test_one_route_returns_all_items_whether_inline_or_in_a_goods_list(running: ServedGateway) -> None:
     content, goods = fold(UCR, large.content(count=999, chars=60), large.salts())
     record = declaration(carrier="kz/carrier/sary")
     put_declaration(running.ledger, replace(record, content=content_of(content)))
@@ -431,7 +431,7 @@ async def test_one_route_returns_all_items_whether_inline_or_in_a_goods_list(run
     assert (await items("kz-kgd/officer")).json()["items"] == large.items(2)
 
 
-async def test_all_envelopes_of_a_declaration_are_found_deleted_and_not_accepted_again(running: Running) -> None:
+async def test_all_envelopes_of_a_declaration_are_found_deleted_and_not_accepted_again(running: ServedGateway) -> None:
     """Each version has its own; one that was refused has none on the log."""
     publish_keys(running)
     first, second, refused = sealed(), sealed(), sealed()
@@ -458,7 +458,7 @@ async def test_all_envelopes_of_a_declaration_are_found_deleted_and_not_accepted
     assert {each["state"] for each in (await about("cn-gacc/system")).json()["attachments"]} == {"deleted"}
 
 
-async def test_a_file_erased_in_advance_is_not_accepted_from_another_gateway(running: Running) -> None:
+async def test_a_file_erased_in_advance_is_not_accepted_from_another_gateway(running: ServedGateway) -> None:
     """So a gateway that has lost its folder does not get back what it had erased."""
     publish_keys(running)
     envelope = sealed()
@@ -474,7 +474,7 @@ async def test_a_file_erased_in_advance_is_not_accepted_from_another_gateway(run
     assert code(await put(running, "kz-kgd/officer", envelope, ENVELOPE.media_type)) == (410, "attachment_deleted")
 
 
-async def test_a_declaration_can_be_corrected_after_its_envelope_was_deleted(running: Running) -> None:
+async def test_a_declaration_can_be_corrected_after_its_envelope_was_deleted(running: ServedGateway) -> None:
     publish_keys(running)
     envelope = sealed()
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)
@@ -496,7 +496,7 @@ async def test_a_declaration_can_be_corrected_after_its_envelope_was_deleted(run
         assert response.status_code == expected
 
 
-async def test_signing_a_telemetry_hash_for_another_movement_gives_no_access_to_it(running: Running) -> None:
+async def test_signing_a_telemetry_hash_for_another_movement_gives_no_access_to_it(running: ServedGateway) -> None:
     """The truck uploads it to one gateway, and customs copy it to the other."""
     own, other = "kz/truck/t-001", "kz/truck/t-002"
     copied = encode_telemetry([Fix(9_000, 1, 2, 3)])
@@ -520,7 +520,7 @@ async def test_signing_a_telemetry_hash_for_another_movement_gives_no_access_to_
 
 @pytest.mark.parametrize("left_by", ["kz/terminal/gate-1", "cn-gacc/system"])
 async def test_telemetry_uploaded_by_others_belongs_to_the_subject_that_named_it_first(
-    running: Running, left_by: str
+    running: ServedGateway, left_by: str
 ) -> None:
     """It was uploaded by a terminal for a truck, or copied by an older release that recorded no subject."""
     thief = "kz/truck/t-002"
@@ -542,7 +542,7 @@ async def test_telemetry_uploaded_by_others_belongs_to_the_subject_that_named_it
         assert [each["sha256"] for each in found.json()["attachments"]] == expected
 
 
-async def test_strangers_learn_nothing_of_envelopes(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_strangers_learn_nothing_of_envelopes(running: ServedGateway, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity._api.gateway.files.service.KEY_LOOKUP_PAUSE_S", 0.01)
     publish_keys(running)
     envelope = seal_envelope("24KZKGDASTYK000000001", OPENINGS, KEYS).encode()
@@ -561,7 +561,7 @@ async def test_strangers_learn_nothing_of_envelopes(running: Running, monkeypatc
         assert answers[0]["type"] == type_of("key_unknown")
 
 
-async def test_a_large_declaration_can_be_corrected_after_its_goods_list_was_deleted(running: Running) -> None:
+async def test_a_large_declaration_can_be_corrected_after_its_goods_list_was_deleted(running: ServedGateway) -> None:
     """Only with the earlier summary of the list, because a new one could not be checked."""
     content, goods = fold(UCR, large.content(count=120), large.salts())
     lodged = signed_statement(

@@ -15,18 +15,18 @@ from comity._ledger.errors import Malformed
 from comity._ledger.statement import sign_statement
 from tests.support.gateway.attachments_http import BATCH, TRUCK, put, sha
 from tests.support.gateway.erasures_http import MRN, OFFICER, OTHER_SIDE, asked, done, leave, people
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 __all__ = ["people"]  # fixtures
 
 
-async def shown(running: Running, who: str = OFFICER, **query: str) -> list[Any]:
+async def shown(running: ServedGateway, who: str = OFFICER, **query: str) -> list[Any]:
     response = await running.http.get("/v1/erasures", headers=running.auth(who), params=query)
     assert response.status_code == 200, response.text
     return ErasurePage.model_validate(response.json()).erasures
 
 
-async def test_the_other_side_requests_an_erasure_and_both_see_it_completed(people: Running) -> None:
+async def test_the_other_side_requests_an_erasure_and_both_see_it_completed(people: ServedGateway) -> None:
     request = asked(people, OTHER_SIDE)
     assert [await leave(people, OTHER_SIDE, request) for _ in range(2)] == [(200, "")] * 2
     (waiting,) = await shown(people, about=MRN)
@@ -45,7 +45,7 @@ async def test_the_other_side_requests_an_erasure_and_both_see_it_completed(peop
     assert people.gateway.erasing.open_requests() == 0
 
 
-async def test_requests_cannot_be_forged_and_only_this_authority_may_report_completion(people: Running) -> None:
+async def test_requests_cannot_be_forged_and_only_this_authority_may_report_completion(people: ServedGateway) -> None:
     truck = TRUCK
     for who, raw, expected in (
         # signed by one participant and submitted by another
@@ -65,7 +65,7 @@ async def test_requests_cannot_be_forged_and_only_this_authority_may_report_comp
     assert response.status_code == 404
 
 
-async def test_only_the_requested_authority_may_refuse_and_must_give_a_reason(people: Running) -> None:
+async def test_only_the_requested_authority_may_refuse_and_must_give_a_reason(people: ServedGateway) -> None:
     def refusal(who: str, reason: str = "kept for order 12") -> bytes:
         key = people.people[who]
         signed = sign_refusal(key, iss=who, subject=MRN, authority="kz-kgd", reason=reason, now_s=int(time.time()))
@@ -82,7 +82,7 @@ async def test_only_the_requested_authority_may_refuse_and_must_give_a_reason(pe
     assert people.gateway.erasing.open_requests() == 0
 
 
-async def test_pages_follow_one_another(people: Running) -> None:
+async def test_pages_follow_one_another(people: ServedGateway) -> None:
     for _ in range(3):
         assert await leave(people, OTHER_SIDE, asked(people, OTHER_SIDE)) == (200, "")
     ids, cursor = [], None
@@ -101,7 +101,7 @@ async def test_pages_follow_one_another(people: Running) -> None:
     assert refused.json()["type"] == type_of("bad_cursor")
 
 
-async def test_the_list_can_be_limited_to_open_requests(people: Running) -> None:
+async def test_the_list_can_be_limited_to_open_requests(people: ServedGateway) -> None:
     for subject in (MRN, "KZ26-000777"):
         assert await leave(people, OTHER_SIDE, asked(people, OTHER_SIDE, subject=subject)) == (200, "")
     assert await leave(people, OFFICER, done(people, OFFICER)) == (200, "")

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
-async def grow(running: Running, statements: int) -> None:
+async def grow(running: ServedGateway, statements: int) -> None:
     for _ in range(statements):
         running.ledger.append(signed_statement().raw)
     running.ledger.finalise()

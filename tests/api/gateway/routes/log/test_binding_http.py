@@ -20,8 +20,8 @@ from comity._ledger.binding import MARKER, genesis_sha256_of, is_bound, is_bound
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Misuse
 from comity._ledger.tlog.trust import TrustFile
-from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.memory_validators import World
+from tests.support.gateway.fake_validator import ORIGIN
+from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.nodes.two_ledgers import KINDS, signed
 
 LIVE, REHEARSAL = genesis_sha256_of(b"genesis"), genesis_sha256_of(b"rehearsal")
@@ -169,7 +169,7 @@ async def test_a_device_learns_its_ledger_once_and_binds_offline_after_a_restart
 
 
 def test_a_device_with_a_trust_file_binds_before_it_has_reached_any_gateway(tmp_path):
-    genesis = World().genesis
+    genesis = MemoryValidators().genesis
     trust = TrustFile(genesis, "kz-kgd").encode()
     (tmp_path / "genesis.sha256").write_text(REHEARSAL.hex())
     device = OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time, policy=trust)

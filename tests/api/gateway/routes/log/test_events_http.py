@@ -18,6 +18,7 @@ from comity._api.gateway.models.records import EventData
 from comity._api.protocol.problems import Problem, type_of
 from comity._contracts.registry.record import REVOKED
 from tests.support.clock import Clock
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import (
     MRNS,
     declaration,
@@ -28,15 +29,14 @@ from tests.support.gateway.people import (
     put_movement,
     with_key_state,
 )
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import PATIENCE_S, until
 
 OFFICER = "kz-kgd/officer"
 
 
 async def listen(
-    running: Running, count: int, *, who: str = OFFICER, first: int | None = None, last_id: str | None = None
+    running: ServedGateway, count: int, *, who: str = OFFICER, first: int | None = None, last_id: str | None = None
 ) -> tuple[list[Event], EventParser]:
     """The first `count` events of one connection."""
     headers = running.auth(who) | ({} if last_id is None else {"last-event-id": last_id})
@@ -59,7 +59,7 @@ async def listen(
     return events[:count], parser
 
 
-async def test_past_and_new_statements_arrive_in_log_order(running: Running) -> None:
+async def test_past_and_new_statements_arrive_in_log_order(running: ServedGateway) -> None:
     raws = [signed_statement().raw for _ in range(300)]
     for raw in raws[:280]:
         running.ledger.append(raw)
@@ -76,7 +76,7 @@ async def test_past_and_new_statements_arrive_in_log_order(running: Running) -> 
     assert [event.index for event in events] == list(range(1, 600, 2))
 
 
-async def test_resuming_after_any_event_gives_exactly_the_rest(running: Running) -> None:
+async def test_resuming_after_any_event_gives_exactly_the_rest(running: ServedGateway) -> None:
     raws = [signed_statement().raw for _ in range(8)]
     for raw in raws:
         running.ledger.append(raw)
@@ -92,7 +92,7 @@ async def test_resuming_after_any_event_gives_exactly_the_rest(running: Running)
     assert events[0].index == 15
 
 
-async def test_statements_that_are_not_final_are_not_sent(running: Running, clock: Clock) -> None:
+async def test_statements_that_are_not_final_are_not_sent(running: ServedGateway, clock: Clock) -> None:
     running.ledger.append(signed_statement().raw)
     running.ledger.finalise_at_once = False
     late = signed_statement().raw
@@ -105,7 +105,7 @@ async def test_statements_that_are_not_final_are_not_sent(running: Running, cloc
     assert events[1].raw == late
 
 
-async def test_a_caller_gets_only_its_own_statements_and_the_position_still_advances(running: Running) -> None:
+async def test_a_caller_gets_only_its_own_statements_and_the_position_still_advances(running: ServedGateway) -> None:
     mine = [signed_statement(sub="26KZAAAAAAAAAAAAK4") for _ in range(3)]
     for statement in mine:
         running.ledger.append(statement.raw)
@@ -116,7 +116,7 @@ async def test_a_caller_gets_only_its_own_statements_and_the_position_still_adva
     assert parser.resume_at > events[-1].index
 
 
-async def test_a_caller_who_gains_access_to_a_movement_misses_no_later_statement(running: Running) -> None:
+async def test_a_caller_who_gains_access_to_a_movement_misses_no_later_statement(running: ServedGateway) -> None:
     """A terminal of the other side sees a movement once it is at the border, although its viewers were cached
     before.
     """
@@ -136,7 +136,7 @@ async def test_a_caller_who_gains_access_to_a_movement_misses_no_later_statement
 
 
 @pytest.mark.parametrize("subject", ["", "26KZAAAAAAAAAAAAK4"])
-async def test_a_new_role_applies_to_all_later_statements(running: Running, subject: str) -> None:
+async def test_a_new_role_applies_to_all_later_statements(running: ServedGateway, subject: str) -> None:
     who, ledger = "kz/declarant/other", running.ledger
     caller = await running.gateway.access.authenticate(running.auth(who)["authorization"])
     ledger.append(signed_statement(sub="26KZAAAAAAAAAAAAK4").raw)
@@ -158,7 +158,7 @@ async def _until(events: AsyncIterator[Any], index: int) -> AsyncIterator[Any]:
             return
 
 
-async def test_a_stream_can_be_filtered_by_subject(running: Running) -> None:
+async def test_a_stream_can_be_filtered_by_subject(running: ServedGateway) -> None:
     about = [signed_statement(sub="26KZAAAAAAAAAAAAK4") for _ in range(2)]
     for statement in (signed_statement(), about[0], signed_statement(), about[1]):
         running.ledger.append(statement.raw)
@@ -173,7 +173,7 @@ async def test_a_stream_can_be_filtered_by_subject(running: Running) -> None:
     assert [event.raw for event in events] == [statement.raw for statement in about]
 
 
-async def test_an_idle_stream_sends_heartbeats_with_its_position(running: Running, clock: Clock) -> None:
+async def test_an_idle_stream_sends_heartbeats_with_its_position(running: ServedGateway, clock: Clock) -> None:
     running.ledger.append(signed_statement().raw)
     text = ""
     async with running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER)) as response:
@@ -187,7 +187,7 @@ async def test_an_idle_stream_sends_heartbeats_with_its_position(running: Runnin
     assert text.startswith("retry: ")
 
 
-async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(running: Running) -> None:
+async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(running: ServedGateway) -> None:
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
     query = {"from": 3, "subject": "26KZAAAAAAAAAAAAK4"}
@@ -202,7 +202,9 @@ async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(
                 break
 
 
-async def test_a_stream_from_beyond_the_log_never_reports_more_than_is_final(running: Running, clock: Clock) -> None:
+async def test_a_stream_from_beyond_the_log_never_reports_more_than_is_final(
+    running: ServedGateway, clock: Clock
+) -> None:
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
     text = ""
@@ -219,7 +221,7 @@ async def test_a_stream_from_beyond_the_log_never_reports_more_than_is_final(run
 
 
 async def test_a_read_that_failed_after_its_listener_left_is_retried_for_the_next(
-    running: Running, monkeypatch: pytest.MonkeyPatch, clock: Clock
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch, clock: Clock
 ) -> None:
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
@@ -238,7 +240,7 @@ async def test_a_read_that_failed_after_its_listener_left_is_retried_for_the_nex
     assert len((await feed.page(0, "")).entries) == 1
 
 
-async def test_every_event_fits_its_model(running: Running) -> None:
+async def test_every_event_fits_its_model(running: ServedGateway) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     async with running.http.stream("GET", "/v1/events", headers=running.auth(OFFICER)) as response:
@@ -258,7 +260,9 @@ async def test_every_event_fits_its_model(running: Running) -> None:
         (["escort.position", "declaration.lodge"], [0, 2]),
     ],
 )
-async def test_a_stream_can_be_filtered_by_kind(running: Running, selected: list[str], expected: list[int]) -> None:
+async def test_a_stream_can_be_filtered_by_kind(
+    running: ServedGateway, selected: list[str], expected: list[int]
+) -> None:
     kinds = ("escort.position", "escort.incident", "declaration.lodge", "escort.incident")
     statements = [signed_statement(kind=kind) for kind in kinds]
     for statement in statements:
@@ -285,13 +289,13 @@ async def test_a_stream_can_be_filtered_by_kind(running: Running, selected: list
         ("subject=A&subject=B", "at most once"),
     ],
 )
-async def test_a_filter_that_is_not_understood_is_refused(running: Running, query: str, named: str) -> None:
+async def test_a_filter_that_is_not_understood_is_refused(running: ServedGateway, query: str, named: str) -> None:
     response = await running.http.get(f"/v1/events?{query}", headers=running.auth(OFFICER))
     assert response.status_code == 400
     assert named in response.json()["detail"]
 
 
-async def test_invalid_positions_are_refused(running: Running) -> None:
+async def test_invalid_positions_are_refused(running: ServedGateway) -> None:
     for last_id in ("-1", "x", "1.5", "9" * 20, "٣"):
         headers = running.auth(OFFICER) | {"last-event-id": last_id}
         response = await running.http.get("/v1/events", headers=[(k.encode(), v.encode()) for k, v in headers.items()])
@@ -302,7 +306,7 @@ async def test_invalid_positions_are_refused(running: Running) -> None:
     assert (await running.http.get("/v1/events")).status_code == 401
 
 
-async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running, clock: Clock) -> None:
+async def test_a_stream_ends_when_its_key_becomes_invalid(running: ServedGateway, clock: Clock) -> None:
     who = "kz/carrier/sary"
     running.gateway.recheck_s = running.gateway.heartbeat_s = 0.05
     running.gateway.pool.finality.advance(1, b"")
@@ -318,7 +322,7 @@ async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running, cloc
 
 
 async def test_streams_beyond_the_limit_are_asked_to_retry_later(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running.gateway.event_streams = running.gateway.config.limits.event_streams_max
     response = await running.http.get("/v1/events", headers=running.auth(OFFICER))
@@ -326,7 +330,7 @@ async def test_streams_beyond_the_limit_are_asked_to_retry_later(
     assert response.headers["retry-after"] == "5"
 
 
-async def test_a_lagging_validator_causes_no_gap(running: Running, clock: Clock) -> None:
+async def test_a_lagging_validator_causes_no_gap(running: ServedGateway, clock: Clock) -> None:
     raws = [signed_statement().raw for _ in range(3)]
     for raw in raws:
         running.ledger.append(raw)
@@ -340,7 +344,7 @@ async def test_a_lagging_validator_causes_no_gap(running: Running, clock: Clock)
     assert [event.raw for event in events] == raws
 
 
-async def test_one_participants_streams_leave_slots_for_others(running: Running) -> None:
+async def test_one_participants_streams_leave_slots_for_others(running: ServedGateway) -> None:
     gateway, truck = running.gateway, "kz/truck/t-001"
     principal = await gateway.access.authenticate(running.auth(truck)["authorization"])
     with contextlib.ExitStack() as streams:
@@ -353,7 +357,7 @@ async def test_one_participants_streams_leave_slots_for_others(running: Running)
     gateway.admit_stream(principal)
 
 
-async def test_no_event_is_sent_after_the_callers_key_is_revoked(running: Running) -> None:
+async def test_no_event_is_sent_after_the_callers_key_is_revoked(running: ServedGateway) -> None:
     """The caller is checked again before an event is sent, whatever the interval of the idle check."""
     who = "kz/truck/t-001"
     running.gateway.shown_recheck_s = 0.0
@@ -370,7 +374,7 @@ async def test_no_event_is_sent_after_the_callers_key_is_revoked(running: Runnin
     assert "escort.position" not in text
 
 
-async def test_a_page_cached_for_another_listener_is_not_revealed(running: Running) -> None:
+async def test_a_page_cached_for_another_listener_is_not_revealed(running: ServedGateway) -> None:
     hidden, who = "26KZAAAAAAAAAAAAK4", "kz/declarant/other"
     running.ledger.append(signed_statement(sub=hidden).raw)
     await until(lambda: running.gateway.pool.finality.size >= 3)

@@ -12,17 +12,17 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import type_of
 from comity._ledger.tlog.note import parse_note
 from tests.api.gateway.routes.log.log_http_support import grow
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 
-async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: Running) -> None:
+async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: ServedGateway) -> None:
     for path in ("/v1/checkpoint", "/log/checkpoint"):
         assert (await running.http.get(path)).status_code == 404
 
 
-async def test_the_checkpoint_is_public_as_a_note_and_as_json(running: Running) -> None:
+async def test_the_checkpoint_is_public_as_a_note_and_as_json(running: ServedGateway) -> None:
     await grow(running, 1)
     note = await running.http.get("/log/checkpoint")
     document = CheckpointDocument.model_validate((await running.http.get("/v1/checkpoint")).json())
@@ -32,7 +32,7 @@ async def test_the_checkpoint_is_public_as_a_note_and_as_json(running: Running) 
     assert note.headers["cache-control"] == "no-cache"
 
 
-async def test_hash_tiles_are_public_and_full_ones_are_immutable(running: Running) -> None:
+async def test_hash_tiles_are_public_and_full_ones_are_immutable(running: ServedGateway) -> None:
     await grow(running, 130)
     full = await running.http.get("/log/tile/0/000")
     assert (full.status_code, full.content) == (200, b"tile/0/000")
@@ -42,7 +42,7 @@ async def test_hash_tiles_are_public_and_full_ones_are_immutable(running: Runnin
     assert "immutable" not in partial.headers["cache-control"]
 
 
-async def test_nothing_beyond_the_final_checkpoint_is_served(running: Running) -> None:
+async def test_nothing_beyond_the_final_checkpoint_is_served(running: ServedGateway) -> None:
     await grow(running, 2)
     running.ledger.finalise_at_once = False
     running.ledger.append(signed_statement().raw)
@@ -52,7 +52,7 @@ async def test_nothing_beyond_the_final_checkpoint_is_served(running: Running) -
     assert (await running.http.get("/log/tile/0/000")).status_code == 404
 
 
-async def test_a_tile_covered_by_the_status_is_reported_as_pending_and_never_as_missing(running: Running) -> None:
+async def test_a_tile_covered_by_the_status_is_reported_as_pending_and_never_as_missing(running: ServedGateway) -> None:
     """A validator reports a larger final size than the gateway's checkpoint."""
     await grow(running, 2)
     # The gateway polls the status, so it may predate the last entries.
@@ -71,7 +71,7 @@ async def test_a_tile_covered_by_the_status_is_reported_as_pending_and_never_as_
     assert (await running.http.get("/log/checkpoint")).status_code == 503
 
 
-async def raw_get(running: Running, target: bytes) -> int:
+async def raw_get(running: ServedGateway, target: bytes) -> int:
     """Request a path exactly as written. An HTTP client would normalise it."""
     url = httpx.URL(running.url)
     reader, writer = await asyncio.open_connection(url.host, url.port)
@@ -109,7 +109,7 @@ async def raw_get(running: Running, target: bytes) -> int:
         "x" * 5000,
     ],
 )
-async def test_invalid_tile_paths_reach_no_validator(running: Running, path: str) -> None:
+async def test_invalid_tile_paths_reach_no_validator(running: ServedGateway, path: str) -> None:
     await grow(running, 3)
     status = await raw_get(running, b"/log/tile/" + path.encode())
     assert status in (400, 404), path
@@ -117,7 +117,7 @@ async def test_invalid_tile_paths_reach_no_validator(running: Running, path: str
     assert not tiles
 
 
-async def test_entries_are_for_those_who_see_all_and_never_cached_for_others(running: Running) -> None:
+async def test_entries_are_for_those_who_see_all_and_never_cached_for_others(running: ServedGateway) -> None:
     await grow(running, 130)
     path = "/log/tile/entries/000"
     assert (await running.http.get(path)).status_code == 401
@@ -128,7 +128,7 @@ async def test_entries_are_for_those_who_see_all_and_never_cached_for_others(run
     assert response.headers["cache-control"].startswith("private")
 
 
-async def test_revalidating_a_checkpoint_or_tile_needs_no_validator(running: Running) -> None:
+async def test_revalidating_a_checkpoint_or_tile_needs_no_validator(running: ServedGateway) -> None:
     await grow(running, 130)
     for path in ("/log/checkpoint", "/log/tile/0/000", "/log/tile/0/000.p/5"):
         tag = (await running.http.get(path)).headers["etag"]
@@ -143,7 +143,7 @@ async def test_revalidating_a_checkpoint_or_tile_needs_no_validator(running: Run
     assert (await running.http.get("/log/checkpoint", headers={"If-None-Match": tag})).status_code == 200
 
 
-async def test_an_entity_tag_does_not_bypass_access_control(running: Running) -> None:
+async def test_an_entity_tag_does_not_bypass_access_control(running: ServedGateway) -> None:
     await grow(running, 130)
     path = "/log/tile/entries/000"
     tag = (await running.http.get(path, headers=running.auth("kz/auditor"))).headers["etag"]
@@ -152,7 +152,7 @@ async def test_an_entity_tag_does_not_bypass_access_control(running: Running) ->
     assert closed.status_code == 404
 
 
-async def test_head_gives_the_headers_of_get_and_nothing_else(running: Running) -> None:
+async def test_head_gives_the_headers_of_get_and_nothing_else(running: ServedGateway) -> None:
     await grow(running, 130)
     for path in ("/log/checkpoint", "/log/tile/0/000", "/log/tile/0/000.p/5"):
         got, headed = await running.http.get(path), await running.http.head(path)
@@ -177,7 +177,7 @@ async def test_head_gives_the_headers_of_get_and_nothing_else(running: Running) 
     ],
 )
 async def test_entries_are_compressed_for_clients_that_accept_gzip(
-    running: Running, accepted: str, encoding: str | None
+    running: ServedGateway, accepted: str, encoding: str | None
 ) -> None:
     await grow(running, 130)
     headers = running.auth("kz/auditor") | {"Accept-Encoding": accepted}
@@ -189,7 +189,7 @@ async def test_entries_are_compressed_for_clients_that_accept_gzip(
     assert "content-encoding" not in hashes.headers
 
 
-async def test_a_compressed_bundle_has_its_own_entity_tag_and_is_deterministic(running: Running) -> None:
+async def test_a_compressed_bundle_has_its_own_entity_tag_and_is_deterministic(running: ServedGateway) -> None:
     await grow(running, 130)
     who = running.auth("kz/auditor")
     plain = await running.http.get("/log/tile/entries/000", headers=who | {"Accept-Encoding": "identity"})
@@ -198,7 +198,7 @@ async def test_a_compressed_bundle_has_its_own_entity_tag_and_is_deterministic(r
     assert packed[0].headers["content-length"] == packed[1].headers["content-length"]
 
 
-async def test_extra_cosignatures_are_reported_only_if_they_are_collected(running: Running) -> None:
+async def test_extra_cosignatures_are_reported_only_if_they_are_collected(running: ServedGateway) -> None:
     await grow(running, 3)
     for path in ("/v1/further", "/log/further/checkpoint"):
         assert (await running.http.get(path)).status_code == 404
@@ -215,7 +215,9 @@ async def test_extra_cosignatures_are_reported_only_if_they_are_collected(runnin
     assert same.content == (await running.http.get("/log/tile/0/000.p/5")).content
 
 
-async def test_a_proof_with_extra_cosignatures_needs_such_a_checkpoint_to_cover_the_statement(running: Running) -> None:
+async def test_a_proof_with_extra_cosignatures_needs_such_a_checkpoint_to_cover_the_statement(
+    running: ServedGateway,
+) -> None:
     statements = [signed_statement() for _ in range(2)]
     for statement in statements:
         running.ledger.append(statement.raw)

@@ -17,8 +17,8 @@ from comity._api.protocol.problems import PROBLEMS, type_of
 from comity._ledger import cbor
 from comity._ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import KEYS, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import KEYS, signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 COSE = {"content-type": "application/cose"}
@@ -29,11 +29,11 @@ def _rejecting(rejected: wire.Rejected, raw: bytes) -> wire.Result:
     return wire.Result(rejected=rejected)
 
 
-async def post(running: Running, raw: bytes, headers: dict[str, str] = COSE, **query: Any) -> httpx.Response:
+async def post(running: ServedGateway, raw: bytes, headers: dict[str, str] = COSE, **query: Any) -> httpx.Response:
     return await running.http.post("/v1/statements", content=raw, headers=headers, params=query)
 
 
-async def committed(running: Running) -> None:
+async def committed(running: ServedGateway) -> None:
     """Wait until the gateway has heard that the one statement is committed."""
     await until(lambda: running.ledger.by_id and not running.gateway.pool.streams.in_flight)
 
@@ -47,7 +47,7 @@ def assert_problem(response: httpx.Response, code: str) -> dict[str, Any]:
     return dict(document)
 
 
-async def test_a_statement_becomes_committed_then_final(running: Running) -> None:
+async def test_a_statement_becomes_committed_then_final(running: ServedGateway) -> None:
     statement = signed_statement()
     response = await post(running, statement.raw, wait="final")
     result = StatementResult.model_validate(response.json())
@@ -56,7 +56,7 @@ async def test_a_statement_becomes_committed_then_final(running: Running) -> Non
     assert StatementResult.model_validate(again.json()) == result.model_copy(update={"duplicate": True})
 
 
-async def test_a_time_out_before_finality_gives_committed_with_202(running: Running, clock: Clock) -> None:
+async def test_a_time_out_before_finality_gives_committed_with_202(running: ServedGateway, clock: Clock) -> None:
     running.ledger.finalise_at_once = False
     waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=100))
     await committed(running)
@@ -67,7 +67,7 @@ async def test_a_time_out_before_finality_gives_committed_with_202(running: Runn
 
 
 async def test_a_committed_statement_that_cannot_become_final_names_the_missing_authority(
-    running: Running, clock: Clock
+    running: ServedGateway, clock: Clock
 ) -> None:
     running.ledger.finalise_at_once = False
     waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=3_000))
@@ -79,7 +79,7 @@ async def test_a_committed_statement_that_cannot_become_final_names_the_missing_
     assert response.json()["missing_authorities"] == ["cn-gacc"]
 
 
-async def test_a_time_out_without_any_response_asks_to_send_again(running: Running, clock: Clock) -> None:
+async def test_a_time_out_without_any_response_asks_to_send_again(running: ServedGateway, clock: Clock) -> None:
     for validator in running.validators:
         validator.silent = True
     response = await clock.advance_until(post(running, signed_statement().raw, timeout_ms=100))
@@ -111,13 +111,15 @@ def _spoiled() -> dict[str, bytes]:
 
 
 @pytest.mark.parametrize("code", sorted(_spoiled()))
-async def test_malformed_statements_get_specific_errors_and_reach_no_validator(running: Running, code: str) -> None:
+async def test_malformed_statements_get_specific_errors_and_reach_no_validator(
+    running: ServedGateway, code: str
+) -> None:
     raw = _spoiled()[code]
     assert_problem(await post(running, raw), code)
     assert running.ledger.submissions == []
 
 
-async def test_garbage_emptiness_and_the_wrong_type_are_refused(running: Running) -> None:
+async def test_garbage_emptiness_and_the_wrong_type_are_refused(running: ServedGateway) -> None:
     assert_problem(await post(running, b"\xff" * 100), "wrong_tag")
     assert_problem(await post(running, b""), "empty_body")
     assert_problem(await post(running, b"", SEQUENCE), "empty_body")
@@ -126,7 +128,7 @@ async def test_garbage_emptiness_and_the_wrong_type_are_refused(running: Running
     assert_problem(await post(running, signed_statement().raw, timeout_ms=0), "bad_request")
 
 
-async def test_an_oversized_body_is_refused_with_or_without_content_length(running: Running) -> None:
+async def test_an_oversized_body_is_refused_with_or_without_content_length(running: ServedGateway) -> None:
     raw = bytes(MAX_STATEMENT_BYTES + 1)
     assert_problem(await post(running, raw), "too_large")
 
@@ -141,7 +143,7 @@ async def test_an_oversized_body_is_refused_with_or_without_content_length(runni
 
 
 async def test_rejections_carry_the_outcome_and_those_about_the_signer_have_types_of_their_own(
-    running: Running,
+    running: ServedGateway,
 ) -> None:
     cases = [
         (307, "declaration_not_released", "rejected"),
@@ -160,7 +162,7 @@ async def test_rejections_carry_the_outcome_and_those_about_the_signer_have_type
         assert (document["outcome_code"], document["outcome"], document["id"]) == (number, name, statement.id_hex)
 
 
-async def test_a_rejection_says_which_field_was_wrong_where_the_contracts_do(running: Running) -> None:
+async def test_a_rejection_says_which_field_was_wrong_where_the_contracts_do(running: ServedGateway) -> None:
     detail = "gross_mass_g: expected 1 to 100000000, got 0"
     rejected = wire.Rejected(code=108, name="payload_field_out_of_limits", detail=detail)
     running.ledger.decide = partial(_rejecting, rejected)
@@ -172,13 +174,13 @@ async def test_a_rejection_says_which_field_was_wrong_where_the_contracts_do(run
     assert document["detail"] == "declaration not released"
 
 
-async def test_an_invalid_signature_gets_its_own_problem_type(running: Running) -> None:
+async def test_an_invalid_signature_gets_its_own_problem_type(running: ServedGateway) -> None:
     refused = wire.Refused(reason=wire.Refused.UNTRUE, code="bad_signature", detail="no")
     running.ledger.decide = lambda raw: wire.Result(refused=refused)
     assert_problem(await post(running, signed_statement(KEYS[-7]).raw), "bad_signature")
 
 
-async def test_an_unreachable_authority_is_503_with_its_name_and_a_retry_time(running: Running) -> None:
+async def test_an_unreachable_authority_is_503_with_its_name_and_a_retry_time(running: ServedGateway) -> None:
     running.ledger.missing = ("cn-gacc",)
     response = await post(running, signed_statement().raw)
     document = assert_problem(response, "authority_unreachable")
@@ -187,7 +189,7 @@ async def test_an_unreachable_authority_is_503_with_its_name_and_a_retry_time(ru
     assert "waiting for cn-gacc" in document["detail"]
 
 
-async def test_overload_is_429_with_a_retry_time(running: Running) -> None:
+async def test_overload_is_429_with_a_retry_time(running: ServedGateway) -> None:
     for validator in running.validators:
         validator.overloaded = True
     response = await post(running, signed_statement().raw)
@@ -195,7 +197,7 @@ async def test_overload_is_429_with_a_retry_time(running: Running) -> None:
     assert response.headers["retry-after"] == "1"
 
 
-async def test_no_reachable_validator_is_503(running: Running, clock: Clock) -> None:
+async def test_no_reachable_validator_is_503(running: ServedGateway, clock: Clock) -> None:
     for validator in running.validators:
         await validator.stop()
     await until(lambda: not any(lane.up for lane in running.gateway.pool.lanes))
@@ -204,7 +206,7 @@ async def test_no_reachable_validator_is_503(running: Running, clock: Clock) -> 
     assert "retry-after" in response.headers
 
 
-async def test_a_sequence_answers_each_item_and_one_bad_one_spoils_no_other(running: Running) -> None:
+async def test_a_sequence_answers_each_item_and_one_bad_one_spoils_no_other(running: ServedGateway) -> None:
     statements = [signed_statement() for _ in range(3)]
     bad = _spoiled()["unknown_algorithm"]
     rejected = statements[2].raw
@@ -228,13 +230,13 @@ async def test_a_sequence_answers_each_item_and_one_bad_one_spoils_no_other(runn
     assert "retry-after" not in response.headers
 
 
-async def test_a_sequence_that_cannot_be_split_submits_nothing(running: Running) -> None:
+async def test_a_sequence_that_cannot_be_split_submits_nothing(running: ServedGateway) -> None:
     body = signed_statement().raw + b"\x00trailing"
     assert_problem(await post(running, body, SEQUENCE), "wrong_tag")
     assert running.ledger.submissions == []
 
 
-async def test_a_sequence_with_retryable_items_has_a_retry_time(running: Running) -> None:
+async def test_a_sequence_with_retryable_items_has_a_retry_time(running: ServedGateway) -> None:
     running.ledger.missing = ("cn-gacc",)
     body = signed_statement().raw + signed_statement().raw
     response = await post(running, body, SEQUENCE)
@@ -242,14 +244,14 @@ async def test_a_sequence_with_retryable_items_has_a_retry_time(running: Running
     assert response.headers["retry-after"] == "3"
 
 
-async def test_the_same_statement_twice_in_a_sequence_is_one_entry(running: Running) -> None:
+async def test_the_same_statement_twice_in_a_sequence_is_one_entry(running: ServedGateway) -> None:
     raw = signed_statement().raw
     results = (await post(running, raw + raw, SEQUENCE)).json()["results"]
     assert results[0]["index"] == results[1]["index"] == 1
     assert len(running.ledger.entries) == 3
 
 
-async def test_a_body_that_never_arrives_releases_its_slot(running: Running, clock: Clock) -> None:
+async def test_a_body_that_never_arrives_releases_its_slot(running: ServedGateway, clock: Clock) -> None:
     async def never() -> AsyncIterator[bytes]:
         yield b"\xd2"
         await asyncio.sleep(2 * BODY_TIMEOUT_S)
@@ -258,7 +260,9 @@ async def test_a_body_that_never_arrives_releases_its_slot(running: Running, clo
     assert_problem(response, "body_too_slow")
 
 
-async def test_health_checks_are_served_during_overload(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_health_checks_are_served_during_overload(
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("comity._api.gateway.server.http.REQUESTS_MAX", 0)
     assert (await running.http.get("/v1/checkpoint")).status_code == 429
     assert (await running.http.get("/healthz")).status_code == 200

@@ -6,12 +6,12 @@ from comity._api.gateway.models.network import GovernanceDocument, ParametersDoc
 from comity._api.gateway.models.records import RecordDocument
 from comity._api.protocol.problems import type_of
 from tests.support.contracts.governing import CN, Governed, contract, parameter
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 PROPOSAL = "kz-kgd/2026-014"
 
 
-def governed(running: Running) -> Governed:
+def governed(running: ServedGateway) -> Governed:
     """A ledger with a proposal that is in force, one approved and one open, in the fake validator's records."""
     ledger = Governed.begin()
     ledger.agree(PROPOSAL, parameter("offer_lapse_s", 3_600))
@@ -23,7 +23,7 @@ def governed(running: Running) -> Governed:
     return ledger
 
 
-async def test_parameters_show_their_value_since_when_and_any_pending_change(running: Running) -> None:
+async def test_parameters_show_their_value_since_when_and_any_pending_change(running: ServedGateway) -> None:
     ledger = governed(running)
     response = await running.http.get("/v1/parameters")
     found = {each.name: each for each in ParametersDocument.model_validate(response.json()).parameters}
@@ -37,7 +37,7 @@ async def test_parameters_show_their_value_since_when_and_any_pending_change(run
     assert (posts.lowest, posts.since, posts.pending) == (None, None, None)
 
 
-async def test_open_and_approved_proposals_and_missing_releases_are_listed(running: Running) -> None:
+async def test_open_and_approved_proposals_and_missing_releases_are_listed(running: ServedGateway) -> None:
     governed(running)
     document = GovernanceDocument.model_validate((await running.http.get("/v1/governance")).json())
     assert document.authorities == ["kz-kgd", "cn-gacc"]
@@ -48,7 +48,7 @@ async def test_open_and_approved_proposals_and_missing_releases_are_listed(runni
     assert "install release 9.0.0 before" in document.missing[0]
 
 
-async def test_a_proposal_is_shown_for_ever(running: Running) -> None:
+async def test_a_proposal_is_shown_for_ever(running: ServedGateway) -> None:
     ledger = governed(running)
     response = await running.http.get(f"/v1/governance/{PROPOSAL}")
     record = RecordDocument.model_validate(response.json()).record
@@ -57,7 +57,7 @@ async def test_a_proposal_is_shown_for_ever(running: Running) -> None:
     assert [each["authority"] for each in record["approvals"]] == ["kz-kgd", "cn-gacc"]
 
 
-async def test_an_unknown_or_malformed_proposal_id_is_a_problem(running: Running) -> None:
+async def test_an_unknown_or_malformed_proposal_id_is_a_problem(running: ServedGateway) -> None:
     for path, status, code in (
         ("/v1/governance/kz-kgd/nothing", 404, "not_found"),
         ("/v1/governance/KZ", 400, "bad_identifier"),
@@ -67,7 +67,9 @@ async def test_an_unknown_or_malformed_proposal_id_is_a_problem(running: Running
         assert (response.status_code, response.json()["type"]) == (status, type_of(code)), path
 
 
-async def test_a_network_without_governance_has_parameters_and_no_authorities_that_govern(running: Running) -> None:
+async def test_a_network_without_governance_has_parameters_and_no_authorities_that_govern(
+    running: ServedGateway,
+) -> None:
     assert (await running.http.get("/v1/governance")).json()["authorities"] == []
     values = (await running.http.get("/v1/parameters")).json()["parameters"]
     assert all(each["value"] == each["default"] and each["since"] is None for each in values)

@@ -11,15 +11,15 @@ from comity._api.gateway.config import ReferenceFiles
 from comity._api.gateway.models.records import GoodsDocument, PlaceDocument
 from comity._api.gateway.reference_tables import read_tables
 from comity._api.protocol.problems import type_of
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.reference_tables import GOODS, LOCODES, lodged
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 COSE = {"content-type": "application/cose"}
 
 
 @pytest.fixture
-def listed(running: Running, tmp_path: Path) -> Running:
+def listed(running: ServedGateway, tmp_path: Path) -> ServedGateway:
     """The gateway, with tables as if it had been started with them."""
     (tmp_path / "locodes.csv").write_text(LOCODES, encoding="utf-8")
     (tmp_path / "hs.csv").write_text(GOODS, encoding="utf-8")
@@ -29,7 +29,7 @@ def listed(running: Running, tmp_path: Path) -> Running:
     return running
 
 
-async def test_names_are_public(listed: Running) -> None:
+async def test_names_are_public(listed: ServedGateway) -> None:
     place = await listed.http.get("/v1/reference/unlocode/CNBKT")
     assert PlaceDocument.model_validate(place.json()).name == "Baketu"
     assert place.headers["cache-control"] == "public, max-age=3600"
@@ -49,20 +49,20 @@ NOT_THERE: list[tuple[str, str, str]] = [
 ]
 
 
-async def test_an_unknown_code_gets_a_specific_error(listed: Running) -> None:
+async def test_an_unknown_code_gets_a_specific_error(listed: ServedGateway) -> None:
     for path, code, detail in NOT_THERE:
         response = await listed.http.get(f"/v1/reference/{path}")
         assert response.json()["type"] == type_of(code)
         assert detail in response.json()["detail"]
 
 
-async def test_a_gateway_without_tables_says_so(running: Running) -> None:
+async def test_a_gateway_without_tables_says_so(running: ServedGateway) -> None:
     for path, table in (("unlocode/CNBKT", "UN/LOCODE places"), ("hs/100199", "goods codes")):
         response = await running.http.get(f"/v1/reference/{path}")
         assert (response.status_code, response.json()["detail"]) == (404, f"this gateway has no table of {table}")
 
 
-async def test_a_declaration_with_an_unlisted_code_is_refused_alone_and_in_a_sequence(listed: Running) -> None:
+async def test_a_declaration_with_an_unlisted_code_is_refused_alone_and_in_a_sequence(listed: ServedGateway) -> None:
     bad = signed_statement(kind="declaration.lodge", sub="KZ26/1", payload=lodged("100199", "100198"))
     good = signed_statement(kind="declaration.lodge", sub="KZ26/2", payload=lodged("100199"))
     refused = await listed.http.post("/v1/statements", content=bad.raw, headers=COSE)
@@ -76,14 +76,14 @@ async def test_a_declaration_with_an_unlisted_code_is_refused_alone_and_in_a_seq
     assert listed.ledger.submissions == [good.raw]
 
 
-async def test_a_statement_on_the_ledger_is_answered_whatever_the_tables_now_contain(listed: Running) -> None:
+async def test_a_statement_on_the_ledger_is_answered_whatever_the_tables_now_contain(listed: ServedGateway) -> None:
     statement = signed_statement(kind="declaration.lodge", sub="KZ26/3", payload=lodged("100198"))
     listed.ledger.append(statement.raw)
     again = await listed.http.post("/v1/statements", content=statement.raw, headers=COSE)
     assert (again.status_code, again.json()["duplicate"]) == (200, True)
 
 
-async def test_in_report_mode_the_response_names_the_field(listed: Running) -> None:
+async def test_in_report_mode_the_response_names_the_field(listed: ServedGateway) -> None:
     files = listed.gateway.listing._files
     assert files is not None
     listed.gateway.listing._files = replace(files, refuse=False)

@@ -13,10 +13,10 @@ from comity._api.gateway.routes.pages.api_description import ROLE_GROUPS, curl_l
 from comity._api.gateway.routes.pages.static import pages_of
 from comity._nodes.docgen.http_reference import operations
 from tests.support.gateway.schema import openapi
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
-async def test_every_file_of_the_page_is_sandboxed_and_may_connect_to_nothing(running: Running) -> None:
+async def test_every_file_of_the_page_is_sandboxed_and_may_connect_to_nothing(running: ServedGateway) -> None:
     for path in ("/docs", "/docs/", "/docs/description.js", *(f"/docs/{name}" for name in pages_of("docs"))):
         answer = await running.http.get(path, follow_redirects=True)
         policy = answer.headers["content-security-policy"]
@@ -25,7 +25,7 @@ async def test_every_file_of_the_page_is_sandboxed_and_may_connect_to_nothing(ru
         assert not re.search("connect-src|unsafe|same-origin", policy), path
 
 
-async def test_the_viewers_description_leaves_that_for_programs_unchanged(running: Running) -> None:
+async def test_the_viewers_description_leaves_that_for_programs_unchanged(running: ServedGateway) -> None:
     before = (await running.http.get("/openapi.json")).json()
     script = (await running.http.get("/docs/description.js")).text
     shown = json.loads(script.partition(" = ")[2].rstrip(";\n"))

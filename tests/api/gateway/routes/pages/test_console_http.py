@@ -17,7 +17,7 @@ from comity._api.gateway.routes.pages.static import pages_of
 from comity._api.protocol.problems import Problem, type_of
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.support.gateway.people import enrol, participant
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.ledger.loose_keys import spelled_loosely
 
 REFERENCE = re.compile(r'(?:src=|href=|from ?|import[ (]|url\(|URL\()"([\w./-]+\.(?:js|css|svg|woff2))"')
@@ -25,7 +25,7 @@ TYPES = re.compile(r"/\*\*.*?\*/", re.DOTALL)  # only the type checker reads wha
 PERSON = "kz-kgd/officer-17"
 
 
-async def test_the_page_and_all_that_it_refers_to_is_served(running: Running) -> None:
+async def test_the_page_and_all_that_it_refers_to_is_served(running: ServedGateway) -> None:
     seen, waiting = set(), ["/console/index.html"]
     while waiting:
         path = waiting.pop()
@@ -40,7 +40,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served(running: Running) ->
     assert served - seen == {"/console/vendor/LICENSES.txt"}, "a file that nothing refers to"
 
 
-async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(running: Running) -> None:
+async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(running: ServedGateway) -> None:
     policy = (await running.http.get("/console/")).headers["content-security-policy"]
     assert policy.startswith("default-src 'none'; script-src 'self'; style-src 'self';")
     assert "connect-src 'self'" in policy
@@ -51,14 +51,14 @@ async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(r
     assert [name for name, content in own.items() if forbidden.search(content.decode())] == []
 
 
-async def test_the_root_path_redirects_a_browser_to_the_console(running: Running) -> None:
+async def test_the_root_path_redirects_a_browser_to_the_console(running: ServedGateway) -> None:
     answer = await running.http.get("/", headers={"accept": "text/html,*/*;q=0.8"})
     assert (answer.status_code, answer.headers["location"]) == (307, "console/")
     program = await running.http.get("/")
     assert (program.status_code, "/openapi.json" in program.json()["detail"]) == (404, True)
 
 
-async def test_the_console_gets_the_authoritys_own_names_of_countries(running: Running) -> None:
+async def test_the_console_gets_the_authoritys_own_names_of_countries(running: ServedGateway) -> None:
     assert "COUNTRY_NAMES = {};" in (await running.http.get("/console/country-names.js")).text
     names = {"zh": {"HK": '中国香港"; alert(1)'}}
     running.gateway.config = replace(running.gateway.config, country_names=names)
@@ -66,13 +66,13 @@ async def test_the_console_gets_the_authoritys_own_names_of_countries(running: R
     assert json.loads(script.removeprefix("export const COUNTRY_NAMES =").rstrip(";\n")) == names
 
 
-async def test_the_console_gets_the_operators_own_spellings(running: Running, tmp_path) -> None:
+async def test_the_console_gets_the_operators_own_spellings(running: ServedGateway, tmp_path) -> None:
     (tmp_path / "sheet-units.csv").write_text("code,standard\nbbl,BLL\n")
     running.gateway.code_tables = CodeTables(tmp_path)
     assert '"units": {"bbl": "BLL"}' in (await running.http.get("/console/spellings.js")).text
 
 
-async def test_an_operator_can_disable_the_console(running: Running) -> None:
+async def test_an_operator_can_disable_the_console(running: ServedGateway) -> None:
     running.gateway.config = replace(running.gateway.config, console=False)
     assert (await running.http.get("/console/")).json()["type"] == type_of("not_found")
     assert (await running.http.get("/", headers={"accept": "text/html"})).status_code == 404
@@ -82,7 +82,9 @@ def request(made: PrivateKey, **changes: object) -> dict[str, object]:
     return {"participant": PERSON, "key": made.public.cose_key.hex(), "roles": ["customs.officer"], **changes}
 
 
-async def test_an_enrolment_request_is_shown_only_to_the_registrar_until_the_key_is_enrolled(running: Running) -> None:
+async def test_an_enrolment_request_is_shown_only_to_the_registrar_until_the_key_is_enrolled(
+    running: ServedGateway,
+) -> None:
     key = PrivateKey.generate(ES256)
     answer = await running.http.post("/v1/enrolments", json=request(key, description="A. Omarova"))
     assert answer.json() == {"thumbprint": key.public.kid.hex()}
@@ -107,7 +109,7 @@ async def test_an_enrolment_request_is_shown_only_to_the_registrar_until_the_key
     assert [(each["participant"], each["enrolled"]) for each in found.json()["asked"]] == [(PERSON, True)]
 
 
-async def test_an_invalid_enrolment_request_is_refused(running: Running) -> None:
+async def test_an_invalid_enrolment_request_is_refused(running: ServedGateway) -> None:
     key = PrivateKey.generate(ES256)
     refused: list[object] = [
         request(key, participant="Not An Id"),

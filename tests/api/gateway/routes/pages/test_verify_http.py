@@ -7,10 +7,10 @@ import re
 from comity._api.gateway.routes.pages.verify import MEDIA_TYPES, pages
 from comity._api.protocol.problems import type_of
 from comity._nodes.docgen.verify_tables import tables_js
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 
-async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(running: Running) -> None:
+async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(running: ServedGateway) -> None:
     seen, waiting = set(), ["index.html"]
     while waiting:
         name = waiting.pop()
@@ -28,7 +28,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(runnin
     assert (moved.status_code, moved.headers["location"]) == (308, "verify/")
 
 
-async def test_the_page_may_load_only_its_own_files(running: Running) -> None:
+async def test_the_page_may_load_only_its_own_files(running: ServedGateway) -> None:
     answer = await running.http.get("/verify/")
     for policy in (
         answer.headers["content-security-policy"],
@@ -45,13 +45,13 @@ async def test_the_page_may_load_only_its_own_files(running: Running) -> None:
         assert ("fetch(" in text) == (name == "freshness.js"), name
 
 
-async def test_files_outside_the_page_are_not_served(running: Running) -> None:
+async def test_files_outside_the_page_are_not_served(running: ServedGateway) -> None:
     for name in ("package.json", "../http.py", "..%2fhttp.py", "nothing.js", "tables.js/"):
         answer = await running.http.get(f"/verify/{name}")
         assert (answer.status_code, answer.json()["type"]) == (404, type_of("not_found")), name
 
 
-async def test_an_unchanged_file_is_not_sent_again(running: Running) -> None:
+async def test_an_unchanged_file_is_not_sent_again(running: ServedGateway) -> None:
     first = await running.http.get("/verify/checks.js")
     again = await running.http.get("/verify/checks.js", headers={"if-none-match": first.headers["etag"]})
     assert (again.status_code, again.content) == (304, b"")

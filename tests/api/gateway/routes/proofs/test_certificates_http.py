@@ -18,10 +18,10 @@ from comity._contracts.proofs.certificate_check import check_certificate
 from comity._ledger.cbor import encode
 from tests.support.contracts import corridor as c
 from tests.support.contracts import floods
+from tests.support.gateway.fake_validator import ORIGIN
 from tests.support.gateway.people import enrol, participant
-from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.served_gateway import Running
-from tests.support.harnesses.signed_chain import POLICY, RealLedger, crossed
+from tests.support.harnesses.served_gateway import ServedGateway
+from tests.support.harnesses.signed_chain import POLICY, SignedChain, crossed
 from tests.support.waiting import PATIENCE_S
 
 OFFICER, TRUCK, STRANGER = "kz-kgd/officer", "kz/truck/t-001", "kz/truck/t-002"
@@ -29,7 +29,7 @@ DECLARANT = "kz/declarant/agro"
 
 
 @pytest.fixture
-async def told(running: Running, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> RealLedger:
+async def told(running: ServedGateway, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> SignedChain:
     """The fake validators serve a real ledger; people keep the keys that the tests gave them."""
     from comity._ledger.algorithms import PrivateKey
 
@@ -51,7 +51,7 @@ async def told(running: Running, monkeypatch: pytest.MonkeyPatch, request: pytes
 
 
 async def test_a_gateway_s_certificate_is_that_of_the_archive(
-    running: Running, told: RealLedger, tmp_path: Path
+    running: ServedGateway, told: SignedChain, tmp_path: Path
 ) -> None:
     answer = await running.http.get(f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER))
     assert (answer.status_code, answer.headers["content-type"]) == (200, MEDIA_TYPE), answer.text
@@ -62,7 +62,7 @@ async def test_a_gateway_s_certificate_is_that_of_the_archive(
 
 
 async def test_the_certificate_includes_the_record_if_available_which_proves_it_complete(
-    running: Running, told: RealLedger
+    running: ServedGateway, told: SignedChain
 ) -> None:
     running.ledger.status_proof = told.status_proof
     answer = await running.http.get(f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER))
@@ -76,7 +76,7 @@ async def test_the_certificate_includes_the_record_if_available_which_proves_it_
 
 
 async def test_a_caller_who_may_not_see_the_declaration_gets_a_certificate_without_it(
-    running: Running, told: RealLedger
+    running: ServedGateway, told: SignedChain
 ) -> None:
     path = f"/v1/movements/{c.MRN}/certificate"
     whole = await running.http.get(path, headers=running.auth(DECLARANT))
@@ -89,7 +89,9 @@ async def test_a_caller_who_may_not_see_the_declaration_gets_a_certificate_witho
     assert check_certificate(POLICY, truck.content).holds
 
 
-async def test_only_callers_who_may_see_the_movement_get_its_certificate(running: Running, told: RealLedger) -> None:
+async def test_only_callers_who_may_see_the_movement_get_its_certificate(
+    running: ServedGateway, told: SignedChain
+) -> None:
     path = f"/v1/movements/{c.MRN}/certificate"
     assert (await running.http.get(path)).status_code == 401
     for who, where in ((STRANGER, path), (OFFICER, f"/v1/movements/{c.make_mrn(2)}/certificate")):
@@ -100,7 +102,7 @@ async def test_only_callers_who_may_see_the_movement_get_its_certificate(running
 
 
 @pytest.mark.parametrize("told", ["same incident", "carriers", "large amendments"], indirect=True)
-async def test_a_flood_of_statements_gives_an_abridged_certificate(running: Running, told: RealLedger) -> None:
+async def test_a_flood_of_statements_gives_an_abridged_certificate(running: ServedGateway, told: SignedChain) -> None:
     running.ledger.status_proof = told.status_proof
     answer = await running.http.get(
         f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER), timeout=PATIENCE_S
@@ -109,7 +111,7 @@ async def test_a_flood_of_statements_gives_an_abridged_certificate(running: Runn
     assert answer.content == floods.certificate(told)
 
 
-async def test_both_clients_fetch_it(running: Running, told: RealLedger) -> None:
+async def test_both_clients_fetch_it(running: ServedGateway, told: SignedChain) -> None:
     signer = TokenSigner(running.people[TRUCK], participant=TRUCK, origin=ORIGIN)
     async with AsyncClient(running.url, signer=signer) as client:
         raw = await client.certificate(c.MRN)
@@ -122,7 +124,7 @@ async def test_both_clients_fetch_it(running: Running, told: RealLedger) -> None
 
 
 async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_the_gateways_policy(
-    running: Running, told: RealLedger, tmp_path: Path
+    running: ServedGateway, told: SignedChain, tmp_path: Path
 ) -> None:
     path, gateway = f"/v1/movements/{c.MRN}/certificate", running.gateway
 
@@ -147,7 +149,7 @@ async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_th
 
 
 @pytest.mark.parametrize("openings", [[[bytes(16), "value", 5200]], [["consignee"]], "consignee"])
-async def test_printing_with_names_takes_no_other_opening(running: Running, told: RealLedger, openings) -> None:
+async def test_printing_with_names_takes_no_other_opening(running: ServedGateway, told: SignedChain, openings) -> None:
     path = f"/v1/movements/{c.MRN}/certificate"
     answer = await running.http.post(path, content=encode(openings), headers=running.auth(DECLARANT))
     assert answer.json()["type"] == type_of("bad_request")

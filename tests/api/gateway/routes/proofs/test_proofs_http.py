@@ -8,6 +8,7 @@ import pytest
 
 from comity._api.protocol.problems import type_of
 from comity._ledger.algorithms import PrivateKey
+from tests.support.gateway.fake_validator import pass_at, signed_statement
 from tests.support.gateway.people import (
     MRNS,
     UCR,
@@ -18,8 +19,7 @@ from tests.support.gateway.people import (
     put_declaration,
     put_movement,
 )
-from tests.support.harnesses.fake_validator import pass_at, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 MRN = MRNS[0]
 RECORDS = {
@@ -29,12 +29,12 @@ RECORDS = {
 }
 
 
-async def get(running: Running, path: str, who: str = "kz-kgd/officer") -> tuple[int, bytes, str]:
+async def get(running: ServedGateway, path: str, who: str = "kz-kgd/officer") -> tuple[int, bytes, str]:
     response = await running.http.get(path, headers=running.auth(who))
     return response.status_code, response.content, response.headers["content-type"]
 
 
-async def test_a_participant_whose_id_ends_like_a_route_has_its_record_and_its_proof(running: Running) -> None:
+async def test_a_participant_whose_id_ends_like_a_route_has_its_record_and_its_proof(running: ServedGateway) -> None:
     name = "kz/truck/status-proof"
     running.people[name] = PrivateKey.generate()
     enrol(running.ledger, participant(name, running.people[name], ("truck",)))
@@ -51,20 +51,20 @@ def kind_of(content: bytes) -> str:
     return str(json.loads(content)["type"])
 
 
-def final_statement(running: Running) -> str:
+def final_statement(running: ServedGateway) -> str:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     return statement.id_hex
 
 
-async def test_a_final_statement_comes_with_the_receipts_of_both_or_of_one(running: Running) -> None:
+async def test_a_final_statement_comes_with_the_receipts_of_both_or_of_one(running: ServedGateway) -> None:
     path = f"/v1/statements/{final_statement(running)}/receipt"
     assert await get(running, path) == (200, b"receipt of both", "application/cose")
     assert await get(running, f"{path}?authority=cn-gacc") == (200, b"receipt of cn-gacc", "application/cose")
 
 
 async def test_hidden_and_missing_statements_have_no_receipt(
-    running: Running,
+    running: ServedGateway,
 ) -> None:
     path = f"/v1/statements/{final_statement(running)}/receipt"
     assert (await get(running, path, "kz/declarant/other"))[0] == 404
@@ -73,14 +73,14 @@ async def test_hidden_and_missing_statements_have_no_receipt(
     assert (await running.http.get(path)).status_code == 401
 
 
-async def test_a_statement_that_is_not_final_has_no_receipt_yet(running: Running) -> None:
+async def test_a_statement_that_is_not_final_has_no_receipt_yet(running: ServedGateway) -> None:
     running.ledger.finalise_at_once = False
     status, content, _ = await get(running, f"/v1/statements/{final_statement(running)}/receipt")
     assert (status, kind_of(content)) == (409, type_of("not_final"))
 
 
 @pytest.mark.parametrize("path", ["statements", "pass"])
-async def test_an_unreachable_authority_is_named(running: Running, path: str) -> None:
+async def test_an_unreachable_authority_is_named(running: ServedGateway, path: str) -> None:
     put_movement(running.ledger, movement(MRN))
     statement = final_statement(running)
     running.ledger.missing = ("cn-gacc",)
@@ -104,7 +104,7 @@ async def test_an_unreachable_authority_is_named(running: Running, path: str) ->
     ],
 )
 async def test_the_reason_why_validators_do_not_sign_is_reported(
-    running: Running, refused: str, status: int, code: str
+    running: ServedGateway, refused: str, status: int, code: str
 ) -> None:
     put_movement(running.ledger, movement(MRN))
     for validator in running.validators:
@@ -113,7 +113,7 @@ async def test_the_reason_why_validators_do_not_sign_is_reported(
     assert (got, kind_of(content)) == (status, type_of(code))
 
 
-async def test_a_pass_from_a_state_older_than_the_final_size_is_discarded(running: Running) -> None:
+async def test_a_pass_from_a_state_older_than_the_final_size_is_discarded(running: ServedGateway) -> None:
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
     await running.gateway.pool.finality.beyond(1)
@@ -123,7 +123,7 @@ async def test_a_pass_from_a_state_older_than_the_final_size_is_discarded(runnin
     assert (status, content) == (200, pass_at(known))
 
 
-async def test_a_pass_is_for_callers_who_may_see_the_movement(running: Running) -> None:
+async def test_a_pass_is_for_callers_who_may_see_the_movement(running: ServedGateway) -> None:
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
     path = f"/v1/movements/{MRN}/pass"
@@ -137,7 +137,7 @@ async def test_a_pass_is_for_callers_who_may_see_the_movement(running: Running) 
 
 
 @pytest.mark.parametrize("path", RECORDS)
-async def test_a_record_is_proven_to_callers_who_may_see_it(running: Running, path: str) -> None:
+async def test_a_record_is_proven_to_callers_who_may_see_it(running: ServedGateway, path: str) -> None:
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
@@ -150,7 +150,7 @@ async def test_a_record_is_proven_to_callers_who_may_see_it(running: Running, pa
 @pytest.mark.parametrize(
     "path", ["/v1/declarations/NOT-THERE/status-proof", "/v1/participants/kz/truck/nobody/status-proof"]
 )
-async def test_absence_of_a_record_is_proven_only_to_callers_who_see_all(running: Running, path: str) -> None:
+async def test_absence_of_a_record_is_proven_only_to_callers_who_see_all(running: ServedGateway, path: str) -> None:
     """Otherwise the kind of response would show a stranger which records exist."""
     final_statement(running)
     status, content, _ = await get(running, path)
@@ -158,7 +158,7 @@ async def test_absence_of_a_record_is_proven_only_to_callers_who_see_all(running
     assert (await get(running, path, "kz/truck/t-001"))[0] == 404
 
 
-async def test_without_a_final_state_the_caller_is_asked_to_retry(running: Running) -> None:
+async def test_without_a_final_state_the_caller_is_asked_to_retry(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.finalise_at_once = False
     status, content, _ = await get(running, f"/v1/declarations/{UCR}/status-proof")

@@ -11,15 +11,15 @@ from comity._contracts.catalogue import CONTRACTS, read_record
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.phytosanitary.v1 import Certificate
+from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, ROLES, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 NUMBER = "KZ/2026-004711"
 PATH = f"/v1/records/phytosanitary/{NUMBER}"
 
 
-def put_certificate(running: Running, declarant: str = "kz/declarant/astyk") -> None:
+def put_certificate(running: ServedGateway, declarant: str = "kz/declarant/astyk") -> None:
     certificate = Certificate(
         subject=NUMBER,
         state="issued",
@@ -36,7 +36,7 @@ def put_certificate(running: Running, declarant: str = "kz/declarant/astyk") -> 
     running.ledger.records[Certificate.key(NUMBER)] = certificate.encode()
 
 
-async def test_a_record_of_a_contract_that_the_gateway_has_no_code_for_is_shown(running: Running) -> None:
+async def test_a_record_of_a_contract_that_the_gateway_has_no_code_for_is_shown(running: ServedGateway) -> None:
     put_certificate(running)
     response = await running.http.get(PATH, headers=running.auth("kz-kgd/officer"))
     document = RecordDocument.model_validate(response.json())
@@ -46,7 +46,7 @@ async def test_a_record_of_a_contract_that_the_gateway_has_no_code_for_is_shown(
     assert encoded.json() == response.json()
 
 
-async def test_a_record_is_for_customs_auditors_and_those_whom_its_contract_names(running: Running) -> None:
+async def test_a_record_is_for_customs_auditors_and_those_whom_its_contract_names(running: ServedGateway) -> None:
     put_certificate(running)
     seen = []
     for who in ROLES:
@@ -57,7 +57,7 @@ async def test_a_record_is_for_customs_auditors_and_those_whom_its_contract_name
     assert (await running.http.get(PATH)).status_code == 401
 
 
-async def test_a_participant_that_a_record_does_not_name_cannot_tell_whether_it_exists(running: Running) -> None:
+async def test_a_participant_that_a_record_does_not_name_cannot_tell_whether_it_exists(running: ServedGateway) -> None:
     put_certificate(running, declarant="kz/declarant/other")
     caller = running.auth("kz/declarant/astyk")
     hidden = await running.http.get(PATH, headers=caller)
@@ -66,7 +66,7 @@ async def test_a_participant_that_a_record_does_not_name_cannot_tell_whether_it_
     assert {**hidden.json(), "instance": ""} == {**absent.json(), "instance": ""}
 
 
-async def test_declarations_and_movements_are_shown_as_on_their_own_routes(running: Running) -> None:
+async def test_declarations_and_movements_are_shown_as_on_their_own_routes(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRNS[0]))
     officer, truck = running.auth("kz-kgd/officer"), running.auth("kz/truck/t-001")
@@ -83,7 +83,7 @@ async def test_declarations_and_movements_are_shown_as_on_their_own_routes(runni
                 assert one.json() == other.json()
 
 
-async def test_an_unknown_contract_or_invalid_subject_gets_a_specific_error(running: Running) -> None:
+async def test_an_unknown_contract_or_invalid_subject_gets_a_specific_error(running: ServedGateway) -> None:
     officer = running.auth("kz-kgd/officer")
     for path, code in (
         ("/v1/records/weather/KZ", "not_found"),
@@ -96,7 +96,7 @@ async def test_an_unknown_contract_or_invalid_subject_gets_a_specific_error(runn
         assert response.json()["type"] == type_of(code), path
 
 
-async def test_every_outcome_says_without_a_token_what_to_do(running: Running) -> None:
+async def test_every_outcome_says_without_a_token_what_to_do(running: ServedGateway) -> None:
     listed = (await running.http.get("/v1/outcomes")).json()["outcomes"]
     assert [entry["outcome_code"] for entry in listed] == [int(outcome) for outcome in Outcome]
     one = (await running.http.get("/v1/outcomes/307")).json()
@@ -108,14 +108,14 @@ async def test_every_outcome_says_without_a_token_what_to_do(running: Running) -
 
 
 @pytest.mark.parametrize("outcome", [Outcome.DECLARATION_NOT_RELEASED, Outcome.KEY_REVOKED, Outcome.SIDE_NOT_ALLOWED])
-async def test_a_problem_leads_to_the_page_of_its_outcome(running: Running, outcome: Outcome) -> None:
+async def test_a_problem_leads_to_the_page_of_its_outcome(running: ServedGateway, outcome: Outcome) -> None:
     document = problem_from_rejection(int(outcome), outcome.fact).document()
     ProblemDocument.model_validate(document)
     page = (await running.http.get(document["help"])).json()
     assert page["outcome"] == document["outcome"]
 
 
-async def test_every_kind_has_its_schema_and_the_description_has_them_all(running: Running) -> None:
+async def test_every_kind_has_its_schema_and_the_description_has_them_all(running: ServedGateway) -> None:
     components = (await running.http.get("/openapi.json")).json()["components"]["schemas"]
     for (name, _), contract in CONTRACTS.items():
         for event in contract.schemas:
@@ -131,7 +131,7 @@ def test_an_unreadable_record_is_reported_and_not_guessed() -> None:
         read_record("phytosanitary", declaration().encode())
 
 
-async def test_a_statement_is_for_those_who_may_see_the_record_it_is_about(running: Running) -> None:
+async def test_a_statement_is_for_those_who_may_see_the_record_it_is_about(running: ServedGateway) -> None:
     put_certificate(running)
     statement = signed_statement(kind="phytosanitary.issue", iss="kz-kgd/system", sub=NUMBER)
     running.ledger.append(statement.raw)

@@ -30,10 +30,10 @@ from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
 from tests.support.formats.wco import lodged, request
+from tests.support.gateway.fake_validator import BLOCK_TIME_MS, ORIGIN
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.fake_validator import BLOCK_TIME_MS, ORIGIN
-from tests.support.harnesses.served_gateway import Running
-from tests.support.harnesses.toy_chain import World
+from tests.support.harnesses.served_gateway import ServedGateway
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.archives import write_archive
 from tests.support.waiting import PATIENCE_S, until
 
@@ -43,7 +43,7 @@ SIDES = {"home": "kz-kgd", "partner": "cn-gacc"}
 REASON = "<Amendment><ChangeReasonCode>1</ChangeReasonCode></Amendment>"
 
 
-async def tell(running: Running, held_back: int = 0) -> None:
+async def tell(running: ServedGateway, held_back: int = 0) -> None:
     """Puts a movement and its declaration on the log, and what the state says of them beside it."""
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRN))
@@ -80,7 +80,7 @@ def test_the_accept_header_selects_the_format_and_invalid_values_are_ignored(acc
     assert preferred_media_type(accept, (JSON, EPCIS, JSON_LD)) == chosen
 
 
-async def test_a_movement_is_returned_as_epcis_events_on_request(running: Running) -> None:
+async def test_a_movement_is_returned_as_epcis_events_on_request(running: ServedGateway) -> None:
     await tell(running)
     officer = running.auth(OFFICER)
     plain = await running.http.get(f"/v1/movements/{MRN}", headers=officer)
@@ -93,7 +93,7 @@ async def test_a_movement_is_returned_as_epcis_events_on_request(running: Runnin
         assert own.content == events.content
 
 
-async def test_the_document_contains_only_final_entries(running: Running) -> None:
+async def test_the_document_contains_only_final_entries(running: ServedGateway) -> None:
     await tell(running, held_back=4)
     history = await formats.history_of(running.gateway, MRN)
     assert (await running.http.get(f"/v1/movements/{MRN}/events", headers=running.auth(OFFICER))).content == (
@@ -102,7 +102,7 @@ async def test_the_document_contains_only_final_entries(running: Running) -> Non
     assert all(recorded.index < history.size for recorded in history.entries)
 
 
-async def test_a_declarations_decisions_are_returned_as_wco_responses_on_request(running: Running) -> None:
+async def test_a_declarations_decisions_are_returned_as_wco_responses_on_request(running: ServedGateway) -> None:
     await tell(running)
     officer = running.auth(OFFICER)
     asked = await running.http.get(f"/v1/declarations/{UCR}", headers=officer | {"accept": XML})
@@ -113,14 +113,14 @@ async def test_a_declarations_decisions_are_returned_as_wco_responses_on_request
     assert (await running.http.get(f"/v1/declarations/{UCR}", headers=officer)).json()["record"]["ucr"] == UCR
 
 
-async def test_before_the_first_decision_there_is_a_problem_with_a_code_of_its_own(running: Running) -> None:
+async def test_before_the_first_decision_there_is_a_problem_with_a_code_of_its_own(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.append(tales.signed(0, tales.DECLARATION[0], UCR).raw)
     response = await running.http.get(f"/v1/declarations/{UCR}/notifications", headers=running.auth(OFFICER))
     assert (response.status_code, response.json()["type"]) == (404, type_of("no_decision_yet"))
 
 
-async def test_documents_have_the_same_access_as_their_record(running: Running) -> None:
+async def test_documents_have_the_same_access_as_their_record(running: ServedGateway) -> None:
     await tell(running)
     stranger = running.auth("kz/declarant/other")
     for path in (f"/v1/movements/{MRN}", f"/v1/movements/{MRN}/events"):
@@ -133,13 +133,13 @@ async def test_documents_have_the_same_access_as_their_record(running: Running) 
         assert (await running.http.get(path)).status_code == 401
 
 
-async def test_malformed_identifiers_are_refused(running: Running) -> None:
+async def test_malformed_identifiers_are_refused(running: ServedGateway) -> None:
     for path in ("/v1/movements/19GBCKKCQSXV2FGVA9/events", "/v1/declarations/lower/notifications"):
         response = await running.http.get(path, headers=running.auth(OFFICER))
         assert (response.status_code, response.json()["type"]) == (400, type_of("bad_identifier"))
 
 
-async def test_a_declaration_in_xml_comes_back_as_a_payload_with_its_report(running: Running) -> None:
+async def test_a_declaration_in_xml_comes_back_as_a_payload_with_its_report(running: ServedGateway) -> None:
     headers = running.auth("kz/declarant/astyk") | {"content-type": "application/xml; charset=utf-8"}
     response = await running.http.post("/v1/import", params=SIDES, content=lodged(), headers=headers)
     report = ImportReport.model_validate(response.json())
@@ -150,7 +150,7 @@ async def test_a_declaration_in_xml_comes_back_as_a_payload_with_its_report(runn
     assert [problem.field for problem in ImportReport.model_validate(without.json()).problems] == ["home", "partner"]
 
 
-async def test_a_national_number_resolves_to_its_declaration_if_the_caller_may_see_it(running: Running) -> None:
+async def test_a_national_number_resolves_to_its_declaration_if_the_caller_may_see_it(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.records[number_key("KZ", "19GBCKKCQSXV2FGVA8")] = encode([UCR])
     raw = request("INV", REASON)
@@ -174,14 +174,14 @@ async def test_a_national_number_resolves_to_its_declaration_if_the_caller_may_s
     ids=["doctype", "empty", "large", "json", "untyped"],
 )
 async def test_a_file_that_is_not_a_declaration_is_refused(
-    running: Running, raw: bytes, media_type: str, status: int, code: str
+    running: ServedGateway, raw: bytes, media_type: str, status: int, code: str
 ) -> None:
     headers = running.auth("kz/declarant/astyk") | {"content-type": media_type}
     response = await running.http.post("/v1/import", content=raw, headers=headers)
     assert (response.status_code, response.json()["type"]) == (status, type_of(code))
 
 
-async def test_both_clients_give_the_same_documents_and_reports(running: Running) -> None:
+async def test_both_clients_give_the_same_documents_and_reports(running: ServedGateway) -> None:
     await tell(running)
     key = running.people["kz/declarant/astyk"]
     signer = TokenSigner(key, participant="kz/declarant/astyk", origin=ORIGIN)
@@ -200,7 +200,7 @@ async def test_both_clients_give_the_same_documents_and_reports(running: Running
     assert blocking[0] == (await running.http.get(f"/v1/movements/{MRN}/events", headers=officer)).content
 
 
-async def test_slow_document_uploads_hold_few_slots_and_release_them(running: Running) -> None:
+async def test_slow_document_uploads_hold_few_slots_and_release_them(running: ServedGateway) -> None:
     more = asyncio.Event()
     headers = running.auth("kz/declarant/astyk") | {"content-type": XML}
 
@@ -222,7 +222,7 @@ async def test_slow_document_uploads_hold_few_slots_and_release_them(running: Ru
 
 
 async def test_the_number_of_documents_built_concurrently_is_limited(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await tell(running)
     making, most = 0, 0
@@ -245,13 +245,13 @@ async def test_the_number_of_documents_built_concurrently_is_limited(
     assert most == CONCURRENT_DOCUMENTS
 
 
-async def test_importing_needs_a_token(running: Running) -> None:
+async def test_importing_needs_a_token(running: ServedGateway) -> None:
     response = await running.http.post("/v1/import", content=lodged(), headers={"content-type": XML})
     assert response.status_code == 401
 
 
 async def test_the_gateway_gives_what_the_offline_export_writes_of_an_archive_byte_for_byte(
-    running: Running, tmp_path: Path
+    running: ServedGateway, tmp_path: Path
 ) -> None:
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRN))
@@ -265,7 +265,7 @@ async def test_the_gateway_gives_what_the_offline_export_writes_of_an_archive_by
     running.ledger.finalise()
     async with asyncio.timeout(PATIENCE_S):
         await running.gateway.pool.finality.beyond(len(entries) - 1)
-    world = World()
+    world = ToyChain()
     write_archive(tmp_path, [raw for raw, _ in entries], world)
     officer = running.auth(OFFICER)
     events = await running.http.get(f"/v1/movements/{MRN}/events", headers=officer)
@@ -275,7 +275,7 @@ async def test_the_gateway_gives_what_the_offline_export_writes_of_an_archive_by
 
 
 async def test_an_imported_declaration_is_submitted_on_request_and_a_rejection_exits_with_1(
-    running: Running, tmp_path: Path
+    running: ServedGateway, tmp_path: Path
 ) -> None:
     (tmp_path / "wheat.xml").write_bytes(lodged())
     (tmp_path / "key.pem").write_bytes(running.people["kz/declarant/astyk"].to_pem())
@@ -293,7 +293,7 @@ async def test_an_imported_declaration_is_submitted_on_request_and_a_rejection_e
 
 
 async def test_an_unreachable_gateway_makes_an_import_exit_with_3_and_keep_the_signed_statement(
-    running: Running, tmp_path: Path
+    running: ServedGateway, tmp_path: Path
 ) -> None:
     (tmp_path / "wheat.xml").write_bytes(lodged())
     (tmp_path / "key.pem").write_bytes(running.people["kz/declarant/astyk"].to_pem())

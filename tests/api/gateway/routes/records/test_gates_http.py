@@ -7,16 +7,16 @@ import pytest
 from comity._api.client.http import AsyncClient, TokenSigner
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S, GateAlerts
 from comity._api.protocol.problems import Problem
+from tests.support.gateway.fake_validator import ORIGIN
 from tests.support.gateway.people import MRNS
-from tests.support.harnesses.fake_validator import ORIGIN
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 GATE, OFFICER = "kz/terminal/gate-1", "kz-kgd/officer"
 NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "movement": MRNS[0], "there": ["photo"], "missing": ["mass"]}
 
 
 @pytest.mark.parametrize("lane", ["2", "2/in", "Полоса 2"])
-async def test_an_officer_sees_a_gate_alert_until_it_is_cleared(running: Running, lane: str) -> None:
+async def test_an_officer_sees_a_gate_alert_until_it_is_cleared(running: ServedGateway, lane: str) -> None:
     signer = TokenSigner(running.people[GATE], participant=GATE, origin=ORIGIN)
     async with AsyncClient(running.url, signer=signer) as gate:
         await gate.ask_for_person(lane, NEED)
@@ -28,13 +28,13 @@ async def test_an_officer_sees_a_gate_alert_until_it_is_cleared(running: Running
 
 
 @pytest.mark.parametrize("who", ["kz/carrier/sary", "cn-gacc/system", "cn/terminal/gate-101"])
-async def test_nobody_else_may_report_or_see_gate_alerts(running: Running, who: str) -> None:
+async def test_nobody_else_may_report_or_see_gate_alerts(running: ServedGateway, who: str) -> None:
     assert (await running.http.get("/v1/gates", headers=running.auth(who))).status_code == 404
     asked = await running.http.put("/v1/gates/2", headers=running.auth(who), json=NEED)
     assert asked.status_code == 404
 
 
-async def test_an_invalid_report_is_refused_with_the_field_name(running: Running) -> None:
+async def test_an_invalid_report_is_refused_with_the_field_name(running: ServedGateway) -> None:
     for wrong in ({"why": "because"}, NEED | {"since_ms": True}):
         asked = await running.http.put("/v1/gates/2", headers=running.auth(GATE), json=wrong)
         assert (asked.status_code, "since_ms" in asked.json()["detail"]) == (400, True)
@@ -53,7 +53,7 @@ def test_alerts_expire_and_their_number_is_limited() -> None:
     assert attended.rows() == []
 
 
-async def test_a_truck_may_report_a_device_but_not_a_vehicle_or_a_barrier(running: Running) -> None:
+async def test_a_truck_may_report_a_device_but_not_a_vehicle_or_a_barrier(running: ServedGateway) -> None:
     truck = "kz/truck/t-001"
     fault = {"since_ms": 5, "why": "session_lost", "device": "broker"}
     for refused in (NEED, fault | {"why": "barrier"}):

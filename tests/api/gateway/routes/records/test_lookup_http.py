@@ -25,14 +25,14 @@ from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.support.clock import Clock
 from tests.support.commands import run_command
 from tests.support.gateway.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 OFFICER = "kz-kgd/officer"
 BOX = "CSQU3054383"
 KZ_NUMBER, CN_NUMBER = "55301/221126/0000123", "943020261000000123"
 
 
-def fill(running: Running) -> None:
+def fill(running: ServedGateway) -> None:
     """Add one declaration and its movement, each with all its identifiers."""
     content = Content("Astyk LLP", "Wheat Co", "KZ", "CN", 33_000_000, (), (BOX,), ())
     recognition = Recognition("recognised", 1, CN_NUMBER)
@@ -56,7 +56,7 @@ def fill(running: Running) -> None:
     )
 
 
-async def ask(running: Running, who: str = OFFICER, **query: Any) -> dict[str, Any]:
+async def ask(running: ServedGateway, who: str = OFFICER, **query: Any) -> dict[str, Any]:
     response = await running.http.get("/v1/lookup", params=query, headers=running.auth(who))
     assert response.status_code == 200, response.text
     LookupPage.model_validate(response.json())
@@ -82,7 +82,7 @@ IDENTIFIERS: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_every_identifier_of_a_crossing_leads_to_it_by_its_kind_and_by_its_form(running: Running) -> None:
+async def test_every_identifier_of_a_crossing_leads_to_it_by_its_kind_and_by_its_form(running: ServedGateway) -> None:
     fill(running)
     for kind, text, keys in IDENTIFIERS:
         named = await ask(running, **{kind: text})
@@ -92,7 +92,7 @@ async def test_every_identifier_of_a_crossing_leads_to_it_by_its_kind_and_by_its
         assert (named["next"], named["size"]) == (None, 1)
 
 
-async def test_each_record_comes_with_all_the_identifiers_that_belong_to_it(running: Running) -> None:
+async def test_each_record_comes_with_all_the_identifiers_that_belong_to_it(running: ServedGateway) -> None:
     fill(running)
     moved, declared = (each["identifiers"] for each in (await ask(running, container=BOX))["found"])
     numbers = {"KZ": KZ_NUMBER, "CN": CN_NUMBER}
@@ -121,7 +121,7 @@ SEEN: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_nobody_finds_records_that_they_may_not_see(running: Running) -> None:
+async def test_nobody_finds_records_that_they_may_not_see(running: ServedGateway) -> None:
     fill(running)
     for who, keys, numbers in SEEN:
         found = (await ask(running, who, container=BOX))["found"]
@@ -134,7 +134,7 @@ async def test_nobody_finds_records_that_they_may_not_see(running: Running) -> N
 
 
 async def test_all_crossings_of_a_container_come_in_pages_newest_first(
-    running: Running, monkeypatch: pytest.MonkeyPatch
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(lookup, "SCAN_MAX_RECORDS", 6)
     put_declaration(running.ledger, declaration())
@@ -155,7 +155,7 @@ async def test_all_crossings_of_a_container_come_in_pages_newest_first(
         assert pages >= 3
 
 
-async def test_hidden_records_are_scanned_in_few_queries(running: Running) -> None:
+async def test_hidden_records_are_scanned_in_few_queries(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     crossings = mrns(300)
     for mrn in crossings:
@@ -166,7 +166,7 @@ async def test_hidden_records_are_scanned_in_few_queries(running: Running) -> No
     assert sum(validator.calls.count("Find") for validator in running.validators) - before < 12
 
 
-async def test_loose_spelling_is_accepted_only_when_the_kind_is_guessed(running: Running) -> None:
+async def test_loose_spelling_is_accepted_only_when_the_kind_is_guessed(running: ServedGateway) -> None:
     fill(running)
     page = await ask(running, q="csqu 305438-3")
     assert page["looked_for"] == [{"kind": "container", "identifier": BOX}]
@@ -192,14 +192,14 @@ NO_QUESTIONS: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
+async def test_an_invalid_query_gets_a_specific_error(running: ServedGateway) -> None:
     for query, code, detail in NO_QUESTIONS:
         response = await running.http.get("/v1/lookup", params=query, headers=running.auth(OFFICER))
         assert response.json()["type"] == type_of(code)
         assert detail in response.json()["detail"]
 
 
-async def test_a_cursor_is_valid_only_for_its_own_identifier(running: Running) -> None:
+async def test_a_cursor_is_valid_only_for_its_own_identifier(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.mentioned["container", BOX] = [f"escort/{mrn}" for mrn in mrns(3)]
     for mrn in mrns(3):
@@ -211,7 +211,9 @@ async def test_a_cursor_is_valid_only_for_its_own_identifier(running: Running) -
     assert response.json()["type"] == type_of("bad_cursor")
 
 
-async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(running: Running, clock: Clock) -> None:
+async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(
+    running: ServedGateway, clock: Clock
+) -> None:
     fill(running)
     running.validators[0].indexed = 17
     assert len((await ask(running, container=BOX))["found"]) == 2
@@ -224,12 +226,12 @@ async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(r
     assert response.headers["retry-after"] == "5"
 
 
-async def test_a_token_is_required(running: Running) -> None:
+async def test_a_token_is_required(running: ServedGateway) -> None:
     response = await running.http.get("/v1/lookup", params={"container": BOX})
     assert response.status_code == 401
 
 
-async def test_the_client_finds_page_after_page(running: Running) -> None:
+async def test_the_client_finds_page_after_page(running: ServedGateway) -> None:
     fill(running)
     async with AsyncClient(running.url, signer=signer(running, OFFICER), retry=Retry(attempts=2)) as client:
         assert [each["key"] async for each in client.find(BOX, page_items=1)] == BOTH
@@ -242,7 +244,7 @@ def test_the_command_and_the_gateway_know_the_same_kinds() -> None:
 
 
 async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_there_are_any(
-    running: Running, tmp_path: Path
+    running: ServedGateway, tmp_path: Path
 ) -> None:
     fill(running)
     key = tmp_path / "officer.key"
@@ -286,7 +288,9 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
     assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_USAGE, True)
 
 
-async def test_the_command_finds_a_declarants_movements_through_a_gateway(running: Running, tmp_path: Path) -> None:
+async def test_the_command_finds_a_declarants_movements_through_a_gateway(
+    running: ServedGateway, tmp_path: Path
+) -> None:
     fill(running)
     declarant, key = "kz/declarant/astyk", tmp_path / "officer.key"
     running.ledger.mentioned["participant", declarant] = [f"declaration/{UCR}"]
@@ -296,7 +300,7 @@ async def test_the_command_finds_a_declarants_movements_through_a_gateway(runnin
     assert [each["key"] for each in json.loads(found.stdout)["found"]] == BOTH[::-1]
 
 
-async def test_next_is_only_there_where_the_caller_may_see_more(running: Running) -> None:
+async def test_next_is_only_there_where_the_caller_may_see_more(running: ServedGateway) -> None:
     """A caller does not even learn that a hidden record exists."""
     fill(running)
     truck = "kz/truck/t-001"  # sees the movement, and not the declaration behind it
@@ -304,14 +308,14 @@ async def test_next_is_only_there_where_the_caller_may_see_more(running: Running
     assert (await ask(running, OFFICER, container=BOX, limit=1))["next"] is not None
 
 
-async def test_a_number_finds_nothing_for_a_caller_who_may_not_see_its_declaration(running: Running) -> None:
+async def test_a_number_finds_nothing_for_a_caller_who_may_not_see_its_declaration(running: ServedGateway) -> None:
     fill(running)
     for who in ("kz/terminal/gate-1", "kz/truck/t-001"):
         hidden = await ask(running, who, number=KZ_NUMBER)
         assert (hidden["found"], hidden["next"]) == ([], None)
 
 
-async def test_a_hidden_number_gets_the_same_response_as_an_unused_one(running: Running) -> None:
+async def test_a_hidden_number_gets_the_same_response_as_an_unused_one(running: ServedGateway) -> None:
     """Numbers are serial, so a caller who could distinguish the two could count a post's declarations."""
     fill(running)
     strangers = ("kz/declarant/other", "kz/terminal/gate-1", "kz/truck/t-002")

@@ -21,7 +21,7 @@ from comity._contracts.registry.record import Participant, decode_participant
 from comity._contracts.views import declaration_view, movement_view, participant_view
 from comity._ledger.cbor import encode
 from tests.support.gateway.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 NOTE = "of a later version"
 CARRIER, OFFICER, STRANGER = "kz/carrier/sary", "kz-kgd/officer", "kz/declarant/other"
@@ -81,7 +81,7 @@ def upgraded(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setitem(CONTRACTS, (contract.name, contract.version), contract)
 
 
-def put_both(running: Running) -> None:
+def put_both(running: ServedGateway) -> None:
     """Add records of the current version and of the later one."""
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRNS[0]))
@@ -96,7 +96,7 @@ def put_both(running: Running) -> None:
 
 
 @pytest.mark.usefixtures("upgraded")
-async def test_each_record_is_shown_as_the_version_that_wrote_it_shows_it(running: Running) -> None:
+async def test_each_record_is_shown_as_the_version_that_wrote_it_shows_it(running: ServedGateway) -> None:
     put_both(running)
     for path, note in (
         (f"/v1/declarations/{UCR}", NOTE),
@@ -111,7 +111,7 @@ async def test_each_record_is_shown_as_the_version_that_wrote_it_shows_it(runnin
 
 
 @pytest.mark.usefixtures("upgraded")
-async def test_a_list_may_contain_records_of_both_versions(running: Running) -> None:
+async def test_a_list_may_contain_records_of_both_versions(running: ServedGateway) -> None:
     put_both(running)
     movements = (await running.http.get("/v1/movements", headers=running.auth(OFFICER))).json()["movements"]
     assert {each["mrn"]: each.get("note") for each in movements} == {MRNS[0]: None, MRNS[1]: NOTE}
@@ -120,7 +120,7 @@ async def test_a_list_may_contain_records_of_both_versions(running: Running) -> 
 
 
 @pytest.mark.usefixtures("upgraded")
-async def test_authentication_and_access_work_with_both_versions(running: Running) -> None:
+async def test_authentication_and_access_work_with_both_versions(running: ServedGateway) -> None:
     """The carrier's own record is of the later version, and so are the declaration and one of the movements."""
     put_both(running)
     for mrn in MRNS[:2]:
@@ -134,7 +134,7 @@ async def test_authentication_and_access_work_with_both_versions(running: Runnin
     assert (await running.http.get(f"/v1/movements/{MRNS[0]}", headers=running.auth(declarant))).status_code == 200
 
 
-async def test_a_record_of_an_unknown_version_is_never_read_as_another_version(running: Running) -> None:
+async def test_a_record_of_an_unknown_version_is_never_read_as_another_version(running: ServedGateway) -> None:
     put_both(running)
     response = await running.http.get(f"/v1/movements/{MRNS[1]}", headers=running.auth(OFFICER))
     assert response.status_code == 500

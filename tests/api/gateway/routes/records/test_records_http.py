@@ -27,12 +27,12 @@ from tests.support.gateway.people import (
     put_declaration,
     put_movement,
 )
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 BOX = "CSQU3054383"
 
 
-async def test_a_declaration_shows_its_record_and_as_of_which_size(running: Running) -> None:
+async def test_a_declaration_shows_its_record_and_as_of_which_size(running: ServedGateway) -> None:
     put_declaration(running.ledger, declaration())
     response = await running.http.get(f"/v1/declarations/{UCR}", headers=running.auth("kz-kgd/officer"))
     document = RecordDocument.model_validate(response.json())
@@ -42,7 +42,7 @@ async def test_a_declaration_shows_its_record_and_as_of_which_size(running: Runn
     assert response.status_code == 404
 
 
-async def test_malformed_identifiers_are_refused_before_any_query(running: Running) -> None:
+async def test_malformed_identifiers_are_refused_before_any_query(running: ServedGateway) -> None:
     officer = running.auth("kz-kgd/officer")
     for path in (
         "/v1/declarations/lower-case",
@@ -60,7 +60,7 @@ async def test_malformed_identifiers_are_refused_before_any_query(running: Runni
 
 @pytest.mark.parametrize("has_lists", [True, False])
 async def test_pages_contain_every_movement_once_in_order(
-    running: Running, monkeypatch: pytest.MonkeyPatch, has_lists: bool
+    running: ServedGateway, monkeypatch: pytest.MonkeyPatch, has_lists: bool
 ) -> None:
     running.ledger.has_lists = has_lists
     monkeypatch.setattr(records, "SCAN_PAGE_RECORDS", 7)
@@ -103,7 +103,9 @@ async def test_pages_contain_every_movement_once_in_order(
 
 
 @pytest.mark.parametrize("has_lists", [True, False])
-async def test_devices_whose_clocks_were_found_wrong_are_listed_for_customs(running: Running, has_lists: bool) -> None:
+async def test_devices_whose_clocks_were_found_wrong_are_listed_for_customs(
+    running: ServedGateway, has_lists: bool
+) -> None:
     running.ledger.has_lists = has_lists
     for number in range(5):
         name = f"kz/truck/late-{number}"
@@ -132,7 +134,7 @@ async def test_devices_whose_clocks_were_found_wrong_are_listed_for_customs(runn
     assert await listed("kz/truck/t-001", flagged_min="1") == []
 
 
-async def test_a_cursor_that_was_tampered_with_or_belongs_elsewhere_is_refused(running: Running) -> None:
+async def test_a_cursor_that_was_tampered_with_or_belongs_elsewhere_is_refused(running: ServedGateway) -> None:
     for mrn in mrns(3):
         put_movement(running.ledger, movement(mrn))
     officer = running.auth("kz-kgd/officer")
@@ -161,7 +163,7 @@ async def test_a_cursor_that_was_tampered_with_or_belongs_elsewhere_is_refused(r
 
 @pytest.mark.parametrize("path", ["movements", "participants", "declarations", "work", f"lookup?container={BOX}"])
 async def test_a_cursor_works_after_a_restart_and_at_a_gateway_that_shares_the_folder(
-    running: Running, path: str
+    running: ServedGateway, path: str
 ) -> None:
     for mrn in mrns(3):
         put_movement(running.ledger, movement(mrn))
@@ -183,7 +185,7 @@ async def test_a_cursor_works_after_a_restart_and_at_a_gateway_that_shares_the_f
     assert refused.json()["type"] == type_of("bad_cursor")
 
 
-async def test_the_page_size_follows_the_configuration(running: Running) -> None:
+async def test_the_page_size_follows_the_configuration(running: ServedGateway) -> None:
     for mrn in mrns(9):
         put_movement(running.ledger, movement(mrn))
     officer = running.auth("kz-kgd/officer")
@@ -211,7 +213,7 @@ def test_a_cursor_is_bound_to_its_query_opaque_and_unforgeable() -> None:
             decode_cursor(wrong, filters)
 
 
-async def test_next_does_not_reveal_hidden_movements(running: Running) -> None:
+async def test_next_does_not_reveal_hidden_movements(running: ServedGateway) -> None:
     """Both with the validators' lists and without them."""
     put_movement(running.ledger, movement(MRNS[0]))
     put_movement(running.ledger, replace(movement(MRNS[1]), truck="kz/truck/t-002"))

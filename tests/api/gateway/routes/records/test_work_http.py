@@ -24,19 +24,19 @@ from comity._ledger.cbor import encode
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.support.clock import Clock
 from tests.support.gateway.people import UCR, declaration, movement, put_declaration, put_movement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.harnesses.served_gateway import ServedGateway
 
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/system"
 
 
-async def get(running: Running, path: str, who: str = OFFICER, **query: Any) -> dict[str, Any]:
+async def get(running: ServedGateway, path: str, who: str = OFFICER, **query: Any) -> dict[str, Any]:
     response = await running.http.get(path, params=query, headers=running.auth(who))
     assert response.status_code == 200, response.text
     document: dict[str, Any] = response.json()
     return document
 
 
-async def pages(running: Running, path: str, name: str, who: str = OFFICER, **query: Any) -> list[Any]:
+async def pages(running: ServedGateway, path: str, name: str, who: str = OFFICER, **query: Any) -> list[Any]:
     found: list[Any] = []
     cursor: dict[str, str] = {}
     while True:
@@ -47,7 +47,7 @@ async def pages(running: Running, path: str, name: str, who: str = OFFICER, **qu
         cursor = {"cursor": page["next"]}
 
 
-def fill(running: Running) -> None:
+def fill(running: ServedGateway) -> None:
     running.ledger.records[contract_key("escort")] = encode([2])
     running.ledger.records[contract_key("declaration")] = encode([1])
     for number, status in enumerate(("lodged", "accepted", "released", "released")):
@@ -58,7 +58,7 @@ def fill(running: Running) -> None:
         put_declaration(running.ledger, record)
 
 
-async def test_declarations_are_listed_by_status_recognition_and_side(running: Running) -> None:
+async def test_declarations_are_listed_by_status_recognition_and_side(running: ServedGateway) -> None:
     fill(running)
     cases: list[tuple[dict[str, str], str, list[str]]] = [
         ({}, OFFICER, ["KZ26-2", "KZ26-1", "KZ26-0", "KZ26-3"]),
@@ -89,7 +89,9 @@ async def test_confirming_the_exit_waits_since_the_last_truck_ended(running):
     assert [each["since_ms"] for each in work if each["subject"] == UCR] == [900]
 
 
-async def test_a_stopped_truck_is_work_for_the_side_that_has_it_with_the_allowed_actions(running: Running) -> None:
+async def test_a_stopped_truck_is_work_for_the_side_that_has_it_with_the_allowed_actions(
+    running: ServedGateway,
+) -> None:
     fill(running)
     mrn, other = mrns(2)
     broken = IncidentReport("01", "held", "HS01", "kz/truck/t-001", 1, bytes(32), None)
@@ -116,7 +118,7 @@ async def test_a_stopped_truck_is_work_for_the_side_that_has_it_with_the_allowed
     assert counts.declarations == {"lodged": 1, "registered": 0, "accepted": 1, "under_control": 0}
 
 
-async def test_allowed_actions_are_shown_to_callers_who_may_see_the_record(running: Running) -> None:
+async def test_allowed_actions_are_shown_to_callers_who_may_see_the_record(running: ServedGateway) -> None:
     fill(running)
     put_declaration(running.ledger, replace(declaration(), movements_open=1))
     found = PossibleDocument.model_validate(await get(running, f"/v1/possible/declaration/{UCR}"))
@@ -133,7 +135,7 @@ async def test_allowed_actions_are_shown_to_callers_who_may_see_the_record(runni
     assert (await running.http.get("/v1/statistics/now", headers=running.auth("kz/truck/t-001"))).status_code == 404
 
 
-async def test_lists_that_are_being_built_are_reported_as_incomplete(running: Running, clock: Clock) -> None:
+async def test_lists_that_are_being_built_are_reported_as_incomplete(running: ServedGateway, clock: Clock) -> None:
     for validator in running.validators:
         validator.indexed = 7
     response = await clock.advance_until(running.http.get("/v1/work", headers=running.auth(OFFICER)), step_s=0.5)
@@ -149,7 +151,7 @@ def test_the_filter_values_match_the_contracts_states() -> None:
     assert set(get_args(work.RecognitionState)) == set(recognition.states)
 
 
-async def test_trade_statistics_are_for_customs_and_need_valid_months(running: Running) -> None:
+async def test_trade_statistics_are_for_customs_and_need_valid_months(running: ServedGateway) -> None:
     found = TradeStatistics.model_validate(
         await get(running, "/v1/statistics/trade", **{"from": "2026-03", "to": "2026-05"})
     )
@@ -161,7 +163,7 @@ async def test_trade_statistics_are_for_customs_and_need_valid_months(running: R
     assert (await running.http.get("/v1/statistics/trade", headers=running.auth("kz/truck/t-001"))).status_code == 404
 
 
-async def test_the_declarations_behind_a_trade_figure_can_be_listed(running: Running) -> None:
+async def test_the_declarations_behind_a_trade_figure_can_be_listed(running: ServedGateway) -> None:
     wheat = replace(declaration().content, goods=(Goods("100199", "Wheat", 30_000_000, 0),))
     recognised = Recognition("recognised", 1, since_ms=50)
     for number in range(1, 4):
@@ -188,7 +190,7 @@ async def test_the_declarations_behind_a_trade_figure_can_be_listed(running: Run
         assert (response.status_code, response.json()["type"]) == (400, type_of("bad_request")), wrong
 
 
-async def test_creating_actions_are_shown_only_to_callers_who_may_sign_them(running: Running) -> None:
+async def test_creating_actions_are_shown_only_to_callers_who_may_sign_them(running: ServedGateway) -> None:
     fill(running)
     document = BeginningsDocument.model_validate(await get(running, "/v1/possible/escort"))
     assert [each.kind for each in document.possible] == ["escort.plan"]
@@ -196,7 +198,7 @@ async def test_creating_actions_are_shown_only_to_callers_who_may_sign_them(runn
     assert (await running.http.get("/v1/possible/nothing", headers=running.auth(OFFICER))).status_code == 404
 
 
-async def test_due_movements_are_found_without_reading_all_that_have_a_deadline(running: Running) -> None:
+async def test_due_movements_are_found_without_reading_all_that_have_a_deadline(running: ServedGateway) -> None:
     now_s, numbers = int(time.time()), mrns(12)
     for number, mrn in enumerate(numbers):
         put_movement(running.ledger, replace(movement(mrn), deadline_s=now_s + 60 * number))
@@ -215,7 +217,7 @@ async def test_due_movements_are_found_without_reading_all_that_have_a_deadline(
         assert len(asked) == questions
 
 
-async def test_following_the_pages_finds_all_due_movements(running: Running) -> None:
+async def test_following_the_pages_finds_all_due_movements(running: ServedGateway) -> None:
     now_s, numbers = int(time.time()), mrns(12)
     for number, mrn in enumerate(numbers):
         put_movement(running.ledger, replace(movement(mrn), deadline_s=now_s + 60 * number))

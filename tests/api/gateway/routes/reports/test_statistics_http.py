@@ -9,8 +9,8 @@ from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import type_of
 from comity._contracts.queries import dwell
 from tests.support.clock import Clock
-from tests.support.harnesses.fake_validator import ORIGIN, signed_statement
-from tests.support.harnesses.served_gateway import Running
+from tests.support.gateway.fake_validator import ORIGIN, signed_statement
+from tests.support.harnesses.served_gateway import ServedGateway
 from tests.support.waiting import until
 
 OFFICER = "kz-kgd/officer"
@@ -19,7 +19,7 @@ MEASURED = [
 ]
 
 
-async def measure(running: Running) -> None:
+async def measure(running: ServedGateway) -> None:
     """Give the validators measured passages and a long enough log, and wait until the gateway knows it."""
     running.ledger.append(signed_statement().raw)
     for figure in dwell.figures(MEASURED):
@@ -38,7 +38,7 @@ async def measure(running: Running) -> None:
     await until(lambda: running.gateway.pool.finality.size == 3)
 
 
-async def test_the_answer_is_the_document_that_is_computed_from_the_log(running: Running) -> None:
+async def test_the_answer_is_the_document_that_is_computed_from_the_log(running: ServedGateway) -> None:
     await measure(running)
     response = await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))
     shown = DwellTimes.model_validate(response.json())
@@ -51,7 +51,7 @@ async def test_the_answer_is_the_document_that_is_computed_from_the_log(running:
     assert again.content == response.content
 
 
-async def test_days_post_and_size_are_passed_to_the_validator(running: Running) -> None:
+async def test_days_post_and_size_are_passed_to_the_validator(running: ServedGateway) -> None:
     await measure(running)
     query: dict[str, Any] = {"post": "KZ/BAKHTY@46660000,82750000", "from": "2026-11-01", "to": "2026-11-30", "size": 2}
     response = await running.http.get("/v1/statistics/dwell", params=query, headers=running.auth("kz/auditor"))
@@ -64,7 +64,7 @@ async def test_days_post_and_size_are_passed_to_the_validator(running: Running) 
     )
 
 
-async def test_days_may_use_a_utc_offset(running: Running, clock: Clock) -> None:
+async def test_days_may_use_a_utc_offset(running: ServedGateway, clock: Clock) -> None:
     await measure(running)
     own = {"utc_offset_min": 300}
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
@@ -80,7 +80,7 @@ async def test_days_may_use_a_utc_offset(running: Running, clock: Clock) -> None
     assert (await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))).status_code == 200
 
 
-async def test_the_movements_behind_a_figure_can_be_listed(running: Running) -> None:
+async def test_the_movements_behind_a_figure_can_be_listed(running: ServedGateway) -> None:
     await measure(running)
     running.ledger.passages = [
         wire.PassageFound(post="CNBKT", mrn=f"MRN{took}", statement=bytes(32), ended_ms=9, took_ms=took)
@@ -101,7 +101,7 @@ async def test_the_movements_behind_a_figure_can_be_listed(running: Running) -> 
         assert response.status_code == status, who
 
 
-async def test_only_customs_and_auditors_see_the_statistics(running: Running) -> None:
+async def test_only_customs_and_auditors_see_the_statistics(running: ServedGateway) -> None:
     for who in ("kz/declarant/astyk", "kz/carrier/sary", "kz/truck/t-001", "kz/terminal/gate-1"):
         response = await running.http.get("/v1/statistics/dwell", headers=running.auth(who))
         assert (response.status_code, response.json()["type"]) == (404, type_of("not_found")), who
@@ -121,7 +121,7 @@ NO_QUESTIONS: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
+async def test_an_invalid_query_gets_a_specific_error(running: ServedGateway) -> None:
     await measure(running)
     for query, code, detail in NO_QUESTIONS:
         response = await running.http.get("/v1/statistics/dwell", params=query, headers=running.auth(OFFICER))
@@ -129,7 +129,7 @@ async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
         assert detail in response.json()["detail"]
 
 
-async def test_while_the_index_is_built_the_caller_is_asked_to_retry(running: Running, clock: Clock) -> None:
+async def test_while_the_index_is_built_the_caller_is_asked_to_retry(running: ServedGateway, clock: Clock) -> None:
     for validator in running.validators:
         validator.indexed = 1
     response = await clock.advance_until(
