@@ -12,14 +12,9 @@ only_version_4 = pytest.mark.parametrize("escort", [4])
 before_version_6 = pytest.mark.parametrize("escort", [4, 5])
 only_version_5 = pytest.mark.parametrize("escort", [5])
 # Marks a long series of random days. The replay corpus has such days under every released version.
-only_newest_version = pytest.mark.parametrize("escort", [NEWEST_ESCORT], indirect=True)
+only_newest_version = pytest.mark.parametrize("escort", [NEWEST_ESCORT])
 
 
 def before_version_7(first):
     """Mark a test of a rule that applies from this version, and that version 7 replaces."""
     return pytest.mark.parametrize("escort", sorted({first, 6}))
-
-
-def first_and_newest(first):
-    """Return the versions under which the tests of this one run. The replay corpus protects those in between."""
-    return [first, NEWEST_ESCORT]

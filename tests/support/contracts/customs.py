@@ -4,7 +4,7 @@ from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.proofs.assessment.result import Assessment
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, FAR, KZ, KZ_REGISTRAR, WHY
+from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, FAR, GATE, KZ, KZ_REGISTRAR, WHY
 
 
 def colleague(p, officer=KZ):
@@ -87,3 +87,10 @@ def crossed_despite(p, *stops, age_s=0):
     if p.deliver(mrn, 45) != "discharged":
         p.do("discharge", CN, mrn, WHY)
     return mrn
+
+
+def with_customs_lanes(post):
+    """Make the post's two gates customs lanes, and return it."""
+    lane(post, GATE, "weigh_in", "load", "seal", "offer")
+    lane(post, FAR, "accept", "arrive", "weigh_out")
+    return post

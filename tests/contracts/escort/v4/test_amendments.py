@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.contracts.escort.versions_support import before_version_7, only_version_4
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import (
@@ -27,6 +29,8 @@ from tests.support.harnesses.memory_post import (
     grams,
     intact,
 )
+
+pytestmark = pytest.mark.first_version(4)
 
 
 def test_a_navigation_seal_is_locked_again_after_a_control(p):

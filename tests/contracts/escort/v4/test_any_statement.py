@@ -38,6 +38,8 @@ from tests.support.harnesses.memory_post import (
     intact,
 )
 
+pytestmark = pytest.mark.first_version(4)
+
 SENDERS = (KZ, CN, GATE, FAR, T1, STEPPE, MILL)
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived", "discharged")
 SPENT = ("destroyed", "seized")

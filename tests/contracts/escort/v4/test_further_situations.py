@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.harnesses.memory_post import CN, DAY, FAR, GATE, KZ, STEPPE, WHY, T, bolt, grams, intact
+
+pytestmark = pytest.mark.first_version(4)
 
 
 def test_half_of_a_load_moves_to_a_second_truck(p):

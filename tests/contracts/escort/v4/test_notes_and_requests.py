@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from comity._contracts.catalogue import contract_of, default_versions, read_record
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.official_time import date_of
@@ -18,6 +20,8 @@ from tests.support.harnesses.memory_post import (
     STEPPE,
     WHY,
 )
+
+pytestmark = pytest.mark.first_version(4)
 
 
 def notes_of(p, contract, subject):

@@ -7,6 +7,8 @@ import pytest
 from tests.contracts.escort.versions_support import before_version_6, only_version_4
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, SILK, T1, WHY, T, bolt
 
+pytestmark = pytest.mark.first_version(4)
+
 
 @before_version_6
 def test_a_lower_tare_does_not_hide_a_loss(p):

@@ -17,6 +17,8 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import second_answers
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, MemoryPost, T, bolt, intact
 
+pytestmark = pytest.mark.first_version(4)
+
 TARE_G = 15 * T
 DECLARED = (90, 40)
 WHY = {"reason": "see file"}

@@ -21,6 +21,8 @@ from tests.support.harnesses.memory_post import (
     intact,
 )
 
+pytestmark = pytest.mark.first_version(4)
+
 WHEAT, COAL, DIESEL = "100199", "270112", "271019"
 
 

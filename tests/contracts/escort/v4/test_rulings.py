@@ -23,6 +23,8 @@ from tests.support.harnesses.memory_post import (
     box,
 )
 
+pytestmark = pytest.mark.first_version(4)
+
 
 def minutes_after(began_ms, **minutes):
     return {f"{name}_ms": began_ms + each * MINUTE * 1000 for name, each in minutes.items()}

@@ -27,6 +27,8 @@ from tests.support.harnesses.memory_post import (
     grams,
 )
 
+pytestmark = pytest.mark.first_version(5)
+
 
 @pytest.fixture
 def p(escort):

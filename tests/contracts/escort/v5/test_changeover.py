@@ -13,6 +13,8 @@ from tests.support.harnesses.memory_post import (
     bolt,
 )
 
+pytestmark = pytest.mark.first_version(5)
+
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
 MIXES = [(escort, declaration, document) for escort in (4, 5) for declaration in (3, 4) for document in (1, 2)]
 

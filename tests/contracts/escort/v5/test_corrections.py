@@ -10,6 +10,8 @@ from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.freight import UNWEIGHED, a_moment, mixed_load, shares, unweighed
 from tests.support.harnesses.memory_post import CITES, CN, CN_SYSTEM, FAR, GATE, KZ, MINUTE, WHY, MemoryPost, T, box
 
+pytestmark = pytest.mark.first_version(5)
+
 ONE_LINE = {"mass_g": 200 * T, "goods": [{"hs": "1001", "mass_g": 60 * T}]}
 
 

@@ -12,6 +12,8 @@ from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
 from tests.support.contracts.freight import EMPTY, UNWEIGHED, ask, under
 from tests.support.harnesses.memory_post import CITES, CN, FAR, GATE, HOUR, KZ, STEPPE, WHY, MemoryPost, T, bolt
 
+pytestmark = pytest.mark.first_version(5)
+
 
 @pytest.fixture
 def p(escort):

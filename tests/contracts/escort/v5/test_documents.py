@@ -22,6 +22,8 @@ from tests.support.harnesses.memory_post import (
     box,
 )
 
+pytestmark = pytest.mark.first_version(5)
+
 
 @pytest.fixture
 def p(escort):

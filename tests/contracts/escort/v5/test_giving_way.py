@@ -6,10 +6,7 @@ from tests.contracts.escort.versions_support import only_version_5
 from tests.support.contracts.freight import EMPTY, a_moment, on_paper, shares, under
 from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost, T, grams
 
-
-@pytest.fixture
-def p(escort):
-    return MemoryPost(escort)
+pytestmark = pytest.mark.first_version(5)
 
 
 def crossed(p, truck, crossed_ms, tonnes=30):

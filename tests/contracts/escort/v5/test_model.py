@@ -10,6 +10,8 @@ from tests.support.border_model.checks import (
 )
 from tests.support.border_model.day import RandomDay
 
+pytestmark = pytest.mark.first_version(5)
+
 
 def play(escort, seed, steps=45):
     """Return the day, which stops at the first check that it breaks."""

@@ -31,6 +31,8 @@ from tests.support.harnesses.memory_post import (
     grams,
 )
 
+pytestmark = pytest.mark.first_version(5)
+
 BOXES = [box(1), box(2)]
 
 

@@ -7,6 +7,8 @@ from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import EMPTY, a_moment, on_paper
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, MINUTE, WHY, MemoryPost, T, bolt
 
+pytestmark = pytest.mark.first_version(5)
+
 # Handovers.
 
 

@@ -18,17 +18,13 @@ from tests.support.harnesses.memory_post import (
     STEPPE,
     T1,
     WHY,
-    MemoryPost,
     T,
     bolt,
     box,
     grams,
 )
 
-
-@pytest.fixture
-def p(escort):
-    return MemoryPost(escort)
+pytestmark = pytest.mark.first_version(5)
 
 
 @pytest.fixture

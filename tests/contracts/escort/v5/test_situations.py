@@ -27,6 +27,8 @@ from tests.support.harnesses.memory_post import (
     intact,
 )
 
+pytestmark = pytest.mark.first_version(5)
+
 HOME_EMPTY = {"empty": True, "partner": "cn-gacc", "receiver": None, "limit_to_destination_s": None, "tare_g": 15 * T}
 NO_SCALE = {"not_weighed": "the lane has no scale", "mass_g": None}
 

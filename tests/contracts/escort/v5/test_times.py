@@ -8,6 +8,8 @@ from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import AGV
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, MemoryPost, T
 
+pytestmark = pytest.mark.first_version(5)
+
 
 @pytest.fixture
 def p(escort):

@@ -7,6 +7,8 @@ from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.freight import UNWEIGHED, mixed_load, shares, unweighed
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, GATE, KZ, MINUTE, WHY, MemoryPost, T, box
 
+pytestmark = pytest.mark.first_version(5)
+
 NEEDS_RULING = "movement_transition_not_allowed"
 
 

@@ -6,6 +6,8 @@ from tests.support.contracts.documents import PLANTS, ROADS, WHEAT
 from tests.support.contracts.freight import a_moment, on_paper
 from tests.support.harnesses.memory_post import AGRO, CITES, CN, GATE, KZ, STEPPE, WHY, MemoryPost, T
 
+pytestmark = pytest.mark.first_version(5)
+
 AMENDMENTS = {
     "gross mass": {"tonnes": 15, "hs": WHEAT, **CITES},
     "net mass": {"tonnes": 30, "hs": WHEAT, "item": {"mass_g": 15 * T}, **CITES},

@@ -20,6 +20,8 @@ from tests.support.contracts.yard import (
 )
 from tests.support.harnesses.memory_post import AGRO, CN, FAR, GATE, KZ, MILL, WHY, MemoryPost, T, bolt, grams
 
+pytestmark = pytest.mark.first_version(6)
+
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 
 

@@ -24,6 +24,8 @@ from tests.support.harnesses.memory_post import (
     T,
 )
 
+pytestmark = pytest.mark.first_version(6)
+
 STATES = ("planned", "loaded", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
 
 

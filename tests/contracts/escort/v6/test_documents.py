@@ -30,6 +30,8 @@ from tests.support.harnesses.memory_post import (
     T,
 )
 
+pytestmark = pytest.mark.first_version(6)
+
 FOREIGN = "document_not_for_this_consignment"
 
 

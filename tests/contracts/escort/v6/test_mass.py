@@ -17,6 +17,8 @@ from tests.support.contracts.yard import (
 )
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
 
+pytestmark = pytest.mark.first_version(6)
+
 
 def test_a_scale_within_the_tolerance_stops_no_truck_with_an_exact_certificate(farm):
     certificate, truck = farm.certificate(30), farm.trip(farm.wheat(30), "offered")

@@ -1,11 +1,15 @@
 """What happens to one declaration, finding or removal of a movement leaves the others as they are."""
 
+import pytest
+
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import ROADS, WHEAT
 from tests.support.contracts.freight import UNWEIGHED, shares
 from tests.support.contracts.yard import CLOTHES, balance, cites, entry, gone, of_item, remove
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, STEPPE, WHY, MemoryPost, T, box
+
+pytestmark = pytest.mark.first_version(6)
 
 SHOES = "640399"
 

@@ -5,6 +5,8 @@ import pytest
 from tests.contracts.escort.v6.day_support import YardDay
 from tests.contracts.escort.versions_support import only_newest_version
 
+pytestmark = pytest.mark.first_version(6)
+
 
 def play(escort, seed, steps=30):
     """Return the day, which stops at the first step that breaks a check."""

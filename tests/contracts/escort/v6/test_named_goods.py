@@ -18,6 +18,8 @@ from tests.support.contracts.yard import (
 )
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, T, grams
 
+pytestmark = pytest.mark.first_version(6)
+
 NOT_ABOARD, NOT_ALLOWED = "goods_not_aboard", "movement_transition_not_allowed"
 
 

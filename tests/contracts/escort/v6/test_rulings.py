@@ -27,6 +27,8 @@ from tests.support.harnesses.memory_post import (
     intact,
 )
 
+pytestmark = pytest.mark.first_version(6)
+
 
 def clothes_among_machines(p, **found):
     truck = p.trip(ucr := p.declare(25), "arrived", mass=40)

@@ -19,6 +19,8 @@ from tests.support.contracts.yard import (
 )
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, WHY, MemoryPost, T
 
+pytestmark = pytest.mark.first_version(6)
+
 NOT_ABOARD = "goods_not_aboard"
 
 

@@ -16,6 +16,8 @@ from tests.support.contracts.yard import (
 )
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, MemoryPost, bolt, box, intact
 
+pytestmark = pytest.mark.first_version(6)
+
 PLATE, OTHER = "KZ/778ABC18", "KZ/111XYZ18"
 EQUIPMENT = {"containers": [box(1)], "seals": [bolt("A1")], "vehicle": PLATE, "trailer": "KZ/12ABC16"}
 # What a gate sees, and the amendment that makes the record agree.

@@ -9,6 +9,8 @@ from comity._contracts.escort.lane_steps import is_near
 from comity._ledger.cbor import encode
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, bolt, box, grams, intact
 
+pytestmark = pytest.mark.first_version(7)
+
 PLATES = {"vehicle": "KZ/778ABC18", "trailer": "KZ/41KLM16"}
 GARBLED = f"{box(1)[:-1]}?"
 

@@ -5,6 +5,8 @@ import pytest
 from comity._contracts.escort.summary.movement import summarise
 from tests.support.harnesses.memory_post import AGRO, GATE, KZ
 
+pytestmark = pytest.mark.first_version(7)
+
 
 def standing(p, mrn):
     return [(each.topic, each.value) for each in summarise(p.movement(mrn)).adverse]

@@ -7,6 +7,8 @@ from tests.support.contracts.documents import BEEF
 from tests.support.contracts.freight import AGV
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, GATE, HOUR, KZ, WHY, grams
 
+pytestmark = pytest.mark.first_version(7)
+
 
 def driven(p, hours, **plan):
     mrn = p.trip(p.declare(60, hs=BEEF), "started", mass=33, limit_to_border_s=3 * DAY, **plan)

@@ -9,8 +9,16 @@ from tests.support.contracts.customs import (
     in_order,
     lane,
     remarks,
+    with_customs_lanes,
 )
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt, box
+
+pytestmark = pytest.mark.first_version(8)
+
+
+@pytest.fixture
+def p(p):
+    return with_customs_lanes(p)
 
 
 def awaiting(p, mrn):
@@ -137,10 +145,10 @@ def test_a_record_that_closed_earlier_keeps_its_verdict_and_one_under_way_needs_
     assert "sole_dismissal" in [each.topic for each in remarks(p, closed)]
 
 
-@pytest.mark.parametrize("escort", [7, 8])
+@pytest.mark.parametrize("version", [7, 8])
 @pytest.mark.parametrize("stops", [["hold"], ["suspension"], ["hold", "suspension"]])
-def test_passing_a_stop_is_adverse_until_a_ruling_lifts_it(p, escort, stops):
-    p.under("escort", escort)
+def test_passing_a_stop_is_adverse_until_a_ruling_lifts_it(p, version, stops):
+    p.under("escort", version)
     earlier, mrn = crossed_despite(p, *stops, age_s=60), crossed_despite(p, *stops)
     assert (in_order(p, earlier), in_order(p, mrn)) == ("yes", "no")
     assert sum(each.stands and each.topic == "breach" for each in remarks(p, mrn)) == len(stops)

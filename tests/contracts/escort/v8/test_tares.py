@@ -5,12 +5,19 @@ import pytest
 from comity._contracts.equipment.record import attested_entry
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.support.contracts import corridor as c
-from tests.support.contracts.customs import attest, colleague, in_order, remarks, second_answers
+from tests.support.contracts.customs import attest, colleague, in_order, remarks, second_answers, with_customs_lanes
 from tests.support.contracts.freight import EMPTY
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, box, grams
 
+pytestmark = pytest.mark.first_version(8)
+
 TRUCK = {"vehicle": "KZ/778ABC18", "trailer": "KZ/12KLM16"}
 BOXES = [box(1), box(500)]
+
+
+@pytest.fixture
+def p(p):
+    return with_customs_lanes(p)
 
 
 @pytest.fixture(autouse=True)

@@ -2,10 +2,17 @@
 
 import pytest
 
-from tests.support.contracts.customs import lane
+from tests.support.contracts.customs import lane, with_customs_lanes
 from tests.support.harnesses.memory_post import GATE, KZ, KZ_REGISTRAR, T
 
+pytestmark = pytest.mark.first_version(8)
+
 REFUSED = "terminal_not_enrolled_for_step"
+
+
+@pytest.fixture
+def p(p):
+    return with_customs_lanes(p)
 
 
 def test_yards_can_neither_offer_nor_accept_nor_take_a_border_lanes_clearance(p):

@@ -5,8 +5,15 @@ import pytest
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import work_of
-from tests.support.contracts.customs import colleague, declare_weather, remarks
+from tests.support.contracts.customs import colleague, declare_weather, remarks, with_customs_lanes
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ
+
+pytestmark = pytest.mark.first_version(8)
+
+
+@pytest.fixture
+def p(p):
+    return with_customs_lanes(p)
 
 
 def passes(p, *masses, burns_fuel=False):

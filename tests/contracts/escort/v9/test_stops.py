@@ -8,6 +8,8 @@ from comity._contracts.escort.timeline import MAX_STEPS_KEPT
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, MemoryPost, bolt
 from tests.support.lots.checks import verdict
 
+pytestmark = pytest.mark.first_version(9)
+
 HOLD = {"code": "customs_hold"}
 
 

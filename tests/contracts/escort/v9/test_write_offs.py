@@ -1,9 +1,11 @@
-"""Write-offs follow joint rulings. `v8/test_known_faults.py` has what version 8 does."""
+"""Write-offs follow joint rulings. `versions/test_known_faults.py` has what version 8 does."""
 
 import pytest
 
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.harnesses.memory_post import GATE, MINUTE, MemoryPost, T
+
+pytestmark = pytest.mark.first_version(9)
 
 SHIRTS = "610910"
 

@@ -8,6 +8,8 @@ from tests.support.harnesses.memory_post import CN, KZ, WHY, MemoryPost, T, gram
 from tests.support.lots.checks import verdict
 from tests.support.lots.lot import number
 
+pytestmark = pytest.mark.first_version(9)
+
 DATA_ERROR = {"reason_code": "data_error"}
 
 
