@@ -6,7 +6,7 @@ from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.execute import BlockExecution
 from comity._contracts.queries.endings import endings_of, possibly_ended
-from tests.contracts.escort.v6.day_support import YardDay
+from tests.support.border_model.yard_day import YardDay
 from tests.support.harnesses.memory_post import MemoryPost
 
 

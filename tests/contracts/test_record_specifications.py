@@ -16,8 +16,8 @@ from comity._contracts.escort import additions, record, timeline
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.reference.view_schemas import REFERENCE, VIEW_TYPES, name_of, view_schemas
-from tests.contracts.escort.v6.day_support import YardDay
 from tests.contracts.replay import corpus
+from tests.support.border_model.yard_day import YardDay
 from tests.support.gateway.example_views import example_records
 from tests.support.gateway.schema import closed
 

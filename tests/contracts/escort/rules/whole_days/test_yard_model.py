@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.contracts.escort.v6.day_support import YardDay
 from tests.contracts.escort.versions_support import only_newest_version
+from tests.support.border_model.yard_day import YardDay
 
 pytestmark = pytest.mark.first_version(6)
 

@@ -7,7 +7,7 @@ play the same day, and be compared with the model.
 import random
 from collections import Counter
 
-from tests.contracts.escort.v6.yard import YardTruck
+from tests.support.border_model.yard_world import YardTruck
 from tests.support.contracts.customs import second_answers
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.yard import CLOTHES, SEED, cites
