@@ -9,7 +9,7 @@
         async with gateway_of(post) as ask:
             page = await ask("movements", state="started")
 
-        assert [row["mrn"] for row in page["items"]] == [mrn]
+        assert [row["mrn"] for row in page["movements"]] == [mrn]
 """
 
 import json

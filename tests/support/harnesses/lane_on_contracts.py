@@ -12,7 +12,7 @@ Its devices and its link are fake. `EXIT`, `ENTRY` and `YARD` are the steps that
         has_opened = await drives_in(lane, mrn, tonnes=35)
 
         assert not has_opened
-        assert post.open(mrn) == ["mass_mismatch"]
+        assert post.open(mrn) == ["mass"]
 """
 
 import asyncio

@@ -9,7 +9,7 @@ Masses are in tonnes. A truck weighs 15, and 45 with its usual load. `do` sends 
 
         post.do("accept", FAR, mrn, post.weighed(mrn, 35))
 
-        assert post.open(mrn) == ["mass_mismatch"]
+        assert post.open(mrn) == ["mass"]
         assert post.say("start", KZ_SYSTEM, mrn) == "movement_transition_not_allowed"
 """
 

@@ -8,8 +8,6 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import PLANTS
 from tests.support.harnesses.memory_post import CN, MemoryPost
 
-pytestmark = pytest.mark.first_version(8)
-
 
 def listed(p, *statement):
     state, reviewer = AuditState(), MovementReviewer()

@@ -13,8 +13,8 @@ pytestmark = pytest.mark.first_version(9)
 DATA_ERROR = {"reason_code": "data_error"}
 
 
-def misdeclared(state):
-    post = MemoryPost(9, phytosanitary="10")
+def misdeclared(escort, state):
+    post = MemoryPost(escort, phytosanitary="10")
     certificate = post.certificate(30)
     wrong = post.wheat(30)
     return post, post.trip(wrong, state), wrong, certificate
@@ -30,15 +30,15 @@ def assert_replaced(post, mrn, wrong, right, certificate):
 
 @pytest.mark.parametrize("mass_g", [None, 45 * T])
 @pytest.mark.parametrize("state", ["loaded", "sealed", "started", "at_border"])
-def test_a_replacement_keeps_the_load_and_frees_the_wrong_declaration(state, mass_g):
-    post, mrn, wrong, certificate = misdeclared(state)
+def test_a_replacement_keeps_the_load_and_frees_the_wrong_declaration(escort, state, mass_g):
+    post, mrn, wrong, certificate = misdeclared(escort, state)
     right = post.declare()
     post.do("amend", KZ, mrn, {"declarations": [right], "mass_g": mass_g, **DATA_ERROR})
     assert_replaced(post, post.on(mrn, "discharged"), wrong, right, certificate)
 
 
-def test_before_loading_a_declaration_leaves_for_any_reason():
-    post = MemoryPost(9)
+def test_before_loading_a_declaration_leaves_for_any_reason(escort):
+    post = MemoryPost(escort)
     kept = post.declare()
     mrn = post.trip([kept, post.declare()], "planned")
     post.do("amend", KZ, mrn, {"declarations": [kept], **WHY})
@@ -46,22 +46,22 @@ def test_before_loading_a_declaration_leaves_for_any_reason():
 
 
 @pytest.mark.parametrize("terms", [WHY, {"mass_g": 35 * T, **DATA_ERROR}])
-def test_goods_that_were_really_exchanged_count_as_returned(terms):
-    post, mrn, *_ = misdeclared("at_border")
+def test_goods_that_were_really_exchanged_count_as_returned(escort, terms):
+    post, mrn, *_ = misdeclared(escort, "at_border")
     post.do("amend", KZ, mrn, {"declarations": [post.declare()], **terms})
     assert ("returned", None, 30) in post.account(mrn)
 
 
-def test_loaded_goods_that_nothing_replaces_count_as_returned():
-    post = MemoryPost(9)
+def test_loaded_goods_that_nothing_replaces_count_as_returned(escort):
+    post = MemoryPost(escort)
     kept = post.declare(20)
     mrn = post.trip([kept, post.declare(10)], "at_border")
     post.do("amend", KZ, mrn, {"declarations": [kept], **DATA_ERROR})
     assert ("returned", None, 10) in post.account(mrn)
 
 
-def test_a_replacement_in_groupage_leaves_the_other_shares_alone():
-    post = MemoryPost(9)
+def test_a_replacement_in_groupage_leaves_the_other_shares_alone(escort):
+    post = MemoryPost(escort)
     kept, wrong, right = (post.declare(300) for _ in range(3))
     mrn = post.trip([kept, wrong], "at_border", load={"shares": shares({kept: 22, wrong: 8})})
     post.do("amend", KZ, mrn, {"declarations": [kept, right], **DATA_ERROR})
@@ -69,8 +69,8 @@ def test_a_replacement_in_groupage_leaves_the_other_shares_alone():
     assert [post.exported(each) for each in (kept, wrong, right)] == [22, 0, 8]
 
 
-def test_repeated_replacements_hide_no_loss():
-    post, mrn, *_ = misdeclared("at_border")
+def test_repeated_replacements_hide_no_loss(escort):
+    post, mrn, *_ = misdeclared(escort, "at_border")
     for step in range(1, 6):
         post.do("amend", KZ, mrn, {"declarations": [post.declare()], "mass_g": grams(45 - step / 10), **DATA_ERROR})
     assert verdict(post, mrn) == "no"
@@ -80,8 +80,8 @@ def test_repeated_replacements_hide_no_loss():
     ("state", "result", "status"), [("at_border", "departing", "under_way"), ("discharged", "delivered", "crossed")]
 )
 @pytest.mark.parametrize("first_reason", [DATA_ERROR, WHY])
-def test_a_ruling_replaces_a_declaration_if_both_sides_call_it_an_error(state, result, status, first_reason):
-    post, mrn, wrong, certificate = misdeclared("planned")
+def test_a_ruling_replaces_a_declaration_if_both_sides_call_it_an_error(escort, state, result, status, first_reason):
+    post, mrn, wrong, certificate = misdeclared(escort, "planned")
     right = post.declare()
     post.on(mrn, state)
     account = [{"ucr": right, "status": status, "mass_g": 30 * T}]
@@ -97,8 +97,8 @@ def test_a_ruling_replaces_a_declaration_if_both_sides_call_it_an_error(state, r
 
 
 @pytest.mark.parametrize("news", ["import", "recognition", "document", "findings"])
-def test_one_officer_cannot_replace_a_declaration_that_has_bad_news(news):
-    post, mrn, ucr, certificate = misdeclared("at_border")
+def test_one_officer_cannot_replace_a_declaration_that_has_bad_news(escort, news):
+    post, mrn, ucr, certificate = misdeclared(escort, "at_border")
     post.do("declaration.declare_import", CN, ucr, {"number": number(1)})
     kind, subject, payload = {
         "import": ("declaration.cancel_import", ucr, {"number": number(1), **WHY}),
@@ -111,8 +111,8 @@ def test_one_officer_cannot_replace_a_declaration_that_has_bad_news(news):
     assert (outcome, "joint ruling" in post.detail) == ("movement_transition_not_allowed", True)
 
 
-def test_goods_that_were_taken_off_do_not_vanish_by_further_replacements():
-    post = MemoryPost(9)
+def test_goods_that_were_taken_off_do_not_vanish_by_further_replacements(escort):
+    post = MemoryPost(escort)
     heavy = post.declare(20)
     light = post.declare(10)
     mrn = post.trip([heavy, light], "at_border")

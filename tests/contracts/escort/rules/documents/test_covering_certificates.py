@@ -243,3 +243,17 @@ def test_a_declaration_is_still_covered_by_a_certificate_that_names_one_of_its_t
     working = WorkingSet(farm.state)
     (coverage,) = declaration_coverage(working, read_parameters(farm.state.get), farm.now_ms, farm.declaration(ucr))
     assert ([each.subject for each in coverage.documents], coverage.shortfalls) == ([own], ())
+
+
+def test_a_certificate_is_still_presented_for_a_declaration_and_names_only_a_truck_of_that(farm):
+    farm.certificate(90)
+    own, other = farm.wheat(30), farm.wheat(30)
+    assert farm.say("document.present", AGRO, farm.certificate(30, "2"), {"ucr": own}) == "accepted"
+    of_own, truck = farm.certificate(30, "3", ucr=own), farm.trip(other, "planned")
+    assert farm.say("document.present", KZ, of_own, {"mrn": truck}) == "document_not_for_this_consignment"
+
+
+def test_a_withdrawn_document_of_another_kind_does_not_keep_a_holder_from_naming_the_truck(farm):
+    certificate, truck = farm.certificate(30), farm.trip(farm.wheat(30), "planned")
+    farm.do("document.withdraw", KZ, farm.inspect(truck, "A", "scan", "conforms"), {"reason": "wrong truck"})
+    assert farm.say("document.present", AGRO, certificate, {"mrn": truck}) == "accepted"

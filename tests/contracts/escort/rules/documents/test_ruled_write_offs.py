@@ -10,15 +10,15 @@ pytestmark = pytest.mark.first_version(9)
 SHIRTS = "610910"
 
 
-def wheat_truck(state, escort=9):
+def wheat_truck(escort, state):
     post = MemoryPost(escort, phytosanitary="10")
     certificate = post.certificate(100)
     ucr = post.wheat(60)
     return post, certificate, ucr, post.trip(ucr, state)
 
 
-def test_a_second_crossing_on_another_certificate_frees_the_first():
-    post, first, ucr, mrn = wheat_truck("handed_over")
+def test_a_second_crossing_on_another_certificate_frees_the_first(escort):
+    post, first, ucr, mrn = wheat_truck(escort, "handed_over")
     post.wait(6 * MINUTE)
     second = post.certificate(100, "2", ucr=ucr)
     post.do("document.suspend", PLANTS, first, {"reason": "doubt"})
@@ -28,8 +28,8 @@ def test_a_second_crossing_on_another_certificate_frees_the_first():
     assert (post.used(first), post.used(second)) == (0, 30)
 
 
-def test_goods_without_a_code_are_not_taken_for_undeclared_ones():
-    post, certificate, ucr, mrn = wheat_truck("handed_over")
+def test_goods_without_a_code_are_not_taken_for_undeclared_ones(escort):
+    post, certificate, ucr, mrn = wheat_truck(escort, "handed_over")
     account = [
         {"ucr": ucr, "status": "destroyed", "mass_g": 20 * T},
         {"ucr": ucr, "status": "lost", "mass_g": 6 * T, "hs": WHEAT},
@@ -41,7 +41,7 @@ def test_goods_without_a_code_are_not_taken_for_undeclared_ones():
 
 @pytest.mark.parametrize(("escort", "used"), [(8, 30), (9, 26)])
 def test_a_new_loading_writes_off_no_undeclared_goods(escort, used):
-    post, certificate, ucr, mrn = wheat_truck("started", escort)
+    post, certificate, ucr, mrn = wheat_truck(escort, "started")
     goods = ((WHEAT, 26), (SHIRTS, 4))
     account = [{"ucr": ucr, "status": "under_way", "mass_g": tonnes * T, "hs": hs} for hs, tonnes in goods]
     post.rule(mrn, "departing", account=account)

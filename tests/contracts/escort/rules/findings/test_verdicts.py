@@ -8,13 +8,26 @@ from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.plates import CYRILLIC_LETTERS, parse_any_vehicle
 from comity._ledger.parsing.codes import LOOK_ALIKES
+from tests.contracts.escort.rules.edge_cases_support import two_lots
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts.documents import PLANTS
 from tests.support.contracts.yard import (
     balance,
     confirm_weighing,
 )
-from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MINUTE, WHY, MemoryPost, bolt, box, intact
+from tests.support.harnesses.memory_post import (
+    CN,
+    FAR,
+    GATE,
+    HOUR,
+    KZ,
+    MINUTE,
+    WHY,
+    MemoryPost,
+    bolt,
+    box,
+    intact,
+)
 
 pytestmark = pytest.mark.first_version(6)
 
@@ -167,3 +180,40 @@ def test_every_capital_of_russian_and_mongolian_has_a_spelling():
     spelled = ("".join(map(chr, range(0x410, 0x430))) + "ЁӨҮ").translate(LOOK_ALIKES)
     assert all(each.isascii() or each in CYRILLIC_LETTERS for each in spelled)
     assert CYRILLIC_LETTERS.translate(LOOK_ALIKES) == CYRILLIC_LETTERS
+
+
+def test_a_cancelled_plan_needs_no_amendment(p):
+    truck = p.trip(p.declare(), "sealed", vehicle=PLATE)
+    p.do("read", GATE, truck, {"vehicle": OTHER})
+    p.do("refuse_start", KZ, truck, WHY)
+    assert (p.answer(KZ, truck), p.open(truck)) == ("refused", [])
+
+
+def test_an_unknown_seal_can_be_confirmed_once_the_load_is_sealed_with_it(p):
+    truck = p.trip(p.declare(), "loaded")
+    p.do("read", GATE, truck, {"seals": [{"id": "B2", "state": "intact"}]})
+    p.do("seal", GATE, truck, {"seals": [bolt("B2")], "photo_sha256": bytes(32)})
+    assert p.answer(KZ, truck) == "sealed"
+
+
+def test_a_camera_outvotes_only_the_plate_and_counts_no_earlier_misreading(p):
+    truck, second = p.trip(p.declare(), "at_border", vehicle=PLATE), p.enrol("cn/terminal/second", "terminal")
+    p.do("read", second, truck, {"vehicle": OTHER})
+    p.answer(CN, truck, "misread")
+    p.do("read", FAR, truck, {"vehicle": OTHER, "found": ["wet"]})
+    p.do("read", second, truck, {"vehicle": PLATE})
+    assert p.open(truck) == ["reported"]
+
+
+def test_a_camera_does_not_outvote_one_of_the_other_side(p):
+    truck = p.trip(p.declare(), "handed_over", vehicle=PLATE)
+    p.do("read", GATE, truck, {"vehicle": OTHER})
+    p.do("read", FAR, truck, {"vehicle": PLATE})
+    assert p.open(truck) == ["vehicle"]
+
+
+def test_a_finding_about_the_rest_does_not_hold_up_goods_that_were_unloaded(p):
+    a, _, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=True, declarations=[a], new_seals=[bolt("N")]))
+    p.do("read", FAR, truck, {"found": ["wet"]})
+    assert p.exported(a) == 20

@@ -12,8 +12,6 @@ from tests.support.harnesses.signed_chain import POLICY
 from tests.support.proofs.mass_certificates import certificates
 from tests.support.proofs.proving import AT_S
 
-pytestmark = pytest.mark.first_version(6)
-
 
 @pytest.mark.parametrize(
     ("name", "is_format_5", "adverse", "tonnes"),

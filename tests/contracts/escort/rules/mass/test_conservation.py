@@ -3,6 +3,7 @@
 import pytest
 
 from comity._contracts.escort.rules import mass
+from tests.contracts.escort.rules.edge_cases_support import two_lots
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts.customs import second_answers
 from tests.support.contracts.documents import WHEAT
@@ -15,7 +16,17 @@ from tests.support.contracts.yard import (
     goods,
     remove,
 )
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM, FAR, GATE, KZ, WHY, T, box, grams
+from tests.support.harnesses.memory_post import (
+    CN,
+    CN_SYSTEM,
+    FAR,
+    GATE,
+    KZ,
+    WHY,
+    T,
+    box,
+    grams,
+)
 
 pytestmark = pytest.mark.first_version(6)
 
@@ -249,14 +260,14 @@ def test_a_new_tare_with_a_new_weighing_counts_once(p):
 # A loss is counted once.
 
 
-def two_lots(p, state="at_border"):
+def two_small_lots(p, state="at_border"):
     a, b = p.declare(6), p.declare(12)
     return a, b, p.trip([a, b], state, mass=30, load={"shares": shares({a: 6, b: 9})})
 
 
 @pytest.mark.parametrize("order", ["read answer amend", "read amend answer", "amend read"])
 def test_a_loss_is_counted_once_however_it_is_reported(p, order):
-    a, b, truck = two_lots(p)
+    a, b, truck = two_small_lots(p)
     steps = {
         "read": lambda: p.do("read", GATE, truck, {"mass_g": 27 * T}),
         "answer": lambda: p.answer(KZ, truck),
@@ -270,7 +281,7 @@ def test_a_loss_is_counted_once_however_it_is_reported(p, order):
 
 @pytest.mark.parametrize(("removed", "terms"), [(2, (12, 1)), (3.05, (11.95, 0)), (4, (8, 3))])
 def test_a_removal_explains_a_loss_only_if_it_fits_in_it(p, removed, terms):
-    _, b, truck = two_lots(p)
+    _, b, truck = two_small_lots(p)
     confirm_weighing(p, truck, 27)
     remove(p, truck, gone(b, removed))
     assert (balance(p, truck)["on_board"], balance(p, truck).get("lost", 0)) == terms
@@ -278,20 +289,20 @@ def test_a_removal_explains_a_loss_only_if_it_fits_in_it(p, removed, terms):
 
 def test_a_whole_lot_can_explain_a_loss_that_was_spread_over_all(p):
     for terms in (lambda a, b: {"removed": [gone(a, 6, "returned")]}, lambda a, b: {"declarations": [b]}):
-        a, b, truck = two_lots(p)
+        a, b, truck = two_small_lots(p)
         confirm_weighing(p, truck, 24)
         p.do("amend", KZ, truck, terms(a, b) | WHY)
         assert (goods(p, truck), p.view(truck)["goods_g"]) == ([(a, "returned", 6), (b, "under_way", 9)], 9 * T)
 
 
 def test_a_removal_cannot_take_more_than_the_lot_has(p):
-    a, _, truck = two_lots(p)
+    a, _, truck = two_small_lots(p)
     confirm_weighing(p, truck, 27)
     assert remove(p, truck, gone(a, 6)) == "account_unbalanced"
 
 
 def test_missing_goods_explain_the_loss_that_was_weighed_at_unloading(p):
-    a, b, truck = two_lots(p, "arrived")
+    a, b, truck = two_small_lots(p, "arrived")
     p.do("unload", CN, truck, p.weighed(truck, 24, as_declared=False))
     p.do("discrepancy", CN, truck, {"findings": ["none of it"], "by_declaration": [{"ucr": a, "missing": True}]})
     assert p.say("discharge", CN, truck, WHY) == "other_statement_needed"
@@ -345,7 +356,122 @@ def test_a_declaration_that_comes_aboard_adds_to_what_was_loaded(p):
 
 
 def test_new_shares_with_a_lower_weighing_show_the_loss(p):
-    a, b, truck = two_lots(p)
+    a, b, truck = two_small_lots(p)
     p.do("amend", KZ, truck, {"shares": shares({a: 4, b: 8}), "mass_g": 27 * T, **WHY})
     assert [each for each in goods(p, truck) if each[1] != "lost"] == [(a, "under_way", 4), (b, "under_way", 8)]
     assert balance(p, truck)["lost"] == 3
+
+
+def test_a_slight_difference_between_two_confirmed_weighings_does_not_correct_the_loading(p):
+    truck = p.trip(p.declare(), "at_border")
+    for tonnes in (42, 41.95):
+        p.do("read", GATE, truck, {"mass_g": grams(tonnes)})
+    p.answer(KZ, truck)
+    assert balance(p, truck) == {"loaded": 30, "on_board": 26.95, "lost": 3.05}
+
+
+def test_a_small_loss_abroad_stays_exported(p):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    confirm_weighing(p, truck, 44.7, FAR)
+    assert (p.deliver(truck, 44.7), p.exported(ucr)) == ("discharged", 30)
+
+
+def test_a_loss_that_is_found_again_leaves_no_removal(p):
+    truck = p.trip(p.declare(), "at_border")
+    for tonnes in (42, 45):
+        confirm_weighing(p, truck, tonnes)
+    assert p.movement(truck).timeline.supplement.removed == ()
+
+
+def test_what_was_lost_at_home_is_free_for_another_truck(farm):
+    farm.certificate(30)
+    truck = farm.trip(ucr := farm.wheat(30), "at_border")
+    confirm_weighing(farm, truck, 42)
+    farm.trip(ucr, "discharged", mass=18)
+    assert farm.cross(truck, 42) == "discharged"
+
+
+def test_a_gain_takes_back_no_loss_of_a_lot_that_has_left(p):
+    a, b, truck = two_lots(p, "at_border")
+    confirm_weighing(p, truck, 42)
+    p.do("amend", KZ, truck, {"declarations": [a], **WHY})
+    confirm_weighing(p, truck, 36)
+    assert goods(p, truck) == [(a, "under_way", 21), (b, "lost", 1), (b, "returned", 9)]
+
+
+def test_a_missing_lot_has_no_loss(p):
+    a, b, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 42, as_declared=False))
+    p.do("discrepancy", CN, truck, {"findings": ["none"], "by_declaration": [{"ucr": b, "missing": True}]})
+    p.rule(truck, "delivered")
+    assert goods(p, truck) == [(a, "crossed", 18), (a, "lost", 2), (b, "missing", 10)]
+
+
+def test_a_small_removal_on_a_truck_that_has_lost_nothing_is_at_home(p):
+    truck = p.trip(ucr := p.declare(), "at_border")
+    remove(p, truck, gone(ucr, 0.1))
+    assert not any(each["crossed"] for each in p.view(truck)["account"])
+
+
+def test_the_departure_sides_weighing_counts_on_the_way_back(p):
+    truck = p.trip(ucr := p.declare(), "arrived")
+    p.do("send_back", CN, truck, WHY)
+    p.do("take_back", GATE, truck, p.weighed(truck, 45, quantities=[{"unit": "HEA", "amount": "4"}]))
+    assert (p.movement(truck).timeline.weighed_by, p.exported(ucr)) == ("kz-kgd", 0)
+
+
+@pytest.mark.parametrize("has_misread_tare", [False, True])
+def test_a_loss_is_weighed_with_the_tare_of_its_own_weighing(p, has_misread_tare):
+    truck = p.trip(p.declare(), "at_border")
+    p.do("read", GATE, truck, {"mass_g": grams(41.6), "tare_g": grams(14.6)})
+    if has_misread_tare:
+        p.do("read", GATE, truck, {"tare_g": 10 * T})
+        p.do("answer", KZ, truck, {"findings": [2], "verdict": "misread", **WHY})
+    p.answer(KZ, truck)
+    assert balance(p, truck)["lost"] == 3
+
+
+def test_confirming_a_tare_answers_no_other_finding(p):
+    truck = p.trip(p.declare(60), "at_border")
+    p.do("amend", KZ, truck, {"trailer": "KZ/111XYZ18", **WHY})
+    p.do("read", GATE, truck, {"mass_g": 45 * T, "tare_g": 14 * T, "found": ["wet"]})
+    p.do("answer", KZ, truck, {"findings": [1], "verdict": "confirmed", **WHY})
+    assert (p.open(truck), balance(p, truck)["gained"]) == (["reported"], 1)
+
+
+def test_a_tare_does_not_confirm_a_later_weighing(p):
+    truck = p.trip(p.declare(60), "at_border")
+    for reading in ({"tare_g": 14 * T}, {"mass_g": 40 * T}):
+        p.do("read", GATE, truck, reading)
+    p.do("answer", KZ, truck, {"findings": [1], "verdict": "confirmed", **WHY})
+    assert (p.open(truck), balance(p, truck)["on_board"]) == (["mass"], 31)
+
+
+@pytest.mark.parametrize("held", [{}, {"mass_g": 45 * T, "tare_g": 20 * T}])
+def test_a_tare_changes_no_estimate(p, held):
+    truck = p.trip(p.declare(), "at_border", load=UNWEIGHED)
+    for reading in ({"tare_g": 14 * T}, held):
+        p.do("read", GATE, truck, reading)
+    p.do("answer", KZ, truck, {"findings": [1], "verdict": "confirmed", **WHY})
+    assert (p.view(truck)["tare_g"], p.view(truck)["balance"]["basis"]) == (14 * T, "not_weighed")
+
+
+def test_before_the_start_another_tare_is_no_finding(p):
+    truck = p.trip(p.declare(60), "loaded")
+    p.do("load", GATE, truck, {"containers": [], "mass_g": 45 * T, "tare_g": 10 * T})
+    assert (p.open(truck), balance(p, truck)["loaded"]) == ([], 35)
+
+
+def test_the_tare_of_an_empty_truck_has_no_allowance_of_its_own(p):
+    truck = p.trip([], "started", mass=15, tare=0, tare_g=15 * T, **EMPTY)
+    p.do("read", GATE, truck, {"tare_g": grams(14.6)})
+    assert p.open(truck) == ["tare"]
+
+
+def test_goods_that_are_missing_from_a_truck_that_came_back_need_no_ruling(p):
+    _, b, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=False))
+    p.do("discrepancy", CN, truck, {"findings": ["none"], "by_declaration": [{"ucr": b, "missing": True}]})
+    p.do("send_back", CN, truck, WHY)
+    p.do("take_back", GATE, truck, p.weighed(truck, 45))
+    assert p.say("discharge", KZ, truck, WHY) == "discharged"

@@ -5,9 +5,29 @@ import pytest
 from tests.contracts.escort.versions_support import before_version_7
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import ROADS, WHEAT
-from tests.support.contracts.freight import UNWEIGHED, shares
-from tests.support.contracts.yard import CLOTHES, balance, cites, entry, gone, of_item, remove
-from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, STEPPE, WHY, MemoryPost, T, box
+from tests.support.contracts.freight import UNWEIGHED, on_paper, shares
+from tests.support.contracts.yard import (
+    CLOTHES,
+    SEED,
+    balance,
+    cites,
+    entry,
+    gone,
+    of_item,
+    remove,
+    wheat_and_seed,
+)
+from tests.support.harnesses.memory_post import (
+    CN,
+    FAR,
+    GATE,
+    KZ,
+    STEPPE,
+    WHY,
+    MemoryPost,
+    T,
+    box,
+)
 
 pytestmark = pytest.mark.first_version(6)
 
@@ -150,3 +170,48 @@ def test_a_declaration_can_be_taken_off_a_load_that_nobody_has_weighed(p):
     truck = p.trip([a, b], "started", load=UNWEIGHED)
     p.do("amend", KZ, truck, {"declarations": [a], **WHY})
     assert balance(p, truck) == {"loaded": 30, "on_board": 20, "returned": 10}
+
+
+def test_the_items_of_two_declarations_on_one_truck_stay_apart(farm):
+    wheat, seed, first = wheat_and_seed(farm)
+    items = [{"hs": hs, "description": "goods", "mass_g": 15 * T} for hs in (WHEAT, SEED)]
+    second = farm.declare(30, goods=items, **cites("W", "S"))
+    stated = {"shares": [of_item(first, WHEAT, 20), of_item(second, SEED, 10)]}
+    farm.trip([first, second], "discharged", load=stated)
+    assert (farm.used(wheat), farm.used(seed)) == (20, 10)
+    assert farm.goes_as_far_as("started", second, mass=20, load={"shares": [of_item(second, SEED, 5)]})
+
+
+def test_the_first_truck_cannot_name_more_of_an_item_than_was_declared():
+    p = MemoryPost(6, phytosanitary="10")
+    _, _, ucr = wheat_and_seed(p)
+    truck = p.trip(ucr, "planned")
+    p.do(
+        "load", GATE, truck, {"containers": [], "mass_g": 55 * T, "tare_g": 15 * T, "shares": [of_item(ucr, SEED, 40)]}
+    )
+    assert p.open(truck) == ["excess"]
+
+
+def test_an_excess_of_one_item_stops_no_truck_with_another():
+    p = MemoryPost(6, phytosanitary="10")
+    _, _, ucr = wheat_and_seed(p)
+    p.rule(on_paper(p, ucr), "delivered", account=[entry(ucr, "crossed", 40, hs=SEED)])
+    assert p.goes_as_far_as("started", ucr, mass=35, load={"shares": [of_item(ucr, WHEAT, 20)]})
+
+
+def test_a_ruled_item_replaces_the_one_on_record(farm):
+    _, _, ucr = wheat_and_seed(farm)
+    truck = farm.trip(ucr, "handed_over", load={"shares": [of_item(ucr, WHEAT, 30)]})
+    farm.rule(truck, "delivered", account=[entry(ucr, "crossed", 20, hs=SEED), entry(ucr, "crossed", 10, hs=CLOTHES)])
+    view = farm.view(truck)
+    assert (view["items"], [each["undeclared"] for each in view["account"]]) == (
+        [of_item(ucr, SEED, 20), of_item(ucr, CLOTHES, 10)],
+        [CLOTHES, None],
+    )
+
+
+def test_a_movement_keeps_a_limited_number_of_items(p):
+    a, b = p.declare(40), p.declare(40)
+    truck = p.trip([a, b], "handed_over", load={"shares": [of_item(a, "843351", 0.5)] * 40 + shares({b: 10})})
+    account = [entry(a, "crossed", 20), *(entry(b, "crossed", 0.25, hs=f"843351{n:04}") for n in range(40))]
+    assert p.try_to_rule(truck, "delivered", account=account) == "goods_not_aboard"

@@ -21,8 +21,6 @@ from tests.support.harnesses.memory_post import (
 )
 from tests.support.harnesses.signed_chain import POLICY
 
-pytestmark = pytest.mark.first_version(5)
-
 
 def facts_of(post, mrn):
     raw = crossing_certificate(post, mrn)

@@ -2,9 +2,10 @@
 
 import pytest
 
+from tests.contracts.escort.rules.edge_cases_support import places, two_lots, weighed_between_the_signatures
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import BEEF
-from tests.support.contracts.freight import a_moment, on_paper, shares
+from tests.support.contracts.freight import UNWEIGHED, a_moment, on_paper, shares
 from tests.support.contracts.yard import (
     CLOTHES,
     SEED,
@@ -19,6 +20,8 @@ from tests.support.contracts.yard import (
 from tests.support.harnesses.memory_post import (
     CN,
     FAR,
+    KZ,
+    MILL,
     WHY,
     T,
     bolt,
@@ -286,3 +289,131 @@ def test_a_late_crossing_that_exceeds_its_declaration_bears_the_breach_itself(p)
     p.correct(ucr, 60)
     p.rule(first, "delivered", lift_breaches=True)
     assert (p.breaches(first), p.exported(ucr)) == ([], 60)
+
+
+def test_undeclared_goods_count_for_their_own_declaration_and_once(p):
+    a, b, truck = two_lots(p, "handed_over")
+    account = [entry(a, "crossed", 15), entry(a, "crossed", 5, hs=CLOTHES), entry(b, "crossed", 10)]
+    found = []
+    for breach in (None, "uncontrolled"):
+        p.rule(truck, "delivered", account=account, breach=breach)
+        found.append([p.declaration(each).consignment.breached[1] / T for each in (a, b)])
+    assert (found, len(p.movement(truck).timeline.supplement.undeclared)) == ([[5, 0], [20, 10]], 1)
+    p.rule(truck, "delivered", lift_breaches=True)
+    assert [p.declaration(each).consignment.breached[1] / T for each in (a, b)] == [5, 0]
+
+
+def test_undeclared_goods_that_were_seized_abroad_are_a_breach(p):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    p.rule(truck, "delivered", account=[entry(ucr, "crossed", 25), entry(ucr, "seized", 5, hs=CLOTHES)])
+    assert (p.breaches(truck), p.view(truck)["rulings"][-1]["goods_g"]) == (["undeclared"], 30 * T)
+
+
+@pytest.mark.parametrize(("fate", "crossed", "aboard"), [("delivered", 5, 5), ("destroyed", 30, 30)])
+def test_only_a_delivery_that_fits_the_ruled_account_stays(p, fate, crossed, aboard):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    remove(p, truck, gone(ucr, 10, fate), by=CN)
+    p.rule(truck, "handed_over", account=[entry(ucr, "crossed", crossed)], loaded_g=crossed * T)
+    assert p.view(truck)["goods_g"] == aboard * T
+
+
+def test_a_lot_that_came_back_stays_on_its_truck_and_one_that_was_taken_off_does_not(p):
+    a, b, truck = two_lots(p, "at_border")
+    p.do("amend", KZ, truck, {"declarations": [a], **WHY})
+    p.rule(truck, "returned", account=[entry(a, "returned", 20), entry(b, "returned", 10)])
+    assert (places(p, truck), p.movement(truck).timeline.count_is_final) == (["aboard", "taken_off"], 0)
+    p.rule(truck, "departing", account=[entry(a, "under_way", 20), entry(b, "under_way", 10)])
+    assert (places(p, truck), p.movement(truck).came_with()) == (["aboard", "aboard"], (a, b))
+
+
+def test_a_ruling_can_say_that_goods_which_were_unloaded_were_seized(p):
+    a, b, truck = two_lots(p, "arrived")
+    p.do("unload", CN, truck, p.weighed(truck, 45, as_declared=True, declarations=[a], new_seals=[bolt("N")]))
+    p.rule(truck, "delivered", account=[entry(a, "seized", 20), entry(b, "crossed", 10)])
+    assert goods(p, truck) == [(a, "seized", 20), (b, "crossed", 10)]
+
+
+def test_a_truck_that_is_put_back_at_the_line_loses_its_goods_at_home(p):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    p.rule(truck, "departing", goods_g=30 * T)
+    confirm_weighing(p, truck, 40)
+    assert (p.cross(truck, 40), p.exported(ucr)) == ("discharged", 25)
+
+
+def test_a_ruling_says_why_goods_cannot_be_where_it_puts_them(p):
+    a, _, truck = two_lots(p, "handed_over")
+    p.try_to_rule(truck, "delivered", account=[entry(a, "crossed", 30, abroad=False)])
+    assert p.detail.endswith("goods that are crossed are abroad")
+    assert p.try_to_rule(truck, "delivered", goods_g=30 * T, removed=[gone(a, 25, abroad=True)]) == "account_unbalanced"
+
+
+def test_ruled_shares_take_back_the_loss_of_the_lot_that_grows(p):
+    a, b, truck = two_lots(p, "at_border")
+    confirm_weighing(p, truck, 42)
+    p.rule(truck, "delivered", shares=shares({a: 20, b: 9}))
+    assert goods(p, truck) == [(a, "crossed", 20), (b, "crossed", 9), (b, "lost", 1)]
+
+
+def test_a_missing_lot_bears_no_ruled_loss(p):
+    a, b, truck = two_lots(p, "handed_over")
+    p.rule(truck, "delivered", shares=shares({a: 15}))
+    assert goods(p, truck) == [(a, "crossed", 15), (a, "lost", 5), (b, "missing", 10)]
+
+
+def test_a_ruled_mass_may_be_a_gain_although_goods_were_removed_abroad(p):
+    truck = p.trip(ucr := p.declare(60), "handed_over")
+    remove(p, truck, gone(ucr, 10), by=CN)
+    p.rule(truck, "delivered", goods_g=35 * T)
+    assert balance(p, truck)["gained"] == 5
+
+
+def test_a_removal_that_is_taken_back_at_home_is_on_the_truck_again(p):
+    truck = p.trip(ucr := p.declare(), "at_border")
+    remove(p, truck, gone(ucr, 5))
+    p.rule(truck, "departing", goods_g=30 * T, removed=[])
+    assert (balance(p, truck), p.view(truck)["finding_details"]) == ({"loaded": 30, "on_board": 30}, [])
+
+
+@pytest.mark.parametrize(("tonnes", "jointly", "crossed"), [(42, False, 30), (42, True, 27), (48, True, 30)])
+def test_the_departure_sides_weighing_lowers_what_crossed_only_by_a_ruling(p, tonnes, jointly, crossed):
+    truck = p.trip(p.declare(60), "at_border")
+    weighed_between_the_signatures(p, truck, tonnes)
+    p.rule(truck, "delivered") if jointly else p.answer(KZ, truck)
+    assert (p.open(truck), balance(p, truck)["crossed"]) == ([], crossed)
+
+
+def test_the_departure_sides_first_weighing_is_judged_after_the_crossing_too(p):
+    truck = p.trip(p.declare(30), "at_border", load=UNWEIGHED)
+    weighed_between_the_signatures(p, truck, 60)
+    assert p.answer(KZ, truck) == "declared_mass_exceeded"
+
+
+def test_a_ruled_mass_answers_no_finding_that_is_newer_than_the_first_signature(p):
+    truck = p.trip(p.declare(60), "at_border")
+    weighed_between_the_signatures(p, truck, 42, goods_g=25 * T)
+    assert p.open(truck) == ["mass"]
+
+
+def test_a_delivery_on_record_is_not_kept_for_other_goods_or_for_a_lot_that_returned(p):
+    a, b, truck = two_lots(p, "handed_over")
+    remove(p, truck, gone(a, 10, "delivered"), gone(b, 5, "delivered"), by=CN)
+    p.rule(
+        truck,
+        "handed_over",
+        account=[entry(a, "crossed", 5), entry(a, "crossed", 15, hs=CLOTHES), entry(b, "returned", 10)],
+    )
+    assert (p.view(truck)["removals"], p.view(truck)["goods_g"]) == (0, 20 * T)
+
+
+def test_a_ruling_can_find_that_goods_which_stayed_abroad_were_the_declared_ones(p):
+    truck = p.trip(ucr := p.declare(), "handed_over")
+    p.rule(truck, "returned", account=[entry(ucr, "crossed", 10, hs=CLOTHES), entry(ucr, "returned", 20)])
+    p.rule(truck, "delivered", account=[entry(ucr, "crossed", 30)])
+    assert [each["undeclared"] for each in p.view(truck)["account"]] == [None]
+
+
+def test_a_ruling_adds_no_declaration_of_the_other_direction(p):
+    truck, other = p.trip(p.declare(), "handed_over"), c.make_ucr(77)
+    content = p.content(30, origin="CN", destination="KZ")
+    p.do("declaration.lodge", MILL, other, {"home": "cn-gacc", "partner": "kz-kgd", "content": content})
+    assert p.try_to_rule(truck, "delivered", account=[entry(other, "crossed", 30)]) == "goods_not_aboard"

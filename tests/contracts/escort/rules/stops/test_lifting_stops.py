@@ -13,23 +13,23 @@ pytestmark = pytest.mark.first_version(9)
 HOLD = {"code": "customs_hold"}
 
 
-def held_by(*officers, escort=9, state="at_border"):
-    post = MemoryPost(escort)
+def held_by(escort, *officers, held_under=None, state="at_border"):
+    post = MemoryPost(held_under or escort)
     mrn = post.trip(post.declare(), state)
     for officer in officers:
         post.do("incident", officer, mrn, HOLD)
-    return post.under("escort", 9), mrn
+    return post.under("escort", escort), mrn
 
 
 def asked_to_resume(post, mrn):
     return {f"{task.by}/officer" for task in post.tasks("escort", post.movement(mrn)) if "resume" in task.event}
 
 
-@pytest.mark.parametrize("escort", [8, 9])
+@pytest.mark.parametrize("held_under", [8, 9])
 @pytest.mark.parametrize("first", [(KZ,), (CN,), (KZ, CN), (CN, KZ)])
-def test_the_truck_is_held_exactly_while_a_side_holds_it(first, escort):
+def test_the_truck_is_held_exactly_while_a_side_holds_it(escort, first, held_under):
     for actions in itertools.product(itertools.product(("incident", "resume"), (KZ, CN)), repeat=3):
-        post, mrn = held_by(*first, escort=escort)
+        post, mrn = held_by(escort, *first, held_under=held_under)
         holders = set(first)
         for event, officer in actions:
             post.say(event, officer, mrn, HOLD if event == "incident" else WHY)
@@ -40,29 +40,29 @@ def test_the_truck_is_held_exactly_while_a_side_holds_it(first, escort):
 
 @pytest.mark.parametrize("state", ["at_border", "offered"])
 @pytest.mark.parametrize(("first", "second"), [(KZ, CN), (CN, KZ)])
-def test_a_truck_that_both_sides_have_released_is_in_order(first, second, state):
-    post, mrn = held_by(first, second, state=state)
+def test_a_truck_that_both_sides_have_released_is_in_order(escort, first, second, state):
+    post, mrn = held_by(escort, first, second, state=state)
     assert post.say("resume", first, mrn, WHY) == "held"
     assert post.say("resume", second, mrn, WHY) == state
     assert post.story(mrn)[-2:] == ["own_hold_lifted", "resumed"]
     assert verdict(post, post.on(mrn, "discharged")) == "yes"
 
 
-def test_the_destination_lifts_its_hold_while_a_seal_awaits_replacement():
-    post, mrn = held_by(CN)
+def test_the_destination_lifts_its_hold_while_a_seal_awaits_replacement(escort):
+    post, mrn = held_by(escort, CN)
     post.do("incident", GATE, mrn, {"code": "seal_broken", "seal": post.movement(mrn).seals_in_force()[0]})
     assert post.say("resume", CN, mrn, WHY) == "held"
     assert post.say("resume", KZ, mrn, {"seals": [bolt("NEW00001")]}) == "at_border"
 
 
-def test_a_flood_of_steps_lifts_no_hold():
-    post, mrn = held_by(*[KZ] * MAX_STEPS_KEPT, CN, *[KZ] * MAX_STEPS_KEPT)
+def test_a_flood_of_steps_lifts_no_hold(escort):
+    post, mrn = held_by(escort, *[KZ] * MAX_STEPS_KEPT, CN, *[KZ] * MAX_STEPS_KEPT)
     assert post.say("resume", KZ, mrn, WHY) == "held"
     assert post.say("resume", CN, mrn, WHY) == "at_border"
 
 
-def test_a_joint_ruling_ends_both_holds():
-    post, mrn = held_by(KZ, CN)
+def test_a_joint_ruling_ends_both_holds(escort):
+    post, mrn = held_by(escort, KZ, CN)
     assert post.rule(mrn, "departing") == "at_border"
     post.do("incident", KZ, mrn, HOLD)
     assert post.say("resume", KZ, mrn, WHY) == "at_border"

@@ -22,8 +22,6 @@ from tests.support.harnesses.memory_post import (
     box,
 )
 
-pytestmark = pytest.mark.first_version(6)
-
 NOT_ALLOWED = "movement_transition_not_allowed"
 SENDERS = (KZ, CN, KZ_SYSTEM, CN_SYSTEM, GATE, FAR)
 ON_THE_WAY = ("planned", "started", "at_border", "offered", "handed_over", "arrived", "discharged")

@@ -24,8 +24,6 @@ from tests.support.harnesses.memory_post import (
     T,
 )
 
-pytestmark = pytest.mark.first_version(6)
-
 STATES = ("planned", "loaded", "sealed", "started", "at_border", "offered", "handed_over", "arrived")
 
 
@@ -101,3 +99,21 @@ def test_a_reader_of_version_5_takes_no_lost_or_seized_goods_for_delivered():
     raw = encode_supplement(supplement)
     assert [each[3] for each in decode(raw)[4]] == ["delivered", *["destroyed"] * 4]
     assert _decode_supplement(raw) == supplement
+
+
+def test_a_ruling_brings_a_closed_movement_of_version_5_into_the_account():
+    p = MemoryPost(5)
+    truck = p.trip(p.declare(), "handed_over")
+    confirm_weighing(p, truck, 42, FAR)
+    p.deliver(truck, 42)
+    under(p, 6, document=3).rule(truck, "delivered")
+    assert balance(p, truck) == {"loaded": 30, "crossed": 27, "lost": 3}
+
+
+def test_a_slight_difference_abroad_under_version_5_is_no_loss():
+    p = MemoryPost(5)
+    truck = p.trip(p.declare(), "handed_over")
+    confirm_weighing(p, truck, 42, FAR)
+    confirm_weighing(p, truck, 44.9, FAR)
+    under(p, 6, document=3).do("arrive", FAR, truck)
+    assert balance(p, truck) == {"loaded": 30, "crossed": 30}

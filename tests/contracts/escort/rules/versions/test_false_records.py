@@ -39,8 +39,6 @@ from tests.support.harnesses.memory_post import (
 )
 from tests.support.harnesses.signed_chain import POLICY
 
-pytestmark = pytest.mark.first_version(5)
-
 CASES = []
 
 

@@ -1,11 +1,7 @@
 """Faults of released rules, and the remedies that the reference gives for them."""
 
-import pytest
-
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.harnesses.memory_post import CN, FAR, KZ, MINUTE, WHY, MemoryPost, T
-
-pytestmark = pytest.mark.first_version(8)
 
 SHIRTS = "610910"
 
