@@ -25,13 +25,14 @@ from comity._api.documents.certificates.pdf import _verified_document
 from comity._api.documents.certificates.typography import make_paragraph
 from comity._nodes.config import load_validator_config
 from comity._nodes.validator.ordering.blocks import encode_block
-from tests.benchmarks.baseline import REPOSITORY, check_out
+from tests.benchmarks.baseline import check_out
 from tests.support.harnesses.served_gateway import bearer
 from tests.support.load import workload as w
 from tests.support.load.block_executor import BlockExecutor
 from tests.support.load.long_ledger import give_order, make_final
 from tests.support.load.processes import ORIGIN, RunningNetwork
 from tests.support.load.shape import Shape
+from tests.support.paths import ROOT
 from tests.support.waiting import PATIENCE_S, wait_until
 
 RELEASE = "3b5e5db3"
@@ -151,7 +152,7 @@ def main():
         running = RunningNetwork(folder, shape=Shape(validators=1))
         ledger = write_ledger(running.network, options.trucks)
         results = []
-        for tree in (REPOSITORY, folder / "release"):
+        for tree in (ROOT, folder / "release"):
             running.tree = tree
             try:
                 asyncio.run(running.start())

@@ -3,7 +3,6 @@
 import errno
 import os
 import re
-from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -228,8 +227,9 @@ def test_repeating_a_confirmation_holds_no_new_tractor(site):
 
 def test_a_forged_confirmation_holds_nobody(site):
     _, confirmation = confirmation_for_truck_in_lane(site)
-    # The ledger of this test checks no signatures.
-    site.gateway.submit(SimpleNamespace(raw=confirmation.raw[:-8] + bytes(8)))
+    forged = confirmation.raw[:-8] + bytes(8)
+    response = site.gateway.request("POST", "statements", media_type="application/cose", content=forged)
+    assert response.json()["outcome"] == "signature_invalid"
     assert site.held_names() == set()
 
 

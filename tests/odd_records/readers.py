@@ -18,11 +18,13 @@ from comity._contracts.declaration.record import LODGED
 from comity._contracts.proofs.crossing_pass import objections, parse_facts
 from comity._contracts.proofs.pass_facts import pass_facts
 from comity._ledger.archive.proofs import ArchiveFolder
+from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.checkpoint import Checkpoint
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.state_lists import StateLists
 from tests.odd_records.failures import Failure, failure_of, noted_in
 from tests.odd_records.routes import ask_everything
 from tests.support.commands import run_command
-from tests.support.harnesses.indexed_post import LogIndex, MemoryStore, StateLists
 from tests.support.harnesses.memory_post import AGRO, KZ
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.ledger.corridor import ORIGIN

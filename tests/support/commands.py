@@ -6,7 +6,7 @@ from click.testing import CliRunner, Result
 
 from comity._nodes.cli import comity
 
-__all__ = ["Result", "run_command"]
+__all__ = ["Result", "assert_refused", "run_command"]
 
 
 def run_command(*arguments, command=comity, input=None, status=None) -> Result:
@@ -20,3 +20,9 @@ def run_command(*arguments, command=comity, input=None, status=None) -> Result:
         f"{words}: expected status {status}, got {result.exit_code}\n{result.output}"
     )
     return result
+
+
+def assert_refused(result, text, status=1):
+    """Check that a command ended with this status and printed this text. A failure shows all that it printed."""
+    assert result.exit_code == status, f"expected status {status}, got {result.exit_code}\n{result.output}"
+    assert text in result.output, f"expected {text!r} in the output\n{result.output}"

@@ -2,12 +2,12 @@
 
 import json
 import shutil
-from pathlib import Path
 
 import pytest
 
 from tests.contracts.lots.foreign_year import play_foreign_programs
 from tests.support.lots.checks import play_careless_buyers, play_one_export, play_seed
+from tests.support.paths import TESTS
 from tests.support.releases.history import RELEASES, Checkout
 
 
@@ -35,9 +35,17 @@ def test_many_years_of_careless_buyers_hold():
     assert_true(range(100), play_careless_buyers)
 
 
+def release_with_this_model(commit, folder):
+    release = Checkout(commit, folder)
+    for name in ("contracts/lots", "support"):
+        shutil.copytree(TESTS / name, folder / "tests" / name, dirs_exist_ok=True)
+    # These releases lack the containment of errors, which this plugin patches.
+    (folder / "tests/support/plugins/contained_errors.py").write_text("")
+    return release
+
+
 def test_the_model_finds_the_faults_of_release_0_10_0(tmp_path):
-    release = Checkout("6d0e126a", tmp_path)
-    shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots", dirs_exist_ok=True)
+    release = release_with_this_model("6d0e126a", tmp_path)
     release.python(
         "-m", "tests.contracts.lots", "--first", 13, "--seeds", 3, "--careless-buyers", "--json", "broken.json"
     )
@@ -50,8 +58,7 @@ def test_the_seeds_in_which_masses_once_ended_a_refusal_hold():
 
 
 def test_the_model_finds_the_faults_of_release_0_9_0(tmp_path):
-    release = Checkout("3b5e5db3", tmp_path)
-    shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots", dirs_exist_ok=True)
+    release = release_with_this_model("3b5e5db3", tmp_path)
     release.python("-m", "tests.contracts.lots", "--first", 40, "--seeds", 10, "--one-export", "--json", "broken.json")
     assert json.loads((tmp_path / "broken.json").read_text()).keys() >= {
         "yes with refused goods",
@@ -61,8 +68,7 @@ def test_the_model_finds_the_faults_of_release_0_9_0(tmp_path):
 
 
 def test_the_model_finds_the_faults_of_release_0_8_0(tmp_path):
-    release = Checkout(RELEASES["0.8.0"], tmp_path)
-    shutil.copytree(Path(__file__).parent, tmp_path / "tests/contracts/lots")
+    release = release_with_this_model(RELEASES["0.8.0"], tmp_path)
     release.python("-m", "tests.contracts.lots", "--seeds", 30, "--without-activation", "--json", "broken.json")
     assert json.loads((tmp_path / "broken.json").read_text()).keys() >= {
         "no without a fault of its own (import)",

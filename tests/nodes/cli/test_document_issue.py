@@ -8,7 +8,7 @@ import pytest
 from comity._api.client.http import RejectedStatement
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.statement import parse_statement
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, MemoryPost, bolt
 
 
@@ -66,5 +66,5 @@ def test_a_load_needs_an_inspection_and_version_2_of_the_contract(client):
     alone = issue(client, 0, result=())
     client.document_version = 1
     too_old = issue(client, 1)
-    assert (alone.exit_code, "--load go with --method" in alone.output) == (2, True)
+    assert_refused(alone, "--load go with --method", status=2)
     assert (too_old.exit_code, "--load needs version 2" in too_old.output, client.payloads) == (2, True, [])

@@ -16,7 +16,7 @@ NEW = with_recommended_values({}, default_versions())
     ("parameters", "lost", "findings"), [(NEW, 0.16, []), (NEW, 0.4, ["mass"]), ({}, 0.16, ["mass"])]
 )
 def test_tomatoes_may_lose_some_water(parameters, lost, findings):
-    p = MemoryPost(8, **parameters)
+    p = MemoryPost.founded_with(8, **parameters)
     mrn = p.trip(p.declare(20, hs="070200"), "offered", 35)
     p.do("accept", FAR, mrn, p.weighed(mrn, 35 - lost))
     assert p.open(mrn) == findings
@@ -24,7 +24,7 @@ def test_tomatoes_may_lose_some_water(parameters, lost, findings):
 
 @pytest.mark.parametrize("parameters", [NEW, {}])
 def test_an_offer_outlasts_a_holiday(parameters):
-    p = MemoryPost(8, **parameters)
+    p = MemoryPost.founded_with(8, **parameters)
     mrn = p.trip(p.declare(), "offered")
     p.wait(9 * DAY)
     assert (p.say("accept", FAR, mrn, p.weighed(mrn, 45)) == "handed_over") == bool(parameters)

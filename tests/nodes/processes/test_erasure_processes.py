@@ -23,7 +23,7 @@ import pytest
 from comity._ledger.store.leveldb import plyvel
 from comity._ledger.store.leveldb_log import BLOCK_BYTES, HEADER_BYTES
 from tests.nodes.processes.sealed_data_support import CONTENT, enrol, must
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.contracts import large
 from tests.support.harnesses.validator_processes import gateway_of, running
 
@@ -175,7 +175,7 @@ def hold_it_for_a_court(kz: str) -> None:
     assert len(kept) == 8
     for words in (("erase", declarant, "--yes"), ("erase", UCR, "--yes"), ("attachment", "delete", min(kept))):
         refused = run_command(*words, *at_kz)
-        assert (refused.exit_code, "order 12" in refused.output) == (1, True), refused.output
+        assert_refused(refused, "order 12")
     assert run_command("erase", UCR, "--list", "--json", *at_kz).output == found.output
     must("hold", declarant, "--lift", "--reason", "closed", "--yes", *at_kz)
     assert "2 found, 0 in force" in must("hold", "--list", "--gateway", kz, *registrar("cn-gacc"))

@@ -84,7 +84,7 @@ MISTYPED_AMENDMENT = [
 
 def post_after(*steps):
     """Return a ledger in memory that has accepted these steps."""
-    post = MemoryPost(ESCORT_WITH_MISTYPED_MASSES)
+    post = MemoryPost.founded_with(ESCORT_WITH_MISTYPED_MASSES)
     for kind, signer, subject, payload in steps:
         assert post.send(kind, signer, subject, payload, key=key_of(signer)).accepted, (kind, post.detail)
     return post

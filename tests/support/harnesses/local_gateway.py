@@ -26,7 +26,7 @@ from comity._api.client.http import Client, TokenSigner
 from comity._api.gateway.config import GatewayConfig, ValidatorEndpoint
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.server.http import create_app
-from comity._api.gateway.upstream.submit_results import Accepted
+from comity._api.gateway.upstream.submit_results import Accepted, Rejected
 from comity._ledger.statement import parse_statement, sign_statement
 from tests.support.contracts.tales import key_of
 from tests.support.harnesses.indexed_post import IndexedPost, LocalPool
@@ -54,8 +54,12 @@ class LocalGateway:
     def _execute(self, _, raw, callback):
         is_duplicate = raw in self._entries
         if not is_duplicate:
-            self._entries[raw] = (self.border.chain.size, self.border.height, self.border.now_ms)
-            assert self.border.take(parse_statement(raw)).name == "ACCEPTED"
+            position = (self.border.chain.size, self.border.height, self.border.now_ms)
+            outcome = self.border.take(parse_statement(raw))
+            if not outcome.accepted:
+                callback(Rejected(int(outcome), outcome.fact, self.border.detail or ""))
+                return
+            self._entries[raw] = position
         callback(Accepted(*self._entries[raw], is_duplicate))
 
     def request(self, method, path, who="", media_type="application/json", idempotency_key="", **body):

@@ -2,13 +2,12 @@
 
 Import the fixture `gateway`. Its `ledger` is that post.
 
-    def test_an_officer_starts_a_trip(gateway):
-        post = gateway.ledger
-        mrn = post.trip(post.declare(30), until="sealed")
+    def test_an_officer_adds_a_note(gateway):
+        ucr = gateway.ledger.declare(30)
 
-        gateway.must("kz-kgd/officer", f"movement start {mrn}")
+        gateway.must("kz-kgd/officer", f"declaration note {ucr} --kind laboratory --note clean")
 
-        assert post.movement(mrn).state == "started"
+        assert gateway.sent[-1]["note"] == "clean"
 """
 
 from __future__ import annotations
@@ -104,8 +103,10 @@ class MemoryCommands:
         return json.loads(result.stdout)
 
     def refuses(self, who, line):
-        before, result = len(self.sent), self.run(who, line)
-        assert (result.exit_code, len(self.sent)) in ((1, before), (2, before))
+        before = len(self.sent)
+        result = self.run(who, line)
+        assert result.exit_code in (1, 2), result.output
+        assert len(self.sent) == before
         return result.output
 
 

@@ -138,7 +138,8 @@ class TripScript:
         """Continue along the ordinary way. Every step must lead to its usual state."""
         while True:
             state, event, who, payload = self._steps[mrn].pop(0)
-            assert self.say(event, who, mrn, payload) == state, (event, self.explanation(mrn))
+            result = self.say(event, who, mrn, payload)
+            assert result == state, (event, result, self.explanation(mrn))
             if state == until:
                 return mrn
 
@@ -199,7 +200,8 @@ class MemoryPost(TripScript, c.BaseLedger):
         return self.ledger.pass_time(seconds)
 
     def explanation(self, mrn):
-        return self.detail, self.open(mrn)
+        is_planned = self.state.get(movement_key(mrn)) is not None
+        return self.detail, self.open(mrn) if is_planned else []
 
     def say(self, event, who, subject, payload=None, *, age_s=0):
         """Send a statement. Return the movement's state if it is accepted, otherwise why it is not."""

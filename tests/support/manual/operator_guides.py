@@ -12,7 +12,7 @@ import httpx
 
 from tests.support.commands import run_command
 from tests.support.manual.documented_commands import start_node, wait_until_started
-from tests.support.manual.tutorial import DOCS, Step, is_shown
+from tests.support.manual.tutorial import DOCS, GuideStep, is_shown
 from tests.support.ports import free_base_port
 from tests.support.waiting import PATIENCE_S, wait_until
 
@@ -23,7 +23,7 @@ def section(page, *headings):
     if headings:
         parts = dict(re.findall(r"(?ms)^## (.*?)$(.*?)(?=^## |\Z)", text))
         text = "".join(parts[heading] for heading in headings)
-    return [Step(*block) for block in re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", text)]
+    return [GuideStep(*block) for block in re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", text)]
 
 
 class Operator:

@@ -24,14 +24,14 @@ _END = "--- end of a block"
 _VARYING = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:[\d:+]+|\b[0-9a-f]{64}\b|(?<=entry )\d+|\d+(?= statements final)")
 
 
-class Step(NamedTuple):
+class GuideStep(NamedTuple):
     commands: str
     shown: str
 
 
 def steps(page=PAGE):
     blocks = re.findall(r"(?s)```sh\n(.*?)```\n(?:\n```output\n(.*?)```)?", page.read_text(encoding="utf-8"))
-    return [Step(*block) for block in blocks]
+    return [GuideStep(*block) for block in blocks]
 
 
 def is_shown(printed, shown):

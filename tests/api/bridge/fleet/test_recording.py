@@ -16,7 +16,7 @@ from comity._api.bridge.fleet.recording import InvalidRecording, RecordedMessage
 from comity._api.bridge.fleet.synthetic import SyntheticVehicle
 from comity._api.bridge.report import parse_time_ms
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.lanes.fleets import MRN, mosquitto
 from tests.support.waiting import PATIENCE_S
 
@@ -72,7 +72,7 @@ def test_an_invalid_recording_is_refused_with_its_line_before_replay(tmp_path: P
     done = run_command("bridge", "play", str(tmp_path / "fleet.toml"), str(recording))
     assert (done.exit_code, f"{recording}, line 3: expected a line" in done.output) == (2, True)
     done = run_command("bridge", "made-up", str(tmp_path / "fleet.toml"), str(tmp_path / "new"))
-    assert (done.exit_code, "expected a map under vda5050" in done.output) == (2, True)
+    assert_refused(done, "expected a map under vda5050", status=2)
 
 
 def test_a_connection_lost_during_replay_is_reported_as_such() -> None:

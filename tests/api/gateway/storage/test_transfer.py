@@ -44,7 +44,7 @@ from tests.api.gateway.storage.transfer_support import (
     path_of,
     sha,
 )
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.manual.operator_guides import Operator, section
 from tests.support.ports import free_port
 
@@ -208,7 +208,7 @@ def test_runs_that_are_interrupted_at_each_write_in_turn_end_in_the_same_state(m
         result = run_command("gateway", "move-in", "one", "two", "--config", CONFIG)
         if result.exit_code == 0:
             break
-        assert (result.exit_code, "interrupted" in result.output) == (3, True), result.output
+        assert_refused(result, "interrupted", status=3)
     left[0] = -1
     assert attempt > 5
     assert state() == expected

@@ -18,7 +18,7 @@ from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.cli import offline
 from comity._nodes.cli.archives.audit import program_id
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.harnesses.toy_chain import ORIGIN, Replay, ToyChain
 from tests.support.ledger.archives import edit, entries_of, flip, write_archive
 
@@ -128,11 +128,11 @@ def test_parallel_and_serial_audits_print_the_same_report(
 def test_states_need_their_own_folder(tmp_path: Path, world: ToyChain) -> None:
     exported(world, tmp_path)
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
-    assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
+    assert_refused(inside, "choose a folder outside it", status=2)
     short = run(tmp_path, world, "--states", tmp_path / "states")
     assert (short.exit_code, "no states are saved: the log has" in short.stderr) == (0, True)
     others = run(tmp_path, world, "--states", tmp_path)
-    assert (others.exit_code, "contains other files, such as archive" in others.output) == (2, True)
+    assert_refused(others, "contains other files, such as archive", status=2)
     both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
     assert both.exit_code == 2, both.output
     assert not (tmp_path / "states").exists()
@@ -379,6 +379,6 @@ def test_an_archive_that_needs_a_newer_release_fails_only_for_another_fault(tmp_
     exported(world, tmp_path)
     monkeypatch.setattr(Replay, "begin_block", too_old)
     result = run(tmp_path, world)
-    assert (result.exit_code, "needs a newer release: install release 9.0.0" in result.output) == (3, True)
+    assert_refused(result, "needs a newer release: install release 9.0.0", status=3)
     _last_bundle(tmp_path / "archive").write_bytes(b"")
     assert run(tmp_path, world).exit_code == 1

@@ -10,7 +10,7 @@ import pytest
 from comity._api.client.http import Client, TokenSigner
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
 
@@ -54,7 +54,7 @@ def dismiss_flood(url, authority):
         before = statuses()
 
         early = dismiss()
-        assert (early.exit_code, "still has an active key" in early.output) == (2, True), early.output
+        assert_refused(early, "still has an active key", status=2)
         send("registry.suspend_all", REGISTRAR, LOOPING, {"reason": "its program loops"})
         assert dismiss(signer="registrar").exit_code == 2
         assert dismiss("--reason", "").exit_code == 2

@@ -16,7 +16,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.installation import install_command
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli.declarations import import_network
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.formats.r055 import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
 from tests.support.nodes.light_install import run_light
 
@@ -102,7 +102,7 @@ def test_the_light_install_says_which_extra_is_missing(folder):
 )
 def test_export_says_what_a_draft_needs(options, words):
     result = run_command("export", "--format", "eaeu-r055", *options)
-    assert (result.exit_code, words in result.output) == (2, True), result.output
+    assert_refused(result, words, status=2)
 
 
 class LodgedWheat:

@@ -19,7 +19,7 @@ from comity._api.documents.attachments.holds import parse_hold
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.files import erase
 from comity._nodes.cli.files import hold as holding
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 
 UCR, TRUCK_S_MRN, DECLARANT = "KZ26-000001", "26KZ000000000001J9", "kz/declarant/agro"
 
@@ -190,7 +190,7 @@ def test_a_deletion_is_signed_once_and_again_only_for_a_new_request(client: Fake
     assert run(UCR, "--yes", "--ask", "http://other.invalid").exit_code == 0  # the fake stands for both gateways
     assert [each["open"] for each in client.kept] == [False, True]
     shown = run("--requests")
-    assert (shown.exit_code, "asked, open" in shown.output) == (1, True)
+    assert_refused(shown, "asked, open")
     assert run(UCR, "--yes").exit_code == 0
     shown = run(UCR, "--requests")
     assert (shown.exit_code, "asked  " in shown.output, "0 open" in shown.output) == (0, True, True)
@@ -214,7 +214,7 @@ def test_an_unsigned_erasure_record_from_the_gateway_is_detected(client: FakeCli
     assert run(UCR, "--yes").exit_code == 0
     client.kept[0]["erased"] = []
     shown = run("--requests")
-    assert (shown.exit_code, "NOT WHAT WAS SIGNED" in shown.output) == (1, True)
+    assert_refused(shown, "NOT WHAT WAS SIGNED")
 
 
 def test_ambiguous_options_are_a_usage_error(client: FakeClient) -> None:
@@ -251,7 +251,7 @@ def test_a_hold_that_differs_from_its_signed_statement_is_detected(client: FakeC
     assert hold(UCR, "--reason", "order 12").exit_code == 0
     client.held[0]["reason"] = "order 13"
     shown = hold("--list")
-    assert (shown.exit_code, "NOT WHAT WAS SIGNED" in shown.output) == (1, True)
+    assert_refused(shown, "NOT WHAT WAS SIGNED")
 
 
 def test_a_hold_has_a_subject_and_a_reason(client: FakeClient) -> None:

@@ -11,7 +11,7 @@ from click.testing import Result
 from comity._nodes.config import load_gateway_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.nodes.setup.provisioning.node_folders_support import tree
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.nodes.parts import side
 
 ORIGIN = "comity.example/bakhty-baketu"
@@ -72,7 +72,7 @@ def test_agree_prints_the_created_network_as_json(exchanged: Path) -> None:
 def test_the_gateways_are_set_up_to_copy_from_the_other_side(exchanged: Path) -> None:
     heard = ("--fingerprint", read_out(exchanged, "cn-gacc"))
     unknown = agree(exchanged, "kz-kgd", *heard, "--copy-from", "uz-sct=https://gateway.example")
-    assert (unknown.exit_code, "not an authority of this network" in unknown.output) == (2, True)
+    assert_refused(unknown, "not an authority of this network", status=2)
     made = agree(exchanged, "kz-kgd", *heard, "--copy-from", "cn-gacc=https://gateway.example")
     config = load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml")
     assert (config.copying.sources, config.envelope_keys) == (

@@ -21,7 +21,7 @@ from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.support.waiting import PATIENCE_S
 
 
-class HandClock(SystemClock):
+class ManualClock(SystemClock):
     """Goes only when told."""
 
     now_s = 100.0
@@ -31,7 +31,7 @@ class HandClock(SystemClock):
 
 
 def test_one_slow_write_is_tolerated_and_many_are_not() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     health = DiskHealth(clock)
 
     def write(seconds: float) -> None:
@@ -51,7 +51,7 @@ def test_one_slow_write_is_tolerated_and_many_are_not() -> None:
 
 
 def test_a_hung_write_is_reported_while_it_is_pending() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     health = DiskHealth(clock)
     health.began()
     clock.now_s += STUCK_S + 5
@@ -63,7 +63,7 @@ def test_a_hung_write_is_reported_while_it_is_pending() -> None:
 
 
 def test_leadership_transfers_for_a_slow_disk_are_rate_limited() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     health = DiskHealth(clock)
     assert not health.shall_hand_over()
     health.smoothed_s = SLOW_SYNC_S * 2
@@ -167,7 +167,7 @@ async def test_a_disk_that_hangs_does_not_stop_the_event_loop() -> None:
 
 @pytest.mark.parametrize("seconds", [0.0, 1.0])
 def test_the_time_of_a_write_is_measured(seconds: float) -> None:
-    clock = HandClock()
+    clock = ManualClock()
     health = DiskHealth(clock)
     health.began()
     clock.now_s += seconds

@@ -23,7 +23,7 @@ from comity._nodes.validator.storage.checksummed_stores import downgrade_stores,
 from comity._nodes.validator.storage.repair import RepairRefused, check, read_obsolete_records, repair
 from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.nodes.stored import Stored, make
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.ledger.leveldb import make_unreadable
 
@@ -317,12 +317,12 @@ def test_an_unreadable_folder_is_reported_as_unavailable(
     monkeypatch.setattr("comity._nodes.validator.storage.repair._lock_stores", refuse)
     monkeypatch.setattr("comity._nodes.validator.storage.checksummed_stores.LevelDBStore", refuse)
     result = run_command("storage", command, str(data))
-    assert (result.exit_code, "Permission denied" in result.output) == (3, True)
+    assert_refused(result, "Permission denied", status=3)
 
 
 def test_downgrading_the_wrong_folder_is_a_usage_error(data: Path) -> None:
     result = run_command("storage", "downgrade", str(data.parent))
-    assert (result.exit_code, "expected the data folder" in result.output) == (2, True)
+    assert_refused(result, "expected the data folder", status=2)
 
 
 def test_checking_an_unrelated_folder_is_a_usage_error(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from comity._nodes.validator.transport.misbehaviour import (
 )
 
 
-class HandClock:
+class ManualClock:
     """A clock that goes only when told."""
 
     def __init__(self) -> None:
@@ -31,7 +31,7 @@ def offend(offences: MisbehaviourTracker, times: int, peer: str = "cn-gacc-1") -
 
 
 def test_a_few_mistakes_cost_nothing() -> None:
-    offences = MisbehaviourTracker(HandClock())
+    offences = MisbehaviourTracker(ManualClock())
     offend(offences, OFFENCES_MAX)
     assert offences.why("cn-gacc-1") is None
     assert offences.cut_off() == []
@@ -39,7 +39,7 @@ def test_a_few_mistakes_cost_nothing() -> None:
 
 
 def test_only_a_peer_that_keeps_offending_is_cut_off() -> None:
-    offences = MisbehaviourTracker(HandClock())
+    offences = MisbehaviourTracker(ManualClock())
     offend(offences, OFFENCES_MAX + 1)
     offend(offences, 3, "cn-gacc-2")
     assert offences.why("cn-gacc-1") == "cn-gacc-1 is cut off for 1 s: it sent garbage"
@@ -49,7 +49,7 @@ def test_only_a_peer_that_keeps_offending_is_cut_off() -> None:
 
 
 def test_each_time_lasts_twice_as_long_up_to_a_minute() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     offences = MisbehaviourTracker(clock)
     lasted = []
     for _ in range(9):
@@ -63,7 +63,7 @@ def test_each_time_lasts_twice_as_long_up_to_a_minute() -> None:
 
 
 def test_infrequent_offences_are_forgiven() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     offences = MisbehaviourTracker(clock)
     for _ in range(10 * OFFENCES_MAX):
         offences.add("cn-gacc-1", "garbage")
@@ -72,7 +72,7 @@ def test_infrequent_offences_are_forgiven() -> None:
 
 
 def test_the_back_off_resets_after_long_good_behaviour() -> None:
-    clock = HandClock()
+    clock = ManualClock()
     offences = MisbehaviourTracker(clock)
     for wait_s in (5, 5, BACKOFF_RESET_S + 1):
         while offences.why("cn-gacc-1") is None:

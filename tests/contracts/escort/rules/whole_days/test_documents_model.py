@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.contracts.escort.versions_support import only_newest_version, only_version_5
+from tests.contracts.escort.versions_support import only_newest_version
 from tests.support.border_model.checks import (
     check_totals,
     check_truck,
@@ -63,7 +63,6 @@ def test_the_record_stays_true_on_many_days_that_are_long(escort, first_seed):
     assert_true(escort, range(first_seed, first_seed + 460), steps=70)
 
 
-@only_version_5
 def test_version_4_breaks_the_same_checks_on_random_days():
     wanted, found = {"lawful", "pass", "no lost acceptance", "write-offs"}, set()
     for seed in range(240):
