@@ -3,8 +3,8 @@
 from playwright.sync_api import expect
 
 from comity._contracts.kernel.recall_notes import opening_note, recalling_note
-from tests.browser.console_support import accessibility_faults, go
-from tests.browser.corridor import CN, KZ
+from tests.support.browser.console import accessibility_faults, go
+from tests.support.harnesses.demo_network import CN, KZ
 
 
 def press(page, *labels):

@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.audit.notices import NoticingWorkingSet
 from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.kernel.recall_notes import citing_note, recalling_note
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, Post
+from tests.support.harnesses.memory_post import CN, GATE, KZ, MemoryPost
 
 RECALL = "ab" * 32
 
@@ -17,14 +17,14 @@ def notices_of_note(post, signer, mrn, payload):
 
 @pytest.mark.parametrize(("signer", "notices"), [(KZ, ["hold_lifted"]), (GATE, []), (CN, [])])
 def test_a_lift_is_listed_only_on_the_word_of_an_officer_of_that_side(signer, notices):
-    post = Post(9)
+    post = MemoryPost(9)
     mrn = post.trip(post.declare(), "discharged")
     assert notices_of_note(post, signer, mrn, lifting_note(KZ)) == notices
 
 
 @pytest.mark.parametrize("imitator", [GATE, CN])
 def test_settling_a_copy_of_a_recalls_note_does_not_show_the_crossing_as_cleared(imitator):
-    post = Post(10)
+    post = MemoryPost(10)
     mrn = post.trip(post.declare(), "discharged")
     for signer in (KZ, imitator):
         post.do("note", signer, mrn, recalling_note(RECALL, mrn))

@@ -6,8 +6,8 @@ import pytest
 
 from comity._contracts.catalogue import read_record
 from comity._contracts.queries.reliance import END_OF_TIME_MS, RegisterEvent, tare_periods
-from tests.contracts.escort.v4.post_support import CN, KZ, Post, grams
-from tests.contracts.today import NEWEST_ESCORT
+from tests.support.contracts.today import NEWEST_ESCORT
+from tests.support.harnesses.memory_post import CN, KZ, MemoryPost, grams
 
 PLATE = "KZ/778ABC18"
 TARE = {"tare_g": grams(15)}
@@ -28,7 +28,7 @@ def signers_in_force(post):
 @pytest.mark.parametrize("seed", range(3))
 def test_a_tare_rests_on_the_signers_that_the_register_names(seed):
     rng = random.Random(seed)
-    post = Post(NEWEST_ESCORT)
+    post = MemoryPost(NEWEST_ESCORT)
     history = []
     signers = []
     for number in range(120):

@@ -3,9 +3,8 @@
 import pytest
 
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
-from tests.contracts.escort.v4.post_support import AGRO, CN, KZ
-from tests.contracts.escort.v5.border_support import Border
-from tests.contracts.lots.lot_support import Lot
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, MemoryPost
+from tests.support.lots.lot import Lot
 
 
 def add_notes(lot, count, who=CN, **fields):
@@ -17,7 +16,7 @@ def add_notes(lot, count, who=CN, **fields):
     ("first", "verdict"), [({"result": "findings"}, "no"), ({"pending": True}, "not_yet"), ({"who": KZ}, "yes")]
 )
 def test_an_adverse_note_and_the_other_sides_outlast_many_harmless_ones(first, verdict):
-    lot = Lot(1, post=Border(10))
+    lot = Lot(1, post=MemoryPost(10))
     add_notes(lot, 1, **first)
     (oldest,) = lot.view()["notes"]
     add_notes(lot, MAX_NOTES_KEPT, result="satisfactory")
@@ -26,7 +25,7 @@ def test_an_adverse_note_and_the_other_sides_outlast_many_harmless_ones(first, v
 
 
 def test_a_list_that_may_have_lost_a_finding_stays_full():
-    lot = Lot(1, post=Border(9))
+    lot = Lot(1, post=MemoryPost(9))
     add_notes(lot, 1, result="findings")
     add_notes(lot, MAX_NOTES_KEPT)
     lot.post.under("declaration", 6)
@@ -36,7 +35,7 @@ def test_a_list_that_may_have_lost_a_finding_stays_full():
 
 @pytest.mark.parametrize("earlier_notes", [0, MAX_NOTES_KEPT - 1])
 def test_a_correction_notes_the_amendment_that_it_discards_without_filling_the_list(earlier_notes):
-    lot = Lot(1, post=Border(10))
+    lot = Lot(1, post=MemoryPost(10))
     add_notes(lot, earlier_notes)
     lot.post.do("declaration.request_amendment", AGRO, lot.ucr, {"content": lot.post.content(31), "reason": "weighed"})
     request = lot.view()["amendment"]["statement"]

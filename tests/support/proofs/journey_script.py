@@ -24,7 +24,7 @@ TROUBLES = (
 )
 
 
-class Truck(NamedTuple):
+class ScriptedTruck(NamedTuple):
     border: CorridorLedger
     ucr: str
     mrn: str
@@ -102,7 +102,7 @@ class Play:
         for number, tonnes in enumerate(loads, first_number):
             seal = f"CN{number:07}"
             mrn = border.carry([ucr], tonnes, "accept", [seal], vehicle=f"KZ/77{number}ABC18")
-            trucks.append(Truck(border, ucr, mrn, tonnes, seal))
+            trucks.append(ScriptedTruck(border, ucr, mrn, tonnes, seal))
         return trucks
 
     def _end(self, trucks, leg, first_position):

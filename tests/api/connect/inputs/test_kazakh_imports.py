@@ -7,10 +7,10 @@ import pytest
 
 from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, WAREHOUSE
 from tests.api.connect.inputs.office_support import open_office
-from tests.api.connect.world_support import EXAMPLES
-from tests.contracts import corridor as c
-from tests.contracts.escort.v4.post_support import KZ, KZ_SYSTEM
-from tests.contracts.lots.chinese_lot_support import ChineseLot, kazakh_number
+from tests.support.contracts import corridor as c
+from tests.support.harnesses.connector_network import EXAMPLES
+from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
+from tests.support.lots.chinese_lot import ChineseLot, kazakh_number
 
 
 @pytest.fixture(params=[5, 6], ids="declaration {}".format)

@@ -7,10 +7,10 @@ import pytest
 
 from comity.client import connect
 from tests.api.gateway.storage.seaweed_support import configure_sharing
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ
-from tests.nodes.network import gateway_of, running
 from tests.nodes.processes.recall_support import LiveBorder
-from tests.waiting import wait_until
+from tests.support.harnesses.memory_post import CN, GATE, KZ
+from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.processes
 

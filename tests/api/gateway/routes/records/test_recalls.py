@@ -24,8 +24,8 @@ from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.freight import AGV
 from tests.support.contracts.tales import key_of
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.indexed_post import ChainedBorder
-from tests.support.harnesses.local_gateway import local_post
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import (
     AGRO,
     CN,
@@ -120,7 +120,7 @@ def desk(request, monkeypatch):
     monkeypatch.setattr(reliance, "PAGE_STATEMENTS", 3)
     monkeypatch.setattr(recalls, "BATCH_NOTES", 2)
     options = dict(getattr(request, "param", {}))
-    with local_post(border=ChainedBorder(options.pop("version", NEWEST_ESCORT), **options)) as post:
+    with local_gateway(border=IndexedPost(options.pop("version", NEWEST_ESCORT), **options)) as post:
         yield Desk(post)
 
 

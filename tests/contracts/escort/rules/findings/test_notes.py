@@ -7,9 +7,9 @@ from comity._contracts.kernel.notes import MAX_NOTES_KEPT, notes_of
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
-from tests.contracts.escort.v4.post_support import CN, GATE, KZ, KZ_SYSTEM, Post
-from tests.contracts.escort.v8.customs_support import colleague, dismissed_shortage, in_order, second_answers
-from tests.contracts.notes_support import FINDINGS, NotedTruck
+from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, second_answers
+from tests.support.contracts.notes import FINDINGS, NotedTruck
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, MemoryPost
 
 CITING = {"sha256": bytes(32)}
 
@@ -36,20 +36,20 @@ def settle(post, author, pending, sender):
     ],
 )
 def test_who_settles_a_pending_note(author, pending, sender, outcome):
-    assert settle(Post(10), author, pending, sender) == outcome
+    assert settle(MemoryPost(10), author, pending, sender) == outcome
 
 
 def test_a_colleague_settles_an_officers_note():
-    post = Post(10)
+    post = MemoryPost(10)
     assert settle(post, KZ, {"kind": "legal", **CITING}, colleague(post)) == "accepted"
 
 
 def test_version_9_lets_a_lane_settle_any_note_of_its_side():
-    assert settle(Post(9), KZ, {"kind": "legal", **CITING}, GATE) == "accepted"
+    assert settle(MemoryPost(9), KZ, {"kind": "legal", **CITING}, GATE) == "accepted"
 
 
 def test_a_lane_does_not_decline_a_retraction():
-    post = Post(10)
+    post = MemoryPost(10)
     truck = NotedTruck(post, "escort")
     truck.sign(KZ)
     declining = {"kind": "remark", "settles": truck.notes()[-1].statement}
@@ -58,7 +58,7 @@ def test_a_lane_does_not_decline_a_retraction():
 
 @pytest.mark.parametrize(("count", "verdict"), [(MAX_NOTES_KEPT - 1, "no"), (MAX_NOTES_KEPT, "not_shown")])
 def test_no_note_is_pushed_out_unnoticed_while_a_second_source_is_awaited(count, verdict):
-    post = Post(10)
+    post = MemoryPost(10)
     mrn = dismissed_shortage(post)
     post.do("note", KZ, mrn, FINDINGS)
     for _ in range(count):
@@ -70,7 +70,7 @@ def test_no_note_is_pushed_out_unnoticed_while_a_second_source_is_awaited(count,
 
 @pytest.mark.parametrize(("version", "verdict"), [(9, "not_shown"), (10, "yes")])
 def test_the_note_of_a_lifted_hold_takes_the_place_of_a_harmless_one(version, verdict):
-    post = Post(version)
+    post = MemoryPost(version)
     mrn = post.trip(post.declare(), "discharged")
     for _ in range(MAX_NOTES_KEPT - 1):
         post.do("note", GATE, mrn, {"kind": "remark"})
@@ -82,7 +82,7 @@ def test_the_note_of_a_lifted_hold_takes_the_place_of_a_harmless_one(version, ve
     ("first", "verdict"), [(FINDINGS, "no"), ({"kind": "legal", "pending": True}, "not_yet"), (lifting_note(KZ), "yes")]
 )
 def test_a_lanes_harmless_notes_push_out_nothing_that_matters(first, verdict):
-    post = Post(10)
+    post = MemoryPost(10)
     mrn = post.trip(post.declare(), "discharged")
     post.do("note", KZ, mrn, first)
     (note,) = post.movement(mrn).timeline.notes
@@ -104,14 +104,14 @@ def test_a_lanes_harmless_notes_push_out_nothing_that_matters(first, verdict):
     ],
 )
 def test_only_an_officer_of_the_same_side_says_who_lifted_a_hold(sender, lifter, outcome):
-    post = Post(10)
+    post = MemoryPost(10)
     mrn = post.trip(post.declare(), "discharged")
     assert post.say("escort.note", sender, mrn, lifting_note(lifter)) == outcome
 
 
 @pytest.mark.parametrize("officer", [KZ, CN])
 def test_the_suspect_of_a_recall_clears_none_of_its_crossings(officer):
-    post = Post(10)
+    post = MemoryPost(10)
     suspect = colleague(post, officer)
     mrn = post.trip(post.declare(), "discharged")
     post.do("registry.note", officer, suspect, opening_note(suspect, "a bribe", bytes(32)))
