@@ -585,7 +585,7 @@ def test_a_failure_of_the_machine_is_not_a_fault_of_the_archive(
         audit_archive(archive, world.policy(), Exhausted())
 
 
-def test_a_wrapped_failure_of_the_machine_is_not_a_fault_of_the_archive(world: World, archive: Path) -> None:
+def test_a_wrapped_failure_of_the_machine_is_not_a_fault_of_the_archive(world: ToyChain, archive: Path) -> None:
     error = ValueError("the record cannot be decoded")
     error.__cause__ = MemoryError()
     with pytest.raises(MemoryError):
