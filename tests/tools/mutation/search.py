@@ -9,6 +9,7 @@ A shared fixture was built without the mutant, and may disagree with it although
 confirmed at the end, in a new process that has the mutant from its start.
 """
 
+import gc
 import math
 import multiprocessing
 import os
@@ -47,6 +48,11 @@ class Timeout(SystemExit, pytest.fail.Exception):
 def _show_progress(done, total, what):
     if done % PROGRESS_EVERY == 0:
         print(f"{done} of {total} {what} are done", file=sys.stderr, flush=True)  # noqa: T201
+
+
+def _timeout_s(began_s):
+    """Return the time limit of a test that has just ended without a mutant."""
+    return TIMEOUT_FACTOR * (time.monotonic() - began_s) + TIMEOUT_MARGIN_S
 
 
 class Search:
@@ -113,7 +119,7 @@ class Search:
         """Run a test as it is. Return the mutants to try singly, those to try together, and the time limit."""
         began_s = time.monotonic()
         self._run_unmutated(item, UNMUTATED_TIMEOUT_S)
-        timeout_s = TIMEOUT_FACTOR * (time.monotonic() - began_s) + TIMEOUT_MARGIN_S
+        timeout_s = _timeout_s(began_s)
         names = {name for name in list(self.switches.reached) if self._is_wanted(name, item.nodeid)}
         grouped = {name for name in names if self.journal.survivals[name] >= self.group_after}
         return sorted(names - grouped), sorted(grouped), timeout_s
@@ -150,15 +156,15 @@ class Search:
         items[0].session._setupstate.teardown_exact(None)
         os._exit(0)  # a failed test may have left threads behind
 
-    def _exit_with_result(self, item, names):
+    def _exit_with_result(self, item, names, timeout_s):
         signal.signal(signal.SIGALRM, self._interrupt)
-        has_passed = self._passes(item, names, CONFIRMATION_TIMEOUT_S)
-        signal.alarm(CONFIRMATION_TIMEOUT_S)
+        has_passed = self._passes(item, names, timeout_s)
+        signal.alarm(math.ceil(timeout_s))
         item.session._setupstate.teardown_exact(None)
         os._exit(0 if has_passed else 1)
 
-    def _passes_in_new_process(self, context, item, names):
-        worker = context.Process(target=self._exit_with_result, args=(item, names))
+    def _passes_in_new_process(self, context, item, names, timeout_s):
+        worker = context.Process(target=self._exit_with_result, args=(item, names, timeout_s))
         worker.start()
         worker.join()
         return worker.exitcode == 0
@@ -168,11 +174,15 @@ class Search:
         kills = [(mutant.name, test) for mutant in self.switches.mutants for test in self.journal.killers[mutant.name]]
         due = [(name, test) for name, test in kills if test in by_id and (name, test) not in self.journal.confirmations]
         passes_alone = {}
+        timeouts_s = {}
         for done, (name, test) in enumerate(due):
             _show_progress(done, len(due), "confirmations")
+            item = by_id[test]
             if test not in passes_alone:
-                passes_alone[test] = self._passes_in_new_process(context, by_id[test], [])
-            fails = passes_alone[test] and not self._passes_in_new_process(context, by_id[test], [name])
+                began_s = time.monotonic()
+                passes_alone[test] = self._passes_in_new_process(context, item, [], CONFIRMATION_TIMEOUT_S)
+                timeouts_s[test] = min(_timeout_s(began_s), CONFIRMATION_TIMEOUT_S)
+            fails = passes_alone[test] and not self._passes_in_new_process(context, item, [name], timeouts_s[test])
             self.journal.add("checked", mutant=name, test=test, fails=fails)
 
     def _order(self, item):
@@ -191,6 +201,7 @@ class Search:
             catalogue._load_all_contracts()  # otherwise some test would build their tables
         names = [mutant.name for mutant in self.switches.mutants]
         self.journal.add("started", search=self.id, mutants=names, reached_on_import=sorted(self.switches.reached))
+        gc.freeze()  # otherwise each child copies every object at its first collection
         context = multiprocessing.get_context("fork")
         position = context.RawValue("i", 0)
         while position.value < len(items):
