@@ -6,7 +6,8 @@
 - `_layout_0_1` maps the top-level packages of release 0.1.0 (`api`, `ledger`, ...) to the modules of 0.2.0.
 - `_calls_0_1` translates calls whose arguments have changed, and `_removed` keeps what Comity itself does not use.
 - `_calls_0_2_*` and `_calls_0_3` translate calls of those releases in the same way. They are always registered.
-- `_calls_0_10` supplies the defaults that safety checks had up to that release. It is always registered too.
+- `_calls_0_10` and `_calls_0_11` supply the safety checks and indexes that a validator's parts now require. They are
+  always registered too.
 - `_escort_4` stands in for the released module of `escort` 4, whose rules are now part of one rule set.
 - `_finder` is the import hook that applies them, so that no other module has to mention an old name.
 

@@ -209,3 +209,4 @@ def install() -> None:
         _aliases.enable_calls("comity.compat._calls_0_2_gateway")
         _aliases.enable_calls("comity.compat._calls_0_3")
         _aliases.enable_calls("comity.compat._calls_0_10")
+        _aliases.enable_calls("comity.compat._calls_0_11")

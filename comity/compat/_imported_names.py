@@ -615,6 +615,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "RequestLimits": "_api.gateway.config:RequestLimits",
         "with_copying": "_nodes.setup.provisioning.document_exchange:with_copying",
     },
+    "_nodes.validator.environment": {
+        "DISK_RESERVE_BYTES": "_ledger.store.leveldb:DISK_RESERVE_BYTES",
+    },
     "_nodes.validator.execution.apply_loop": {
         "DerivedIndex": "_nodes.validator.indexes.log_index:DerivedIndex",
         "LogIndex": "_nodes.validator.indexes.log_index:LogIndex",
@@ -685,6 +688,20 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_nodes.validator.statesync.fetch": {
         "TOO_FAR": "_nodes.validator.transport.fetching:TOO_FAR",
+    },
+    "_nodes.validator.statesync.restore_archive": {
+        "LogIndex": "_nodes.validator.indexes.log_index:LogIndex",
+        "RecordIndex": "_nodes.validator.indexes.record_index:RecordIndex",
+    },
+    "_nodes.validator.statesync.snapshots": {
+        "Environment": "_nodes.validator.environment:Environment",
+        "Stores": "_nodes.validator.storage.open_stores:Stores",
+        "index_keys": "_nodes.validator.indexes.record_index:index_keys",
+    },
+    "_nodes.validator.storage.open_stores": {
+        "LogIndex": "_nodes.validator.indexes.log_index:LogIndex",
+        "RecordIndex": "_nodes.validator.indexes.record_index:RecordIndex",
+        "StateLists": "_nodes.validator.indexes.state_lists:StateLists",
     },
     "compat._escort_4": {
         "ABSENT": "_contracts.kernel.machine:ABSENT",

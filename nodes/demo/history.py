@@ -29,6 +29,7 @@ from comity._nodes.demo.practice_lot import carry_lot, declare_lot, lots_of
 from comity._nodes.demo.traffic import _TARE_G, BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.environment import Environment
+from comity._nodes.validator.indexes.block_indexes import open_all_indexes
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.storage.open_stores import open_stores
@@ -174,7 +175,7 @@ class RecordedTraffic(TrafficGenerator):
         ]
         for validator in self._network.validators:
             config = load_validator_config(validator.config)
-            stores = open_stores(config, load_identity(config), Environment())
+            stores = open_stores(config, load_identity(config), Environment(), open_indexes=open_all_indexes)
             try:
                 stores.order.write(HardState(_TERM, None, len(entries)), entries, sync=True)
             finally:

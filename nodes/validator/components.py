@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from functools import partial
 
 import structlog
 
@@ -31,8 +32,9 @@ from comity._nodes.validator.finality.history_draft import HistoryDrafter
 from comity._nodes.validator.finality.history_ends import PeriodEnds
 from comity._nodes.validator.finality.history_keeper import HistoryKeeper, HistoryPeers
 from comity._nodes.validator.finality.proof_service import ProofService
-from comity._nodes.validator.indexes.block_indexes import Indexes
+from comity._nodes.validator.indexes.block_indexes import Indexes, open_all_indexes, open_without_lists
 from comity._nodes.validator.indexes.expiring_documents import expiring_bytes
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.indexes.upkeep import IndexUpkeep
 from comity._nodes.validator.intake.budgets import Budgets
 from comity._nodes.validator.intake.pending import StatementQueue
@@ -87,7 +89,8 @@ class ValidatorComponents(ABC):
         self._log = structlog.get_logger().bind(part="validator")
         self.metrics = Metrics(config.name)
         self.halted: str | None = None
-        self.stores = open_stores(config, identity, self.environment, self.environment.clock)
+        open_indexes = partial(open_all_indexes, clock=machine)
+        self.stores = open_stores(config, identity, self.environment, open_indexes=open_indexes)
         self._store, self.chain, self.records = self.stores.ledger, self.stores.chain, self.stores.records
         self.promises = SigningWatermark(
             self.stores.order,
@@ -220,6 +223,8 @@ class ValidatorComponents(ABC):
             policies=self.participation.policies_of_snapshots,
             party_of=self.participation.party_of,
             halt=self.halt,
+            index_keys=index_keys,
+            open_indexes=open_without_lists,
             cosign=lambda checkpoint: self.attesting._cosign_summaries(checkpoint),
             was_repaired=self.promises.floor > 0,
         )

@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import Protocol
 
 from comity._ledger.store.interface import Store
-from comity._ledger.store.leveldb import DISK_RESERVE_BYTES
 from comity._nodes.config import ValidatorConfig
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.execution.signature_process import SignatureCheckProcess
@@ -23,12 +22,11 @@ from comity._nodes.validator.intake.service import ValidatorService, serve
 from comity._nodes.validator.machine.clock import Clock, SystemClock
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
+from comity._nodes.validator.storage.install_snapshot import STAGING_RESERVE_BYTES
 from comity._nodes.validator.transport.interface import Transport as Transport
 from comity._nodes.validator.transport.peers import MembershipExchange, PeerTransport, ServeFetch
 from comity._nodes.validator.transport.protocol_versions import VersionAnnouncement
 
-# Free space that an incoming snapshot must not use: twice the reserve of the Raft log, which keeps growing meanwhile.
-STAGING_RESERVE_BYTES = 2 * DISK_RESERVE_BYTES
 # LevelDB compacts once it has four tables. With this buffer, 100,000 entries make three, and are never compacted.
 STAGING_BUFFER_BYTES = 24 * 1024 * 1024
 

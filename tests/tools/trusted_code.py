@@ -18,8 +18,8 @@ from tests.tools.mutation.areas import area_by_file
 _SETTINGS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
 DECIDING = next(each for each in _SETTINGS["tool"]["importlinter"]["contracts"] if each.get("id") == "deciding")
 
-# A validator also trusts the code that keeps its data, catches up and authenticates its peers.
-_VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("statesync", "storage", "transport")]
+# A validator also trusts the code that authenticates its peers, drops their messages and supplies the safety checks.
+_VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("transport", "peer_messages", "components")]
 # An audit executes every contract again.
 _VERIFIER = ["comity.verify", *(each for each in DECIDING["source_modules"] if each.startswith("comity._contracts"))]
 # Settings, texts, metrics, generated messages, aliases and the plumbing of a process check no statement or proof.
@@ -36,6 +36,7 @@ _NOT_COUNTED = [
     "comity._nodes.shell_commands",
     "comity._nodes.validator.environment",
     "comity._nodes.validator.metrics",
+    "comity._nodes.validator.monitoring",
 ]
 # These only derive lists and figures, or refuse statements. A validator signs nothing on their word.
 _NOT_DECIDING = [*DECIDING["forbidden_modules"], "comity._nodes.validator.intake"]
@@ -49,7 +50,10 @@ PARTS = {
     "The customs rules (the other contracts)": ("declaration", "documents", "escort", "other_rules"),
     "Earlier versions of `escort`": ("earlier_rules",),
     "Ordering and peers (`consensus`, `nodes/validator/ordering`, `membership`, `transport`)": ("consensus", "peers"),
-    "Executing and signing blocks (`nodes/validator/execution`, `finality`)": ("execution", "finality"),
+    "Executing and signing blocks (`nodes/validator/execution`, `finality`, `components.py`, `peer_messages.py`)": (
+        "execution",
+        "finality",
+    ),
     "Storage and catching up (`ledger/chain`, `state`, `store`, `nodes/validator/storage`, `statesync`)": ("storage",),
     "Archives, evidence and the audit (`ledger/archive`, `evidence`, `audit`, `contracts/audit`)": ("audit",),
     "Passes, certificates and verdicts (`contracts/proofs`, `escort/summary`, views)": (

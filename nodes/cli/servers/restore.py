@@ -48,6 +48,7 @@ def restore(archive: Path, config_path: Path, policy_path: Path, as_json: bool) 
     from comity._ledger.store.interface import StoreUnavailable
     from comity._nodes.config import ConfigError, load_validator_config
     from comity._nodes.validator.environment import Environment
+    from comity._nodes.validator.indexes.block_indexes import open_without_lists
     from comity._nodes.validator.membership.identity import load_identity
     from comity._nodes.validator.statesync.restore_archive import restore as make_ledger
 
@@ -64,6 +65,7 @@ def restore(archive: Path, config_path: Path, policy_path: Path, as_json: bool) 
                 identity,
                 policy,
                 open_store=Environment().open_store,
+                open_indexes=open_without_lists,
                 threads=max(1, (os.cpu_count() or 1) - 1),
                 progress=progress,
             )

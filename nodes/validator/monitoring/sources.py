@@ -15,6 +15,9 @@ from comity._nodes.validator.finality.divergence import DivergenceMonitor
 from comity._nodes.validator.finality.evidence_store import EvidenceStore
 from comity._nodes.validator.finality.extra_cosignature_exchange import ExtraCosignatureExchange
 from comity._nodes.validator.finality.finaliser import Finaliser
+from comity._nodes.validator.indexes.log_index import LogIndex
+from comity._nodes.validator.indexes.record_index import RecordIndex
+from comity._nodes.validator.indexes.state_lists import StateLists
 from comity._nodes.validator.intake.pending import StatementQueue
 from comity._nodes.validator.intake.rejection_limits import RejectionLimits
 from comity._nodes.validator.machine.ledger_clock import LedgerClock
@@ -43,7 +46,7 @@ class StatusSources:
     identity: ValidatorIdentity
     clock: LedgerClock
     metrics: Metrics
-    stores: Stores
+    stores: Stores[RecordIndex, LogIndex, StateLists]
     chain: Chain
     promises: SigningWatermark
     scrub: Scrubber

@@ -9,8 +9,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity._ledger.store.interface import StoreUnavailable
-from comity._nodes.validator.environment import STAGING_RESERVE_BYTES
 from comity._nodes.validator.machine.data_files import DataFiles
+from comity._nodes.validator.storage.install_snapshot import STAGING_RESERVE_BYTES
 
 MIB = 1024 * 1024
 

@@ -19,7 +19,10 @@ both authorities have cosigned. `comity_catch_up_fraction` shows the progress.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Executor
+from pathlib import Path
+from typing import Protocol
 
 from comity._consensus.messages import Snapshot, SnapshotMetadata
 from comity._consensus.quorum import Membership
@@ -39,8 +42,7 @@ from comity._ledger.tlog.note import NoteSignature
 from comity._ledger.tlog.policy import Policy
 from comity._nodes.config import ValidatorConfig
 from comity._nodes.proto import peer_pb2
-from comity._nodes.validator.environment import Environment
-from comity._nodes.validator.indexes.record_index import index_keys
+from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.membership.roster import configuration_of
 from comity._nodes.validator.ordering.log_retention import LogRetention
@@ -55,8 +57,9 @@ from comity._nodes.validator.statesync.restore_archive import verify_by_reexecut
 from comity._nodes.validator.statesync.serve import RaftPositionLookup, SnapshotServer
 from comity._nodes.validator.statesync.summary_fetch import SummaryDownload
 from comity._nodes.validator.statesync.summary_keeper import SummaryKeeper
+from comity._nodes.validator.storage.index_interface import OpenIndexes
 from comity._nodes.validator.storage.install_snapshot import LEDGER, STAGING
-from comity._nodes.validator.storage.open_stores import RESTORED, Stores
+from comity._nodes.validator.storage.open_stores import RESTORED, AnyStores
 from comity._nodes.validator.transport.fetching import Fetch, PeerFailed
 
 # The subfolder of the staging folder in which a log is re-executed.
@@ -79,6 +82,17 @@ def make_log_key_check(genesis: Genesis) -> LogKeyCheck:
     return judge
 
 
+class _SnapshotEnvironment(Protocol):
+    """The part of `nodes.validator.environment.Environment` that snapshots need."""
+
+    @property
+    def files(self) -> DataFiles: ...
+
+    def open_staging(self, path: Path, /) -> Store: ...
+
+    def executor(self, threads: int, name: str, /) -> Executor: ...
+
+
 class SnapshotService:
     """The component that serves and fetches snapshots for a validator.
 
@@ -89,8 +103,8 @@ class SnapshotService:
         self,
         config: ValidatorConfig,
         identity: ValidatorIdentity,
-        stores: Stores,
-        environment: Environment,
+        stores: AnyStores,
+        environment: _SnapshotEnvironment,
         *,
         order_record: RaftPositionLookup,
         fetch: Fetch,
@@ -98,6 +112,8 @@ class SnapshotService:
         policies: Callable[[], Sequence[Policy]],
         party_of: Callable[[str], str],
         halt: Callable[[str], None],
+        index_keys: Callable[[Iterable[bytes]], dict[bytes, bytes]],
+        open_indexes: OpenIndexes,
         cosign: Callable[[Checkpoint], Awaitable[NoteSignature | None]] | None = None,
         was_repaired: bool = False,
     ) -> None:
@@ -105,7 +121,7 @@ class SnapshotService:
 
         `party_of` returns a peer's party. `halt` is called if our own snapshot's position turns out to be false.
         `cosign` signs the digest of the summaries. A repaired ledger takes its old entries first, because it must check
-        what it has signed.
+        what it has signed. `index_keys` indexes the records of a snapshot, and `open_indexes` a re-executed ledger.
         """
         self.corroboration = PositionConfirmer(
             stores.ledger,
@@ -114,6 +130,8 @@ class SnapshotService:
             halt=halt,
         )
         self._policies = policies
+        self._index_keys = index_keys
+        self._open_indexes = open_indexes
         self._identity = identity
         self._config = config
         self._environment = environment
@@ -193,7 +211,14 @@ class SnapshotService:
         try:
             entries = iter(chain.entries(0, chain.size))
             verify_by_reexecution(
-                entries, chain.size, chain.root, self._identity.genesis, store, pool, self._config.name
+                entries,
+                chain.size,
+                chain.root,
+                self._identity.genesis,
+                store,
+                pool,
+                self._config.name,
+                open_indexes=self._open_indexes,
             )
         finally:
             pool.shutdown(wait=True)
@@ -212,7 +237,7 @@ class SnapshotService:
     def _make_builder(self, store: Store, kind: type[SnapshotBuilder] = SnapshotBuilder) -> SnapshotBuilder:
         genesis = self._identity.genesis
         state_root = StateMap(MemoryStore(), STATE).update(dict(genesis_state(genesis))).root
-        return kind(store, self._policies(), genesis, state_root, index_keys, make_log_key_check(genesis))
+        return kind(store, self._policies(), genesis, state_root, self._index_keys, make_log_key_check(genesis))
 
     def set_voters(self, authority_of: Mapping[str, str]) -> None:
         """Set the voters, by authority, that are asked to confirm a snapshot's position."""

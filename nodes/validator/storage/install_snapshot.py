@@ -34,6 +34,7 @@ from comity._ledger.chain.increment_builder import BASE, base_of, is_merge_unfin
 from comity._ledger.chain.store_keys import HEAD, NOTE
 from comity._ledger.errors import LedgerError, UnknownDurableState
 from comity._ledger.store.interface import Store, flush
+from comity._ledger.store.leveldb import DISK_RESERVE_BYTES
 from comity._ledger.store.overlay import OverlayStore
 from comity._nodes.validator.finality.cosigning import INTENT_KEY
 from comity._nodes.validator.machine.data_files import DataFiles
@@ -41,6 +42,8 @@ from comity._nodes.validator.machine.small_records import read_small_record
 
 LEDGER = "ledger"
 STAGING = "catch-up"
+# Free space that an incoming snapshot must not use: twice the reserve of the Raft log, which keeps growing meanwhile.
+STAGING_RESERVE_BYTES = 2 * DISK_RESERVE_BYTES
 # The staging subfolder for an increment: the records that the current ledger lacks.
 INCREMENT = "increment"
 REPLACED = "ledger-replaced"

@@ -9,9 +9,10 @@ Startup does not read all stored data; `nodes.validator.storage.scrub` does that
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Protocol
+from typing import Generic, Protocol, TypeVar
 
 from comity._contracts.execute import genesis_state
 from comity._ledger.chain.chain import Chain
@@ -19,14 +20,11 @@ from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.interface import Store
 from comity._nodes.config import ValidatorConfig
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
-from comity._nodes.validator.indexes.log_index import LogIndex
-from comity._nodes.validator.indexes.record_index import RecordIndex
-from comity._nodes.validator.indexes.state_lists import StateLists
-from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.membership.roster import Roster
 from comity._nodes.validator.ordering.raft_store import RaftStore, membership_change_count, membership_from_bytes
+from comity._nodes.validator.storage.index_interface import IndexOfLog, IndexOfRecords
 from comity._nodes.validator.storage.install_snapshot import (
     install_raft_log_base,
     install_staged_snapshot,
@@ -51,16 +49,21 @@ FIRST_START = "first-start"
 # checkpoint note.
 RESTORED = b"restored"
 
+# Only the caller knows the classes of the indexes, because the code that decides may not import them.
+_Records_co = TypeVar("_Records_co", bound=IndexOfRecords, covariant=True)
+_Log_co = TypeVar("_Log_co", bound=IndexOfLog, covariant=True)
+_Lists_co = TypeVar("_Lists_co", covariant=True)
+
 
 @dataclass(frozen=True, slots=True)
-class Stores:
+class Stores(Generic[_Records_co, _Log_co, _Lists_co]):
     ledger: Store
-    records: RecordIndex
-    log_index: LogIndex
+    records: _Records_co
+    log_index: _Log_co
     chain: Chain
     order: RaftStore
     roster: Roster
-    state_lists: StateLists
+    state_lists: _Lists_co
 
     @property
     def intent(self) -> SigningIntent | None:
@@ -91,13 +94,17 @@ class Stores:
         self.order.check()
 
 
-def open_stores(
-    config: ValidatorConfig, identity: ValidatorIdentity, environment: _StorageEnvironment, clock: Clock | None = None
-) -> Stores:
-    """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError.
+AnyStores = Stores[IndexOfRecords, IndexOfLog, object]
 
-    `clock` limits how long the indexes work between two blocks.
-    """
+
+def open_stores(
+    config: ValidatorConfig,
+    identity: ValidatorIdentity,
+    environment: _StorageEnvironment,
+    *,
+    open_indexes: Callable[[Store, Chain], tuple[_Records_co, _Log_co, _Lists_co]],
+) -> Stores[_Records_co, _Log_co, _Lists_co]:
+    """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / ROLLBACK_MARKER):
         raise UnknownDurableState(
@@ -130,9 +137,8 @@ def open_stores(
         if not first and not repaired and not chain.initialised:
             raise _missing_store_error(config, "ledger")
         roster = Roster(identity.genesis, order_store)
-        records = RecordIndex(ledger)
-        lists = StateLists(ledger, chain, records, clock)
-        stores = Stores(ledger, records, LogIndex(ledger, chain, clock), chain, order, roster, lists)
+        records, log_index, lists = open_indexes(ledger, chain)
+        stores = Stores(ledger, records, log_index, chain, order, roster, lists)
         _initialise_and_check(config, identity, stores)
     except BaseException:
         for store in opened:
@@ -153,7 +159,7 @@ def _missing_store_error(config: ValidatorConfig, part: str) -> UnknownDurableSt
     )
 
 
-def _initialise_and_check(config: ValidatorConfig, identity: ValidatorIdentity, stores: Stores) -> None:
+def _initialise_and_check(config: ValidatorConfig, identity: ValidatorIdentity, stores: AnyStores) -> None:
     """Initialise a new ledger, and check that the ledger and the Raft log are consistent."""
     ledger, chain, order = stores.ledger, stores.chain, stores.order
     if not chain.initialised:

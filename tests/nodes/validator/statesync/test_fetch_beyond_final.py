@@ -16,6 +16,7 @@ from comity._ledger.errors import Untrue
 from comity._ledger.store.interface import Batch, StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.proto import peer_pb2
+from comity._nodes.validator.indexes.block_indexes import open_without_lists
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.statesync.fetch import SnapshotFetcher
 from comity._nodes.validator.statesync.serve import SnapshotServer
@@ -171,6 +172,7 @@ def test_an_interrupted_re_execution_frees_its_disk_space(world: ToyChain, tmp_p
             files=DataFiles(), open_staging=open_staging, executor=lambda threads, _: ThreadPoolExecutor(threads)
         ),
         _config=SimpleNamespace(data=tmp_path, name="kz-kgd-1", tuning=SimpleNamespace(signature_threads=1)),
+        _open_indexes=open_without_lists,
         _identity=SimpleNamespace(genesis=world.genesis),
     )
     with pytest.raises(StoreUnavailable):
