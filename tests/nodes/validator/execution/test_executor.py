@@ -27,6 +27,7 @@ from comity._nodes.validator.execution.executor import (
     Rejected,
     UnparsableStatement,
 )
+from comity._nodes.validator.execution.statement_results import read_results
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, SigningIntent
 from comity._nodes.validator.indexes.dwell_index import INTERVAL
 from comity._nodes.validator.intake.submit_replies import REASON, to_result
@@ -449,3 +450,10 @@ def test_a_completed_interval_is_in_the_metrics_once(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(node.log_index, "additions", lambda *_: row)
     run(node, block(WORLD.enrol()))
     assert node.metrics.registry.get_sample_value("comity_dwell_seconds_sum", labels) == 61
+
+
+def test_a_validator_has_the_results_of_exactly_the_blocks_that_it_executed():
+    node = WORLD.node()
+    run(node, block(WORLD.enrol(), WORLD.enrol()))
+    assert len(read_results(node.store, 1)) == 2
+    assert read_results(node.store, 2) == []

@@ -50,3 +50,14 @@ def test_a_block_in_which_deadlines_may_fire_does_not_hold_up_the_heartbeats(due
     unused = dict.fromkeys(("thread", "absorb", "halt", "halted", "hand_over"))
     applying = ApplyLoop(None, processor, checks, clock=HandClock(0), quick_max_bytes=1024, **unused)
     assert applying._is_quick([(1, b"")]) == is_on_event_loop
+
+
+def test_a_deadline_fires_in_an_empty_block_even_if_it_alone_exceeds_the_limit(tmp_path, monkeypatch):
+    with closing(MeteredExecutor(tmp_path)) as executor:
+        executor.accept([executor.sign(*certificate(0))])
+        height = executor.chain.height
+        monkeypatch.setattr(execution, "MAX_CHANGES_BYTES", 1)
+        monkeypatch.setattr(execution, "needs_idle_block", lambda *_: False)
+        executor.now_ms += 100 * 86_400_000
+        executor.accept([])
+        assert executor.chain.height == height + 1

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given, settings
@@ -25,6 +26,7 @@ from comity._nodes.validator.execution.signature_process import (
     MAX_STARTS,
     UNTRUE,
     VERIFIED,
+    HelperProcessFailed,
     SignatureCheckProcess,
     check_statement,
     serve_requests,
@@ -219,3 +221,73 @@ def test_a_stopped_helper_is_not_restarted() -> None:
     assert other.poll() is not None
     assert process.check([GOOD[0].raw], find_key) is None
     assert process.pid is None
+
+
+@pytest.fixture
+def read_frame(monkeypatch):
+    """Answer a helper's requests in this process, and return the function that reads the answers."""
+    requests = []
+
+    def answer(*_):
+        output = io.BytesIO()
+        serve_requests(io.BytesIO(requests.pop()), output)
+        return output.getvalue()[4:]
+
+    child = Mock(pid=7, stdin=Mock(write=requests.append))
+    monkeypatch.setattr(checking_process, "subprocess", Mock(Popen=Mock(return_value=child)))
+    monkeypatch.setattr(checking_process, "_read_frame", Mock(side_effect=answer))
+    return checking_process._read_frame
+
+
+def test_only_what_the_helper_has_verified_counts_as_verified(read_frame):
+    raws = [GOOD[0].raw, flipped(GOOD[0].raw, 8 * len(GOOD[0].raw) - 99), WORLD.enrol("cn-gacc").raw, b"garbage"]
+    process = SignatureCheckProcess()
+    good, forged, unknown, garbage = map(done, checks(process).expect(raws))
+    assert process.pid == 7
+    assert good.verified_kid == KEY.kid
+    assert forged.verified_kid is None
+    assert forged.untrue is not None
+    assert unknown.verified_kid is None
+    assert garbage.malformed is not None
+
+
+def test_a_key_is_looked_up_once_for_a_chunk(read_frame):
+    find = Mock(wraps=find_key)
+    SignatureCheckProcess().check([each.raw for each in GOOD], find)
+    find.assert_called_once()
+
+
+def test_only_the_first_answer_may_take_as_long_as_a_start(read_frame):
+    SignatureCheckProcess().check([GOOD[0].raw], find_key)
+    timeouts_s = [each.args[1] for each in read_frame.call_args_list]
+    assert timeouts_s == [checking_process.FIRST_ANSWER_TIMEOUT_S, checking_process.ANSWER_TIMEOUT_S]
+
+
+def test_the_last_permitted_helper_goes_on_working(read_frame, monkeypatch):
+    monkeypatch.setattr(checking_process, "MAX_STARTS", 1)
+    process = SignatureCheckProcess()
+    process.check([], find_key)
+    assert process.check([], find_key) == []
+
+
+def test_a_helper_that_is_stopped_during_a_check_is_not_restarted(read_frame):
+    process = SignatureCheckProcess()
+
+    def stop_and_find(*_):
+        process.stop()
+        return KEY
+
+    assert process.check([GOOD[0].raw], stop_and_find) is None
+
+
+def test_a_helper_whose_answer_is_no_list_is_closed_with_its_pipes(read_frame):
+    read_frame.side_effect = [marshal.dumps(())]
+    assert SignatureCheckProcess().check([], find_key) is None
+    checking_process.subprocess.Popen.return_value.stdout.close.assert_called_once()
+
+
+@pytest.mark.parametrize(("timeout_s", "reason"), [(-1, "no answer within"), (PATIENCE_S, "too long")])
+def test_an_answer_is_limited_in_time_and_size(tmp_path, timeout_s, reason):
+    (tmp_path / "answer").write_bytes(b"\xff" * 5)
+    with (tmp_path / "answer").open("rb") as answer, pytest.raises(HelperProcessFailed, match=reason):
+        checking_process._read_frame(answer.fileno(), timeout_s)

@@ -12,6 +12,7 @@ from comity._ledger.errors import UnknownDurableState
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.note import NoteSignature
 from comity._nodes.config import load_validator_config
+from comity._nodes.validator.finality.cosigning import MAX_LINE_BYTES
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE, Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.storage.checksummed_stores import downgrade_stores
@@ -131,3 +132,19 @@ async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does
         repair(data)
     with pytest.raises(UnknownDurableState, match="older copy of its data"):
         downgrade_stores(data)
+
+
+def test_a_validator_without_a_key_has_no_signature_of_its_own():
+    assert RollbackDetector(NAME, ORIGIN, None, 0).own(lines(12)) == []
+
+
+@pytest.mark.parametrize(
+    ("root_bytes", "line_bytes", "kept"), [(32, 72, 13), (33, 72, 12), (32, MAX_LINE_BYTES + 1, 12)]
+)
+def test_a_peers_newer_cosignature_is_kept_unless_it_is_oversized(root_bytes, line_bytes, kept):
+    ours = recollection(11)
+    ours.heard(PEER, wire.to_cosignatures(12, ROOT, lines(12, PEER)).cosignatures)
+    newer = wire.to_cosignatures(13, bytes(root_bytes), lines(13, PEER)).cosignatures
+    newer.lines[1].signature = bytes(line_bytes)
+    ours.heard(PEER, newer)
+    assert ours.told(PEER).size == kept
