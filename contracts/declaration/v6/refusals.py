@@ -13,8 +13,8 @@ the cancellation of an approved refusal is stored with the receipt code `return`
 truck has crossed, until its trucks are named. No release makes such a cancellation count as a typing error.
 
 A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
-undo an officer's decision. If a refusal has no list yet, an empty one needs the export's trucks in `frees`: those under
-way, and the last 64 that have left. `POST /v1/trials` tells an officer's program which trucks a list would free.
+undo an officer's decision. If a refusal has no list yet, an empty one needs at least one truck in `frees`.
+`POST /v1/trials` tells an officer's program which trucks a list would free.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from dataclasses import replace
 
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.export_trucks import listed_trucks, only_truck, truck_count
+from comity._contracts.declaration.export_trucks import only_truck, truck_count
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.declaration.v5 import imports as v5
@@ -112,17 +112,12 @@ def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.FREED_TRUCKS_DIFFER)
 def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
-    """If a system gives an empty list to a refusal that has none yet, `frees` has the trucks of the export."""
+    """A system that gives an empty list to a refusal that has none yet names at least one truck in `frees`."""
+    names_trucks = ctx.payload["movements"] or ctx.payload.get("frees")
     target = v5.assigned_import(ctx.record, ctx.payload)
-    if SYSTEM not in ctx.issuer.roles or ctx.payload["movements"] or target is None or target.movements is not None:
+    if SYSTEM not in ctx.issuer.roles or names_trucks or target is None or target.movements is not None:
         return None
     if not marks.is_return(target) and ctx.working.row(_receipt_key(target.since_statement)) is None:
         return None
-    trucks = listed_trucks(ctx.record)
-    if not trucks:
-        ctx.detail = "only an officer can end a refusal of goods that are on no truck"
-    elif unlisted := set(trucks).difference(ctx.payload.get("frees", ())):
-        ctx.detail = f"frees: expected {min(unlisted)}, because an empty list ends the refusal for every truck"
-    else:
-        return None
+    ctx.detail = "frees: expected the refused trucks, because an empty list ends the refusal; an officer needs none"
     return Outcome.FREED_TRUCKS_DIFFER

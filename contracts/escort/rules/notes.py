@@ -59,7 +59,7 @@ def sender_is_not_the_suspect(ctx: Context) -> Outcome | None:
     return Outcome.NOTE_CONCERNS_SENDER if is_suspect else None
 
 
-# "The note of a lifted hold": certificates name the lifter, so neither a program nor the other side may invent one.
+# "Notes": certificates name the lifter, so neither a program nor the other side may invent one.
 @refuses(Outcome.OFFICER_NEEDED)
 def officer_records_lift(ctx: Context) -> Outcome | None:
     """The note of a lifted hold comes from an officer of the side that lifted it."""

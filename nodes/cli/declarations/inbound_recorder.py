@@ -311,7 +311,7 @@ class Recorder:
         """Name the trucks that a refusal's new list would free, and keep them on it if the user says so."""
         movements = step.payload["movements"]
         if frees and not movements and "movements" not in target and self._version >= EXPLICIT_FIELDS_VERSION:
-            # A refusal without a list stands against every truck, so a system must name them all.
+            # A refusal without a list stands against every truck, and a system must name those that it frees.
             trips = (each["subject"] for each in self._client.find(ucr, kind="ucr") if each["contract"] == "escort")
             return replace(step, stated={"frees": sorted(set(islice(trips, MAX_MOVEMENTS_NAMED)))})
         dropped = [mrn for mrn in target.get("movements", ()) if mrn not in movements]

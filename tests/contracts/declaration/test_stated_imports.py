@@ -172,18 +172,18 @@ def test_a_refusal_before_the_crossing_is_called_a_return_only_if_customs_said_s
 
 
 @pytest.mark.parametrize(("trucks", "mark", "refused"), [(1, "RFSL", None), (2, "RFSL", None), (2, "", True)])
-def test_a_systems_empty_list_frees_no_unnamed_truck_of_a_refusal_without_a_list(trucks, mark, refused):
+def test_a_systems_empty_list_ends_a_refusal_without_a_list_only_expressly(trucks, mark, refused):
     lot = lot_of(trucks)
     lot.declare(1, "release", tonnes=30, mark=mark)
     lot.do("cancel", 1, reason_code="checked", refused=refused)
     assert lot.say("assign", 1, CN_SYSTEM, movements=[]) == "freed_trucks_differ"
-    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=lot.trucks[1:]) == "freed_trucks_differ"
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=[]) == "freed_trucks_differ"
     assert "yes" not in lot.verdicts()
-    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=lot.trucks) == "accepted"
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=lot.trucks[:1]) == "accepted"
     assert lot.verdicts() == ["yes"] * trucks
 
 
-def test_only_an_officer_ends_a_refusal_of_goods_that_are_on_no_truck():
+def test_only_an_officer_ends_a_refusal_without_naming_a_truck():
     lot = lot_of(0, 30)
     lot.declare(1, "cancel")
     assert lot.say("assign", 1, CN_SYSTEM, movements=[]) == "freed_trucks_differ"

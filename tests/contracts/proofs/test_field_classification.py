@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from comity._contracts.declaration import import_coverage
+from comity._contracts.declaration import import_coverage, procedure_marks
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort import account, proposals, summary
 from comity._contracts.escort.record import Movement
@@ -119,7 +119,7 @@ def test_every_field_is_classified_once(part):
 def test_the_summary_reads_every_adverse_field():
     files = [
         *Path(summary.__file__).parent.glob("*.py"),
-        *(Path(each.__file__) for each in (account, import_coverage, proposals)),
+        *(Path(each.__file__) for each in (account, import_coverage, procedure_marks, proposals)),
     ]
     read = {name for each in files for name in re.findall(r'[."](\w+)', each.read_text())}
     assert {PROPERTIES.get(name, name) for text in FIELDS.values() for name in text.split("|")[0].split()} <= read
