@@ -120,12 +120,12 @@ def _versions(known: tuple[tuple[str, int], ...]) -> dict[str, tuple[int, ...]]:
     }
 
 
-def _load_all_contracts() -> list[Contract]:
+def load_all_contracts() -> list[Contract]:
     """Import and check every version now."""
     return list(CONTRACTS.values())
 
 
-def _newest_first(name: str) -> Iterator[Contract]:
+def newest_first(name: str) -> Iterator[Contract]:
     """Yield the versions of a contract. One that the caller does not reach is not imported."""
     return (CONTRACTS[name, version] for version in _versions(tuple(CONTRACTS)).get(name, ()))
 

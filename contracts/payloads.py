@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACTS, _newest_first, contract_of, kind_parts
+from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, newest_first
 from comity._contracts.declaration.newest import MAX_DOCUMENTS, Fault, consistency_fault, figures_fault
 from comity._contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity._contracts.kernel.identifiers import IdentifierError
@@ -31,7 +31,7 @@ class _NewestSchemas(Mapping[str, Schema]):
     def __getitem__(self, kind: str) -> Schema:
         if kind not in self._found:
             name, event = kind_parts(kind)
-            newest = next((each for each in _newest_first(name) if event in each.schemas), None)
+            newest = next((each for each in newest_first(name) if event in each.schemas), None)
             if newest is None:
                 raise KeyError(kind)
             self._found[kind] = newest.schemas[event]
@@ -108,7 +108,7 @@ def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
         validate_payload(kind, payload)
     except PayloadError:
         name, event = kind_parts(kind)
-        older = (contract.schemas.get(event) for contract in _newest_first(name))
+        older = (contract.schemas.get(event) for contract in newest_first(name))
         if not any(schema is not None and _accepts(schema, payload) for schema in older):
             raise
     fault = _declaration_fault(payload) if kind.startswith("declaration.") else None

@@ -19,7 +19,7 @@ from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._api.runtime.settings import Range
 from comity._ledger.keys.loader import KeyLocation
 
-_MAX_BATCH_S = 3600
+LONGEST_BATCH_S = 3600
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,7 @@ class FleetConfig:
     keys: Mapping[str, KeyLocation]
     interface: str = ""
     maps: Mapping[str, LocalMap] = field(default_factory=dict)
-    batch_s: Annotated[int, Range(1, _MAX_BATCH_S)] = 60
+    batch_s: Annotated[int, Range(1, LONGEST_BATCH_S)] = 60
     fix_every_ms: Annotated[int, Range(100, 60_000)] = 500
     # A driving truck that sends nothing for this long is reported to the officers.
     silent_s: Annotated[int, Range(1, 86_400)] = 600

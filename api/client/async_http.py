@@ -13,7 +13,7 @@ import httpx
 from comity._api.client.exchange import (
     Retry,
 )
-from comity._api.client.httpx_transport import _tls_verification, request_timeout
+from comity._api.client.httpx_transport import request_timeout, tls_verification
 from comity._api.client.operations import AsyncOperations
 from comity._api.client.request_driver import RequestDriver, TokenSigner
 from comity._api.runtime.http_clients import http_client
@@ -47,7 +47,7 @@ class AsyncClient(AsyncOperations):
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=_tls_verification(verify, base_url),
+            verify=tls_verification(verify, base_url),
             limits=limits,
         )
 

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import httpx
 
 from comity._api.client import exchange
-from comity._api.client.errors import _ClientClosed
+from comity._api.client.errors import ClientClosed
 from comity._api.client.exchange import (
     ClientError,
     Conversation,
@@ -70,12 +70,12 @@ class Operations:
             with self._http.stream(
                 request.method, request.path, headers=self._driver.headers(request), content=content
             ) as response:
-                return _read(response)
+                return read_reply(response)
         except httpx.HTTPError as error:
             return no_reply_of(error)
         except Exception as error:
             if self._http.is_closed:
-                raise _ClientClosed("the client has been closed") from error
+                raise ClientClosed("the client has been closed") from error
             raise
 
     def _run(self, conversation: Conversation[T]) -> T:
@@ -521,7 +521,7 @@ class Operations:
         resume_at, failures, is_corrected = first, 0, False
         while True:
             if self._http.is_closed:
-                raise _ClientClosed("the client has been closed")
+                raise ClientClosed("the client has been closed")
             parser = EventParser(resume_at, subject)
             request = exchange.events_request(resume_at, subject, kinds)
             error: ClientError = Unreachable("the event stream ended")
@@ -535,8 +535,8 @@ class Operations:
                     timeout=stream_timeout(),
                 ) as response:
                     if response.status_code != 200:
-                        raise exchange.problem_of(_read(response))
-                    if (media_type := exchange._media_type(response.headers)) != "text/event-stream":
+                        raise exchange.problem_of(read_reply(response))
+                    if (media_type := exchange.media_type_of(response.headers)) != "text/event-stream":
                         raise Unreachable(f"expected an event stream, got {media_type!r:.80} (from a proxy?)")
                     for chunk in response.iter_bytes():
                         check_deadline()
@@ -559,7 +559,7 @@ class Operations:
             self._sleep(self._driver.pause_s(error, failures))
 
 
-def _read(response: httpx.Response) -> Reply:
+def read_reply(response: httpx.Response) -> Reply:
     body = bytearray()
     for chunk in response.iter_bytes():
         check_deadline()

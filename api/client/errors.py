@@ -51,7 +51,7 @@ class Unreachable(ClientError):
     """The gateway did not respond. `__cause__` is the last connection failure, if there was one."""
 
 
-class _ClientClosed(Unreachable, RuntimeError):
+class ClientClosed(Unreachable, RuntimeError):
     """The client was closed before the request ended. It is a RuntimeError too, as that of httpx is."""
 
 
@@ -59,7 +59,7 @@ class UnexpectedAnswer(ClientError):
     """The response is malformed: it does not follow the gateway's API."""
 
 
-class _WebPage(UnexpectedAnswer):
+class WebPage(UnexpectedAnswer):
     """A captive portal or another server has answered in the place of the gateway."""
 
 

@@ -35,7 +35,7 @@ from comity._api.client.errors import (
     Unreachable,
     UntrueAnswer,
     UntrueStatement,
-    _WebPage,
+    WebPage,
     error_of,
 )
 from comity._api.client.responses import (
@@ -171,8 +171,8 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
         failure: ClientError
         if isinstance(reply, Reply):
             if 200 <= reply.status < 300:
-                if _media_type(reply.headers) == "text/html" and "content-disposition" not in reply.headers:
-                    raise _WebPage("answer is not json or a file, but a web page: is this the address of a gateway?")
+                if media_type_of(reply.headers) == "text/html" and "content-disposition" not in reply.headers:
+                    raise WebPage("answer is not json or a file, but a web page: is this the address of a gateway?")
                 return reply
             error = problem_of(reply)
             # A short body that timed out was delayed in transit; a long one would time out again.
@@ -201,13 +201,13 @@ def problem_of(reply: Reply) -> ProblemError:
     return error
 
 
-def _media_type(headers: Mapping[str, str]) -> str:
+def media_type_of(headers: Mapping[str, str]) -> str:
     return headers.get("content-type", "").partition(";")[0].strip().lower()
 
 
 def _problem_in(reply: Reply) -> ProblemError:
     retry_after_s = _retry_after_s(reply.headers)
-    if _media_type(reply.headers) == CONTENT_TYPE:
+    if media_type_of(reply.headers) == CONTENT_TYPE:
         try:
             document = json.loads(reply.content)
         except (ValueError, RecursionError):

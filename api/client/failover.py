@@ -12,9 +12,9 @@ from typing import Any
 import httpx
 
 from comity._api.client import blocking_operations, operations
-from comity._api.client.exchange import Reply, _media_type, problem_of
+from comity._api.client.exchange import Reply, media_type_of, problem_of
 from comity._api.client.http import AsyncClient, Client
-from comity._api.client.httpx_transport import _tls_verification
+from comity._api.client.httpx_transport import tls_verification
 from comity._api.client.sender.gateways import Gateways
 from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
 from comity._api.runtime.http_clients import http_client
@@ -43,7 +43,7 @@ def blocking_client_of(urls: Sequence[str], ca: Path | None = None, **options: A
 
 
 def _link_options(url: str, ca: Path | None) -> dict[str, Any]:
-    return {"base_url": url, "verify": _tls_verification(ca or True, url)}
+    return {"base_url": url, "verify": tls_verification(ca or True, url)}
 
 
 class _Preference(Gateways):
@@ -91,7 +91,7 @@ class Failover(httpx.AsyncBaseTransport):
                 if _is_success(response):
                     return response
                 async with aclosing(response):
-                    refusal, works = _judge(response, await operations._read(response))
+                    refusal, works = _judge(response, await operations.read_reply(response))
                 if works:
                     return refusal
                 failure = refusal
@@ -133,7 +133,7 @@ class BlockingFailover(httpx.BaseTransport):
                 if _is_success(response):
                     return response
                 with closing(response):
-                    refusal, works = _judge(response, blocking_operations._read(response))
+                    refusal, works = _judge(response, blocking_operations.read_reply(response))
                 if works:
                     return refusal
                 failure = refusal
@@ -160,7 +160,7 @@ def _redirected(client: httpx.Client | httpx.AsyncClient, request: httpx.Request
 
 
 def _is_success(response: httpx.Response) -> bool:
-    return response.is_success and _media_type(response.headers) != "text/html"
+    return response.is_success and media_type_of(response.headers) != "text/html"
 
 
 def _judge(response: httpx.Response, reply: Reply) -> tuple[httpx.Response, bool]:

@@ -27,7 +27,7 @@ import grpc.aio
 from comity._api.client.exchange import ClientError, Event, Receipt, Unreachable, UntrueAnswer, error_of
 from comity._api.client.http import TokenSigner
 from comity._api.client.ledger_discovery import LedgerDiscovery
-from comity._api.client.request_driver import _corrects_clock, token_for
+from comity._api.client.request_driver import corrects_clock, token_for
 from comity._api.client.responses import parse_statement_with_id
 from comity._api.client.sender.dispatcher import Dispatcher
 from comity._api.client.sender.grpc_link import BATCH_MAX_STATEMENTS as BATCH_MAX_STATEMENTS
@@ -260,7 +260,7 @@ class DeviceClient:
                 status = await stub.GetStatus(request, metadata=await self._metadata(stub), timeout=REQUEST_TIMEOUT_S)
                 break
             except grpc.aio.AioRpcError as error:
-                if is_corrected or not _corrects_clock(self._signer, rpc_error(error)):
+                if is_corrected or not corrects_clock(self._signer, rpc_error(error)):
                     raise rpc_error(error) from error
         if status.id and status.id != statement_id:
             raise UntrueAnswer(f"status: expected that of {statement_id.hex()}, got that of {status.id.hex()}")
@@ -282,7 +282,7 @@ class DeviceClient:
                         first = event.index + 1
                         yield _event(event, subject)
             except grpc.aio.AioRpcError as error:
-                if not is_corrected and _corrects_clock(self._signer, rpc_error(error)):
+                if not is_corrected and corrects_clock(self._signer, rpc_error(error)):
                     is_corrected = True
                     continue
                 if error.code() in _PERMANENT_CODES:

@@ -50,8 +50,8 @@ from comity._api.client.httpx_transport import (
     CONNECT_TIMEOUT_S,
     EVENTS_SILENCE_MAX_S,
     REQUEST_TIMEOUT_S,
-    _tls_verification,
     request_timeout,
+    tls_verification,
 )
 from comity._api.client.request_driver import RequestDriver, TokenSigner
 from comity._api.runtime.http_clients import http_client
@@ -125,7 +125,7 @@ class Client(Operations):
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=_tls_verification(verify, base_url),
+            verify=tls_verification(verify, base_url),
         )
         self._sleep = sleep
 

@@ -17,7 +17,7 @@ CONNECT_TIMEOUT_S = 5.0
 EVENTS_SILENCE_MAX_S = 60.0
 
 
-def _tls_verification(verify: Any, base_url: str) -> Any:
+def tls_verification(verify: Any, base_url: str) -> Any:
     """Return httpx's `verify`. It takes any other object for a context, and then fails at each request."""
     if verify is True and httpx.URL(base_url).scheme == "http":
         # Loading the usual CAs takes longer than most requests, and this address needs none.

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import httpx
 
 from comity._api.client import exchange
-from comity._api.client.errors import _ClientClosed
+from comity._api.client.errors import ClientClosed
 from comity._api.client.exchange import (
     ClientError,
     Conversation,
@@ -70,12 +70,12 @@ class AsyncOperations:
             async with self._http.stream(
                 request.method, request.path, headers=self._driver.headers(request), content=content
             ) as response:
-                return await _read(response)
+                return await read_reply(response)
         except httpx.HTTPError as error:
             return no_reply_of(error)
         except Exception as error:
             if self._http.is_closed:
-                raise _ClientClosed("the client has been closed") from error
+                raise ClientClosed("the client has been closed") from error
             raise
 
     async def _run(self, conversation: Conversation[T]) -> T:
@@ -523,7 +523,7 @@ class AsyncOperations:
         resume_at, failures, is_corrected = first, 0, False
         while True:
             if self._http.is_closed:
-                raise _ClientClosed("the client has been closed")
+                raise ClientClosed("the client has been closed")
             parser = EventParser(resume_at, subject)
             request = exchange.events_request(resume_at, subject, kinds)
             error: ClientError = Unreachable("the event stream ended")
@@ -537,8 +537,8 @@ class AsyncOperations:
                     timeout=stream_timeout(),
                 ) as response:
                     if response.status_code != 200:
-                        raise exchange.problem_of(await _read(response))
-                    if (media_type := exchange._media_type(response.headers)) != "text/event-stream":
+                        raise exchange.problem_of(await read_reply(response))
+                    if (media_type := exchange.media_type_of(response.headers)) != "text/event-stream":
                         raise Unreachable(f"expected an event stream, got {media_type!r:.80} (from a proxy?)")
                     async for chunk in response.aiter_bytes():
                         check_deadline()
@@ -561,7 +561,7 @@ class AsyncOperations:
             await self._sleep(self._driver.pause_s(error, failures))
 
 
-async def _read(response: httpx.Response) -> Reply:
+async def read_reply(response: httpx.Response) -> Reply:
     body = bytearray()
     async for chunk in response.aiter_bytes():
         check_deadline()

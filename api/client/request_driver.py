@@ -106,7 +106,7 @@ def token_for(signer: TokenSigner, genesis_sha256: bytes | None) -> str:
     return signer.token(genesis_sha256) if type(signer).token is TokenSigner.token else signer.token()
 
 
-def _corrects_clock(signer: TokenSigner | None, error: ClientError) -> bool:
+def corrects_clock(signer: TokenSigner | None, error: ClientError) -> bool:
     """Date tokens by the gateway's clock if it has refused one for its date. Return whether to try again."""
     if not isinstance(error, ProblemError) or error.code != "token_expired":
         return False
@@ -151,7 +151,7 @@ class RequestDriver:
         return headers
 
     def _corrects_clock(self, error: ProblemError) -> bool:
-        return _corrects_clock(self._signer, error)
+        return corrects_clock(self._signer, error)
 
     # The conversations, with this client's retry settings and randomness.
 

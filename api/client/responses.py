@@ -118,7 +118,7 @@ def _require_equal(what: str, expected: object, got: object) -> None:
         raise UntrueAnswer(f"{what}: expected {expected!r:.160}, got {got!r:.160}")
 
 
-def _parse_receipt(document: Mapping[str, Any]) -> Receipt:
+def parse_receipt(document: Mapping[str, Any]) -> Receipt:
     return Receipt(
         member(document, "id", str),
         member(document, "state", str),
@@ -132,7 +132,7 @@ def _parse_receipt(document: Mapping[str, Any]) -> Receipt:
 
 def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
     """Parse a receipt, and check that it is for the statement that was sent."""
-    receipt = _parse_receipt(document)
+    receipt = parse_receipt(document)
     _require_equal("receipt: id of the statement that was sent", leaf_hash(raw).hex(), receipt.id)
     return receipt
 

@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from comity._api.client.static_archive import ArchiveSite, ArchiveUnreachable, _GatewayLog, _NotFound, log_at
+from comity._api.client.static_archive import ArchiveFileNotFound, ArchiveSite, ArchiveUnreachable, GatewayLog, log_at
 from comity._contracts.proofs.verifier_types import Source, SourceUnavailable
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.verified_blocks import LogPosition, verified_blocks
@@ -45,7 +45,7 @@ def open_source(location: str | Path) -> Iterator[Source]:
     with ExitStack() as stack:
         try:
             log = log_at(location) if is_url else ArchiveFolder(location)
-            source = _Gateway(location, log) if isinstance(log, _GatewayLog) else _Archive(location, log, stack)
+            source = _Gateway(location, log) if isinstance(log, GatewayLog) else _Archive(location, log, stack)
         except ArchiveUnreachable as error:
             raise SourceUnavailable(str(error)) from error
         except (LedgerError, ValueError) as error:
@@ -76,7 +76,7 @@ class _Log:
 
 
 class _Gateway(_Log):
-    def __init__(self, location: str, log: _GatewayLog) -> None:
+    def __init__(self, location: str, log: GatewayLog) -> None:
         super().__init__(location, log)
         self._api = log._api
         self._site = log
@@ -85,14 +85,14 @@ class _Gateway(_Log):
         with _reaching():
             # Read anew for each file: a program may keep the source open for long.
             yield self._site.checkpoint()
-            with suppress(_NotFound):
+            with suppress(ArchiveFileNotFound):
                 yield self._site._get("further/checkpoint", MAX_NOTE_BYTES)
 
     def freshness_proof(self, file: bytes, note: bytes) -> bytes:
         with _reaching():
             try:
                 return self._api._get("freshness-proofs", MAX_FRESHNESS_PROOF_BYTES, body=file)
-            except _NotFound as error:
+            except ArchiveFileNotFound as error:
                 raise SourceUnavailable(
                     f"{self.location}: this gateway cannot say whether a record has changed: it runs an earlier "
                     "release, or its operator has closed that route; use another gateway, or an archive"

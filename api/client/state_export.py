@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from comity._ledger.audit.periods.export import proven_record
 from comity._ledger.audit.periods.states import KeptStates, Record, with_paths
 from comity._ledger.errors import Malformed, Untrue
-from comity._ledger.state.statestream import _records_in
+from comity._ledger.state.statestream import records_in
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.entry import BlockRecord
@@ -48,7 +48,7 @@ def download_state(
 def _records(client: Client, size: int, chunk: bytes, progress: Callable[[int, int], None]) -> Iterator[Record]:
     while chunk:
         try:
-            records = list(with_paths(_records_in(chunk)))
+            records = list(with_paths(records_in(chunk)))
         except UnicodeDecodeError as error:
             raise Malformed("bad_state_chunk", "a key of the state is not UTF-8") from error
         yield from records

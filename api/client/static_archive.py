@@ -32,7 +32,7 @@ class ArchiveUnreachable(Exception):
     """The server is unreachable or lacks the file; the message says which."""
 
 
-class _NotFound(ArchiveUnreachable):
+class ArchiveFileNotFound(ArchiveUnreachable):
     """The server has no such file."""
 
 
@@ -40,14 +40,14 @@ def log_at(url: str) -> ArchiveSite:
     """Return the log at a URL: a gateway has it under /log, a web server with an archive at the URL itself."""
     scheme, _, rest = url.partition("://")
     url = f"{scheme.lower()}://{rest.rstrip('/')}"
-    site: ArchiveSite = _GatewayLog(url)
+    site: ArchiveSite = GatewayLog(url)
     try:
         site.checkpoint()
-    except _NotFound as error:
+    except ArchiveFileNotFound as error:
         site = ArchiveSite(url)
         try:
             site.checkpoint()
-        except _NotFound:
+        except ArchiveFileNotFound:
             raise ArchiveUnreachable(
                 f"{url}: is neither a gateway nor an archive, or nothing is final there yet"
             ) from error
@@ -69,14 +69,14 @@ class ArchiveSite:
         """Return the trust file, not verified. Raises NoTrustFile."""
         try:
             return self._get(TRUST, MAX_TRUST_BYTES)
-        except _NotFound as error:
+        except ArchiveFileNotFound as error:
             raise NoTrustFile from error
 
     def claimed_changes(self) -> tuple[int, bool]:
         """See `TrustSource`."""
         try:
             return len(split_chain(self._get(MEMBERSHIP, MAX_CHAIN_BYTES))), False
-        except _NotFound:
+        except ArchiveFileNotFound:
             return 0, False
 
     def tile(self, path: str) -> bytes:
@@ -99,7 +99,7 @@ class ArchiveSite:
                 content_length = answer.headers.get("Content-Length", "")
         except urllib.error.HTTPError as error:
             # Object stores answer 403 for a file that is not there.
-            kind = _NotFound if error.code in (403, 404) else ArchiveUnreachable
+            kind = ArchiveFileNotFound if error.code in (403, 404) else ArchiveUnreachable
             raise kind(f"{url}: {error.code} {error.reason}{_problem_detail(error)}") from error
         except (OSError, http.client.HTTPException) as error:
             reason = error.reason if isinstance(error, urllib.error.URLError) else error
@@ -117,7 +117,7 @@ def _problem_detail(error: urllib.error.HTTPError) -> str:
     return ""
 
 
-class _GatewayLog(ArchiveSite):
+class GatewayLog(ArchiveSite):
     """Reads the log of a gateway, which has the membership in its API."""
 
     def __init__(self, url: str) -> None:
@@ -128,7 +128,7 @@ class _GatewayLog(ArchiveSite):
         try:
             found = json.loads(self._api._get("membership", MAX_TRUST_BYTES * 2))
             return len(found["changes"]), found.get("key_history_stale") is True
-        except _NotFound:
+        except ArchiveFileNotFound:
             return super().claimed_changes()
         except (ValueError, TypeError, KeyError, RecursionError) as error:
             raise Malformed("bad_archive", "/v1/membership: expected a JSON object with `changes`") from error

@@ -19,7 +19,7 @@ from comity._api.client.errors import (
     ProblemError,
     Unavailable,
     Unreachable,
-    _WebPage,
+    WebPage,
 )
 from comity._api.client.sender.verdicts import is_from_gateway
 from comity._api.documents.formats.errors import MissingExtraError
@@ -103,7 +103,7 @@ def for_one_message(name: str) -> Iterator[None]:
         yield
     except (BadMessageError, NotYetError, ObsoleteError, *OF_ALL_MESSAGES):
         raise
-    except (Unavailable, _WebPage) as error:
+    except (Unavailable, WebPage) as error:
         raise NotTakenError(f"the gateway failed: {error}") from error
     except ProblemError as error:
         if not is_from_gateway(error):

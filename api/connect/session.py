@@ -26,7 +26,7 @@ from comity._api.connect.outputs.rendering import Renderer
 from comity._api.connect.store import DataMismatchError, Store
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.formats.codes import CodeTables
-from comity._api.documents.formats.ucr import _secret_of
+from comity._api.documents.formats.ucr import secret_of
 from comity._api.runtime.program_metrics import export_signer
 from comity._contracts.kernel.machine import SYSTEM
 from comity._contracts.registry.record import Participant
@@ -124,7 +124,7 @@ class Session:
     def judge(self, store: Store) -> Judge:
         records = Records(store, self.me, self.ledger.genesis_sha256, is_complete=self.reads_whole_log)
         links, tables = Links(store), CodeTables(self.config.code_tables)
-        secret = _secret_of(self.secrets.key)
+        secret = secret_of(self.secrets.key)
         exports = ExportPlanner(records, links, self._opener(), self.ledger.genesis, tables, self.ledger.client, secret)
         signer = Signer(self.ledger, records, self.secrets.key)
         identifier = Identifier(Inbox(store), [each.name for each in self.config.inputs])

@@ -22,7 +22,7 @@ from comity._contracts.proofs.assessment.result import (
     Severity,
 )
 
-_ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
+ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
 _ONLY_IF_TRUE = ("later_format", "stale", "pdf")
 
 
@@ -76,9 +76,9 @@ def answers(assessment: Assessment, language: str = "en", *, is_known_kind: bool
             "current.undated" if current is Current.NOT_ASKED and assessment.as_of_ms is None else f"current.{wording}",
             None if current in (Current.NOT_ASKED, Current.NOT_SHOWN) else current is Current.YES,
             tuple(translate(language, "answer.changed", record=key) for each in comparisons for key in each.changed),
-            time=_time(assessment.as_of_ms or 0, 0),
+            time=time_text(assessment.as_of_ms or 0, 0),
             source=", ".join(dict.fromkeys(each.source for each in comparisons)),
-            compared=_time(min((each.as_of_ms for each in comparisons), default=0), 0),
+            compared=time_text(min((each.as_of_ms for each in comparisons), default=0), 0),
         ),
     ]
 
@@ -127,7 +127,7 @@ def _sentence(remark: Remark, language: str) -> str:
 
     def spelled(value: int | str | None) -> str:
         if isinstance(value, int):
-            return _time(value, 0) if remark.value == "time" else mass(value, language)
+            return time_text(value, 0) if remark.value == "time" else mass(value, language)
         return value or translate(language, "check.none")
 
     values = {"subject": remark.subject, "expected": spelled(remark.expected), "seen": spelled(remark.seen)}
@@ -176,12 +176,12 @@ def _crossing(crossing: Overview, language: str) -> list[str]:
         lines += [_goods(goods, language), import_line(goods.imported, language)]
     if not crossing.goods:
         lines.append(translate(language, "answer.empty"))
-    if not _ORDINARY_PLACES.issuperset(crossing.masses_g):
+    if not ORDINARY_PLACES.issuperset(crossing.masses_g):
         lines.append(translate(language, "answer.whereabouts", places=whereabouts(crossing.masses_g, language)))
     way = {"exit": _place(crossing.exit_post, language), "entry": _place(crossing.entry_post, language)}
     if crossing.crossed_ms is None:
         return [*lines, translate(language, "answer.not_crossed", **way)]
-    time = _time(crossing.crossed_ms, crossing.entry_post.utc_offset_min or 0)
+    time = time_text(crossing.crossed_ms, crossing.entry_post.utc_offset_min or 0)
     return [*lines, translate(language, "answer.crossed", **way, time=time), *ending_lines(crossing, language)]
 
 
@@ -214,7 +214,7 @@ def _place(place: Place, language: str) -> str:
     return f"{name} ({place.code[:2]})" if name else place.code
 
 
-def _time(at_ms: int, offset_min: int) -> str:
+def time_text(at_ms: int, offset_min: int) -> str:
     hours, minutes = divmod(abs(offset_min), 60)
     zone = f"{'-' if offset_min < 0 else '+'}{hours}{f':{minutes:02}' if minutes else ''}" if offset_min else ""
     return f"{datetime.fromtimestamp(at_ms // 1000, UTC) + timedelta(minutes=offset_min):%Y-%m-%d %H:%M} UTC{zone}"

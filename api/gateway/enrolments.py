@@ -11,10 +11,10 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from comity._api.gateway.files.notices import _LONGEST_TTL_S, Notice, NoticeRules, NoticeStore
+from comity._api.gateway.files.notices import LONGEST_TTL_S, Notice, NoticeRules, NoticeStore
 from comity._ledger.algorithms import PublicKey
 
-TTL_S = _LONGEST_TTL_S
+TTL_S = LONGEST_TTL_S
 MAX_REQUESTS = 256
 MAX_REQUESTS_PER_ADDRESS = 32
 

@@ -76,7 +76,7 @@ def warning(near: list[ExpiryTime], now_ms: int) -> str:
     return line + (f"; and {len(near) - MAX_WARNINGS_SHOWN} more" if len(near) > MAX_WARNINGS_SHOWN else "")
 
 
-def _without_names(text: str) -> str:
+def without_names(text: str) -> str:
     """Remove from expiry warnings whose key it is. A founding registrar's id is public, and names no person."""
     return _PERSONAL_KEY.sub(_ANONYMOUS_KEY, text)
 
@@ -86,7 +86,7 @@ def _is_personal_key(what: str) -> bool:
     return re.fullmatch(r"key of [^\s/]+/(?!registrar$)\S+", what) is not None
 
 
-def _expiry_observations(endings: Iterable[ExpiryTime], now_ms: int) -> Iterator[Observation]:
+def expiry_observations(endings: Iterable[ExpiryTime], now_ms: int) -> Iterator[Observation]:
     for each in expiring_soon(endings, now_ms):
         if _is_personal_key(each.what):  # never an error: the border does not depend on one officer
             anonymous = ExpiryTime(_ANONYMOUS_KEY, each.ends_ms)

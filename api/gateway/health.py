@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
 from comity._api.gateway.config import GatewayConfig
-from comity._api.gateway.expiry import ExpiryTime, _expiry_observations, _without_names
+from comity._api.gateway.expiry import ExpiryTime, expiry_observations, without_names
 from comity._api.gateway.files.signed_rows import HOLDS
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.metrics import GatewayMetrics
@@ -41,7 +41,7 @@ _FILES_OF_A_TOKEN = re.compile(r"(pkcs11:[^\s?]*)\?\S*?(?=:?(?:\s|$))")
 
 def redact_state(state: str) -> str:
     """Remove PKCS#11 file paths and officers' ids from a validator's text, which the gateway shows to anybody."""
-    return _without_names(_FILES_OF_A_TOKEN.sub(r"\1", state))
+    return without_names(_FILES_OF_A_TOKEN.sub(r"\1", state))
 
 
 class GatewayHealth:
@@ -159,7 +159,7 @@ class GatewayHealth:
 
     def _own(self) -> Iterator[Observation]:
         name = self._config.name
-        yield from _expiry_observations(self._endings, time.time_ns() // 1_000_000)
+        yield from expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
         yield from self._about_holds
         if not self._can_store_holds:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from prometheus_client.samples import Sample
 
 from comity._api.gateway.backup_times import BACKUPS
-from comity._api.gateway.expiry import ExpiryTime, _expiry_observations
+from comity._api.gateway.expiry import ExpiryTime, expiry_observations
 from comity._api.protocol.conditions import Observation
 
 _HOUR_S, _DAY_S = 3600, 86_400
@@ -154,7 +154,7 @@ def observe_metrics(programs: Mapping[str, MetricHistory], *, expects_backups: b
         yield from (Observation(code, name, rule.cause) for code, rule in RULES.items() if rule.applies(seen))
         if seen.highest("lane_offline"):
             yield Observation("lane_offline", name, "it runs, but reaches no gateway")
-        yield from _expiry_observations(_gateway_expiries(name, seen), int(seen.now_s * 1000))
+        yield from expiry_observations(_gateway_expiries(name, seen), int(seen.now_s * 1000))
         if is_shared and seen.samples(_FREE_BYTES, storage="folder"):
             yield Observation("storage_not_shared", name, "it uses its own folder, while others share their storage")
     connected = [each for each in programs.values() if each.highest("gateway_storage_up", part="database")]

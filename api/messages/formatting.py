@@ -6,7 +6,7 @@ from comity._api.messages import catalogue, render
 
 _GRAMS_A_KILOGRAM = 1000
 _THOUSANDS = {"en": ",", "zh": ""}
-_DAY_FIRST = ("ru", "kk")
+DAY_FIRST = ("ru", "kk")
 
 
 def translate(language: str, key: str, **values: object) -> str:
@@ -29,7 +29,7 @@ def mass(mass_g: int, language: str = "en") -> str:
     if mass_g < 0:
         return f"-{mass(-mass_g, language)}"
     kilograms, grams = divmod(mass_g, _GRAMS_A_KILOGRAM)
-    return translate(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(
+    return translate(language, "unit.kg", n=number_text(kilograms, f"{grams:03}".rstrip("0"), language)).replace(
         " ", "\u00a0"
     )
 
@@ -38,10 +38,10 @@ def decimal(scaled: int, digits: int, language: str) -> str:
     """Format a number whose last `digits` digits are decimals, without trailing zeros."""
     whole, fraction = divmod(abs(scaled), 10**digits)
     sign = "-" if scaled < 0 else ""
-    return sign + _number(whole, str(fraction).zfill(digits).rstrip("0"), language)
+    return sign + number_text(whole, str(fraction).zfill(digits).rstrip("0"), language)
 
 
-def _number(whole: int, fraction: str, language: str) -> str:
+def number_text(whole: int, fraction: str, language: str) -> str:
     """Format a number for a language. `fraction` contains its decimal digits, if any."""
     thousands = f"{whole:,}".replace(",", _THOUSANDS.get(language, "\u00a0"))
-    return f"{thousands}{',' if language in _DAY_FIRST else '.'}{fraction}" if fraction else thousands
+    return f"{thousands}{',' if language in DAY_FIRST else '.'}{fraction}" if fraction else thousands

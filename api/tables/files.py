@@ -40,7 +40,7 @@ _ROW_GROUP_ROWS = 32_768
 _EXACT_IN_SPREADSHEETS = 10**15
 # Where a spreadsheet may begin a cell that it runs. If it separates by semicolons or tabs, as in Russian and Kazakh
 # settings, it ignores our quotes, and so also begins one inside a text.
-_FORMULA_START = re.compile(r"""^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=(?:[^\S\t\r\n]|")*[-=+@＝＋－＠])""")
+FORMULA_START = re.compile(r"""^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=(?:[^\S\t\r\n]|")*[-=+@＝＋－＠])""")
 _NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 # In xlsx, `_x0041_` stands for `A` (ST_Xstring in ECMA-376).
 _XLSX_ESCAPE = re.compile("_(?=x[0-9A-Fa-f]{4}_)")
@@ -52,7 +52,7 @@ def _csv_cell(kind: Kind, value: Any) -> str:
         return ""
     if kind is not Kind.TEXT:
         return str(value)
-    return '"' + _FORMULA_START.sub("'", value).replace('"', '""') + '"'
+    return '"' + FORMULA_START.sub("'", value).replace('"', '""') + '"'
 
 
 def _write_csv(file: BinaryIO, table: Table, rows: Rows) -> None:

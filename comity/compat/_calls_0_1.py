@@ -30,9 +30,9 @@ def _driver_record(current: _Current, self: Any, collection: str, name: str) -> 
 
 @adapts("comity._api.client.exchange:receipt_of")
 def _receipt_of(_current: _Current, document: Any) -> Any:
-    from comity._api.client.responses import _parse_receipt
+    from comity._api.client.responses import parse_receipt
 
-    return _parse_receipt(document)
+    return parse_receipt(document)
 
 
 @adapts("comity._nodes.cli.participant:private_key")
@@ -127,9 +127,9 @@ def _get_dwell_times(
     to: Any = None,
     size: int | None = None,
 ) -> Any:
-    from comity._api.gateway.routes.reports.statistics import _within
+    from comity._api.gateway.routes.reports.statistics import requested_period
 
-    return current(gateway, caller, _within(post, first, to, size=size))
+    return current(gateway, caller, requested_period(post, first, to, size=size))
 
 
 # Contracts and audits
@@ -155,9 +155,9 @@ def _parameters(
     given = {name: value for name, value in locals().items() if name not in ("current", "self")}
     from dataclasses import fields
 
-    from comity._contracts.kernel.parameters import _KEYS, _parameters_of
+    from comity._contracts.kernel.parameters import KEYS, parameters_of
 
-    defaults = _parameters_of((None,) * len(_KEYS))
+    defaults = parameters_of((None,) * len(KEYS))
     current(self, **{each.name: given.get(each.name, getattr(defaults, each.name)) for each in fields(defaults)})
 
 

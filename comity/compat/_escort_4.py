@@ -11,7 +11,7 @@ from comity._contracts.escort.rules import draft
 from comity._contracts.escort.rules.definition import ESCORT_4
 from comity._contracts.escort.rules.draft import RecordContext, Violation
 from comity._contracts.escort.rules.guards import reason_is_given
-from comity._contracts.escort.rules.tares import _explains_new_tare
+from comity._contracts.escort.rules.tares import explains_new_tare
 from comity._contracts.escort.rules.versions import VERSION_4
 from comity._contracts.escort.timeline import OFFERED, Finding, Reading
 from comity._contracts.kernel.machine import Context, DeadlineContext, Deadlines
@@ -41,7 +41,7 @@ class MovementDraft(draft.MovementDraft):
         return violation.detail
 
     def explains_new_tare(self) -> bool:
-        return _explains_new_tare(self)
+        return explains_new_tare(self)
 
     def yielded_g(self, declaration: Declaration) -> int:
         return 0

@@ -19,7 +19,7 @@ from comity._contracts.declaration.record import (
     Declaration,
     number_key,
 )
-from comity._contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber, _parse_other_number
+from comity._contracts.kernel.identifiers import CnNumber, IdentifierError, KzNumber, parse_other_number
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.official_time import local_date
 from comity._contracts.kernel.outcome import Outcome
@@ -46,7 +46,7 @@ def _parse_number(ctx: Context, country: str, text: str) -> object:
         and country not in NUMBER_FORMATS_1
         and int((ctx.working.row("contract/declaration") or (1,))[0]) >= 4
     ):
-        return _parse_other_number(text)
+        return parse_other_number(text)
     return parse_national_number_1(country, text)
 
 

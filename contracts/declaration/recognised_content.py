@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity._contracts.declaration.record import Content, Declaration, _content_of_fields
+from comity._contracts.declaration.record import Content, Declaration, content_of_fields
 from comity._contracts.kernel.working_set import WorkingSet, encode_record, record_fields
 
 _TAG = "recognised_content.v1"
@@ -25,7 +25,7 @@ class RecognisedContent:
 
 def _decode(raw: bytes) -> RecognisedContent:
     version, content = cast(Any, record_fields(_TAG, raw, 2))
-    return RecognisedContent(version, _content_of_fields(content))
+    return RecognisedContent(version, content_of_fields(content))
 
 
 def recognised_key(ucr: str) -> str:

@@ -26,9 +26,9 @@ from comity._contracts.kernel.working_set import WorkingSet, decode_part, record
 from comity._ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "declaration.v1"
-_FIELDS = 27
-_START = head(4, _FIELDS + 1) + encode(TAG)
-_START_WITH_EXTENSION = head(4, _FIELDS + 2) + encode(TAG)
+FIELDS = 27
+_START = head(4, FIELDS + 1) + encode(TAG)
+_START_WITH_EXTENSION = head(4, FIELDS + 2) + encode(TAG)
 _NULL, _EMPTY, _THREE, _FOUR = encode(None), encode(""), head(4, 3), head(4, 4)
 # The fields before the content are cached in encoded form: they change with the status, but not with movements.
 PREFIX_CACHE_SIZE = 4_096
@@ -330,7 +330,7 @@ class Declaration:
 _amend = make_replacer(Declaration)
 
 
-def _content_of_fields(fields: Any) -> Content:
+def content_of_fields(fields: Any) -> Content:
     if len(fields) == 1:
         return _content_of(cast(Any, decode(fields[0])), fields[0])
     fields[5] = tuple(_goods_of_fields(*goods) for goods in fields[5])
@@ -383,10 +383,10 @@ def _recognition_of_fields(fields: Any) -> Recognition:
 
 def decode_declaration(raw: bytes) -> Declaration:
     has_later = raw.startswith(_START_WITH_EXTENSION)
-    fields = cast(Any, record_fields(TAG, raw, _FIELDS + has_later))
+    fields = cast(Any, record_fields(TAG, raw, FIELDS + has_later))
     later = fields.pop() if has_later else (None, None, "")
-    fields[15] = _content_of_fields(fields[15])
-    fields[16] = None if fields[16] is None else _content_of_fields(fields[16])
+    fields[15] = content_of_fields(fields[15])
+    fields[16] = None if fields[16] is None else content_of_fields(fields[16])
     fields[21] = tuple(fields[21])
     fields[22] = _recognition_of_fields(fields[22])
     fields[25] = None if fields[25] is None else Document(*fields[25])

@@ -31,7 +31,7 @@ from comity._contracts.official_documents.requirements import requirements
 
 _CONTENT_CACHE_SIZE = 256
 _MILLIGRAMS_PER_G = 1000
-_REFUSALS = (
+REFUSALS = (
     Outcome.REQUIRED_DOCUMENT_MISSING,
     Outcome.REQUIRED_DOCUMENT_NOT_IN_FORCE,
     Outcome.REQUIRED_DOCUMENT_EXPIRED,
@@ -126,7 +126,7 @@ def declaration_coverage(
     return matcher.cover_goods(goods)
 
 
-@refuses(*_REFUSALS)
+@refuses(*REFUSALS)
 def required_documents_are_present(ctx: Context) -> Outcome | None:
     """Every document that both authorities require of these goods is valid, and has enough quantity left."""
     return release_refusal(ctx, Matcher)
@@ -142,4 +142,4 @@ def release_refusal(ctx: Context, kind: type[Matcher]) -> Outcome | None:
     if found is None:
         return None
     position, ctx.detail = found
-    return _REFUSALS[position]
+    return REFUSALS[position]

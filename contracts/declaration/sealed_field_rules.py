@@ -37,7 +37,7 @@ def _field_kind(name: str) -> str:
     return f"goods/{rest.partition('/')[2]}" if part == "goods" else part
 
 
-def _open_fields(content: Content) -> dict[str, list[object]]:
+def open_fields(content: Content) -> dict[str, list[object]]:
     """Return the open values of a content, by kind of field."""
     payload = content.payload()
     items = payload.get("goods", ())
@@ -54,7 +54,7 @@ def reveals_sealed_field(before: Content, payload: Mapping[str, Any]) -> bool:
     sealed = sealed_field_kinds(before)
     if not sealed:
         return False
-    known, shown = _open_fields(before), _open_fields(after)
+    known, shown = open_fields(before), open_fields(after)
     if any(value not in known[sort] for sort in sealed for value in shown[sort]):
         return True
     # Contracts cannot see inside a goods list, so it must keep sealing the same kinds of field.

@@ -90,7 +90,7 @@ def truck_can_use_it(ctx: Context) -> Outcome | None:
     payload, record = ctx.payload, ctx.record
     sides = (record.authority, record.partner) if record else (ctx.issuer.authority, payload["partner"])
     other = _without(ctx, "ucr")
-    refusal, ctx.detail = guards._target_fault(other, frozenset(sides)), other.detail
+    refusal, ctx.detail = guards.target_fault(other, frozenset(sides)), other.detail
     if refusal is not None:
         return refusal
     movement = cast(Movement, load_movement(ctx.working, payload["mrn"]))

@@ -138,7 +138,7 @@ class Additions(NamedTuple):
 
 
 NO_ADDITIONS = Additions()
-_ENTRY_TYPES: dict[str, Any] = {
+ENTRY_TYPES: dict[str, Any] = {
     "poor_readings": PoorReading,
     "clearances": Clearance,
     "assistance": Assistance,
@@ -155,7 +155,7 @@ _ENTRY_TYPES: dict[str, Any] = {
 
 def encode_additions(additions: Additions) -> bytes:
     fields: dict[Any, Any] = {
-        name: [*map(tuple, value)] if name in _ENTRY_TYPES else value
+        name: [*map(tuple, value)] if name in ENTRY_TYPES else value
         for name, value in additions._asdict().items()
         if value != Additions._field_defaults[name]
     }
@@ -165,7 +165,7 @@ def encode_additions(additions: Additions) -> bytes:
 def decode_additions(raw: bytes) -> Additions:
     _, stored = cast(Any, decode(raw))
     fields: dict[str, Any] = {
-        name: tuple(map(_ENTRY_TYPES[name]._make, value)) if name in _ENTRY_TYPES else value
+        name: tuple(map(ENTRY_TYPES[name]._make, value)) if name in ENTRY_TYPES else value
         for name, value in stored.items()
         if name in Additions._fields
     }

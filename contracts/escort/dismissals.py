@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity._contracts.escort.timeline import _OF_VEHICLE, BY_RULE, CONFIRMED, MISREAD, Finding, Timeline
+from comity._contracts.escort.timeline import BY_RULE, CONFIRMED, MISREAD, OF_VEHICLE, Finding, Timeline
 from comity._contracts.kernel.notes import Note
 
 ATTESTED_TARE = "attested_tare_g"  # the subject of a finding that a tare is not the one in the register
@@ -29,7 +29,7 @@ def is_dismissal(timeline: Timeline, finding: Finding) -> bool:
     if finding.verdict == CONFIRMED:
         excuses = finding.kind == "tare" or (finding.kind, finding.reason_code) == ("mass", "data_error")
     else:  # after a misread weigh-in, the tare of the register counts, which two officers have attested
-        excuses = finding.verdict == _OF_VEHICLE or (finding.verdict == MISREAD and finding.subject != ATTESTED_TARE)
+        excuses = finding.verdict == OF_VEHICLE or (finding.verdict == MISREAD and finding.subject != ATTESTED_TARE)
     if not excuses or finding.answered_by == BY_RULE:
         return False
     is_joint = any(each[2] == finding.answer_statement for ruling in timeline.rulings for each in ruling.signatures)

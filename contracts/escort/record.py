@@ -323,16 +323,16 @@ class Movement:
 
 _PARTS = ("plan", "custody", "seals", "offer", "acceptance", "incidents")
 _NAMES = tuple(each.name for each in fields(Movement))
-_TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
-_V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
+TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
+V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
 _V2_DEFAULTS = (0, None, None, ())
 _LATER_NAMES = ("particulars", "before", "course")
-_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _LATER_NAMES)
+_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + TRACKING_NAMES + V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
 _framed = attrgetter(*_PARTS, *_PROGRESS_NAMES, "particulars", "before")
-_tracking = attrgetter(*_TRACKING_NAMES)
-_v2_fields = attrgetter(*_V2_NAMES)
+_tracking = attrgetter(*TRACKING_NAMES)
+_v2_fields = attrgetter(*V2_NAMES)
 _encoded = attrgetter("encoded")
 # The progress fields from this index on rarely change, so their encoding is cached separately.
 _STABLE_INDEX = _PROGRESS_NAMES.index("differences")
@@ -371,11 +371,11 @@ def decode_movement(raw: bytes) -> Movement:
     found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension + has_timeline))
     plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PART_COUNT]
     particulars, opaque = found[_PART_COUNT] if has_extension else (None, None)
-    v2_fields = tracking[len(_TRACKING_NAMES) :] or list(_V2_DEFAULTS)
+    v2_fields = tracking[len(TRACKING_NAMES) :] or list(_V2_DEFAULTS)
     values = dict(
         zip(
-            _PROGRESS_NAMES + _TRACKING_NAMES + _V2_NAMES,
-            progress + tracking[: len(_TRACKING_NAMES)] + v2_fields,
+            _PROGRESS_NAMES + TRACKING_NAMES + V2_NAMES,
+            progress + tracking[: len(TRACKING_NAMES)] + v2_fields,
             strict=True,
         )
     )

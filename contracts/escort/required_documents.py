@@ -34,7 +34,7 @@ from comity._contracts.official_documents.write_offs import DocumentUse, movemen
 from comity._contracts.registry.record import load_authority
 
 _INSPECTED = frozenset(("declarations", "containers", "seals", "trailer", "vehicle"))
-_REFUSALS = (
+REFUSALS = (
     Outcome.MOVEMENT_DOCUMENT_MISSING,
     Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE,
     Outcome.MOVEMENT_DOCUMENT_EXPIRED,
@@ -50,7 +50,7 @@ def _load_of(record: Movement) -> dict[str, int | None]:
     return {lot.ucr: lot.mass_g for lot in record.timeline.lots if lot.place == ABOARD or lot.booked != NOT_BOOKED}
 
 
-def _load_changed_ms(record: Movement) -> int:
+def load_changed_ms(record: Movement) -> int:
     """Return when an amendment last changed what an inspection has seen, or 0."""
     amendments = () if record.timeline is None else record.timeline.amendments
     changed = (each for each in amendments if any(change[0] in _INSPECTED for change in each.changes))
@@ -71,7 +71,7 @@ def movement_coverage(
         mrn=plan.mrn,
         tolerance_permille=parameters.mass_tolerance_permille,
         crossed=crossed,
-        load_changed_ms=_load_changed_ms(record),
+        load_changed_ms=load_changed_ms(record),
     )
     found: list[Coverage] = []
     codes: list[str] = []
@@ -96,7 +96,7 @@ def document_shortfall(
             replace(each, shortfalls=()) if each.kind.applies_to == kinds.MOVEMENT else each for each in coverage
         ]
     found = first_shortfall(coverage)
-    return None if found is None else (_REFUSALS[found[0]], found[1])
+    return None if found is None else (REFUSALS[found[0]], found[1])
 
 
 def _refusal(ctx: Context, *, with_inspections: bool) -> Outcome | None:
@@ -107,13 +107,13 @@ def _refusal(ctx: Context, *, with_inspections: bool) -> Outcome | None:
     return outcome
 
 
-@refuses(*_REFUSALS)
+@refuses(*REFUSALS)
 def documents_allow_start(ctx: Context) -> Outcome | None:
     """Every required certificate, approval and permit is in force, and has enough quantity left for this truck."""
     return _refusal(ctx, with_inspections=False)
 
 
-@refuses(*_REFUSALS)
+@refuses(*REFUSALS)
 def documents_allow_handover(ctx: Context) -> Outcome | None:
     """Every required document is still in force, and the partner has recognised every required inspection."""
     return _refusal(ctx, with_inspections=True)

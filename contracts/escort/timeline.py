@@ -62,7 +62,7 @@ BREACH = "breach"  # a joint ruling found that the goods crossed against the rul
 # Verdicts on a finding.
 CONFIRMED = "confirmed"
 MISREAD = "misread"
-_OF_VEHICLE = "vehicle"  # the difference in mass is real, and is not in the goods
+OF_VEHICLE = "vehicle"  # the difference in mass is real, and is not in the goods
 # Stored instead of an officer's id when the contract closed a finding by itself.
 BY_RULE = "rule"
 
@@ -275,11 +275,11 @@ class Supplement(NamedTuple):
     def needs_version_6(self) -> bool:
         """Return whether a reader that knows only version 5 would miss or misreport a part of it."""
         is_new = (each.undeclared or each.hs or each.fate not in (DELIVERED, DESTROYED) for each in self.removed)
-        return any(self[_FIELDS_OF_VERSION_5:-1]) or any(is_new)
+        return any(self[FIELDS_OF_VERSION_5:-1]) or any(is_new)
 
 
 NO_SUPPLEMENT = Supplement()
-_FIELDS_OF_VERSION_5 = Supplement._fields.index("gained_g")
+FIELDS_OF_VERSION_5 = Supplement._fields.index("gained_g")
 _STATEMENT_ID_BYTES = 32
 
 
@@ -364,7 +364,7 @@ class Timeline:
         return "overdue" if LATE in flags else self.milestone
 
 
-_LIST_TYPES: dict[str, Any] = {
+LIST_TYPES: dict[str, Any] = {
     "custody": CustodyPeriod,
     "lots": Lot,
     "measures": Measure,
@@ -377,12 +377,12 @@ _LIST_TYPES: dict[str, Any] = {
     "breaches": Breach,
     "notes": Note,
 }
-_NAMES = tuple(each.name for each in fields(Timeline) if each.compare and each.name != "supplement")
-_SCALAR_COUNT = _NAMES.index("undo")
-_values = attrgetter(*_NAMES)
-_settings = attrgetter(*(name for name in _NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
-_lists = attrgetter(*_LIST_TYPES)
-_START = head(4, len(_NAMES))
+NAMES = tuple(each.name for each in fields(Timeline) if each.compare and each.name != "supplement")
+_SCALAR_COUNT = NAMES.index("undo")
+_values = attrgetter(*NAMES)
+_settings = attrgetter(*(name for name in NAMES[:_SCALAR_COUNT] if name != "moved_ms"))
+_lists = attrgetter(*LIST_TYPES)
+_START = head(4, len(NAMES))
 _NULL = encode(None)
 _STEP_END = struct.Struct(">2s32sBQBQB")
 _LIST_HEADS = tuple(head(4, length) for length in range(256))
@@ -471,7 +471,7 @@ def decode_timeline(values: list[Any], encoded_supplement: bytes | None = None) 
     values = list(map(_as_tuples, values))
     supplement = NO_SUPPLEMENT if encoded_supplement is None else _decode_supplement(encoded_supplement)
     undo, *lists = values[_SCALAR_COUNT:]
-    entries = [tuple(kind(*each) for each in found) for kind, found in zip(_LIST_TYPES.values(), lists, strict=True)]
+    entries = [tuple(kind(*each) for each in found) for kind, found in zip(LIST_TYPES.values(), lists, strict=True)]
     arguments: list[Any] = [*values[:_SCALAR_COUNT], None if undo is None else Undo(*undo), *entries]
     return Timeline(*arguments, supplement=supplement).freeze()
 

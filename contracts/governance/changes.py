@@ -39,12 +39,12 @@ from comity._contracts.kernel.official_time import local_date, parse_zones
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import (
     PARAMETERS,
-    _with_derived,
     check_parameter,
     decode_parameter,
     encode_parameter,
     find_contradiction,
     parameter_key,
+    with_derived,
 )
 from comity._contracts.kernel.released_tables import KEY_ALGORITHMS_1
 from comity._contracts.kernel.working_set import WorkingSet
@@ -134,7 +134,7 @@ def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None
     strict = _is_strict_about_keys(ctx.working)
     if _shares_key_between_authorities(ctx.working, changes) or (strict and _reuses_log_key(ctx.working, changes)):
         return Outcome.GOVERNED_KEY_TAKEN
-    return _contradiction(ctx.working, changes, find_contradiction)
+    return contradiction(ctx.working, changes, find_contradiction)
 
 
 def _pending_change(working: WorkingSet, topic: str) -> Change | None:
@@ -173,7 +173,7 @@ def _reuses_log_key(working: WorkingSet, changes: tuple[Change, ...]) -> bool:
     return not registrars.isdisjoint(log_keys)
 
 
-def _contradiction(
+def contradiction(
     working: WorkingSet, changes: tuple[Change, ...], find: Callable[[Callable[[str], int | str]], str | None]
 ) -> Outcome | None:
     """Check that the new parameter values are consistent with both the current and the pending values of the others.
@@ -187,7 +187,7 @@ def _contradiction(
     def now(name: str) -> int | str:
         nonlocal concerned
         concerned = concerned or name in new
-        return new[name] if name in new else _parameter(working, name)
+        return new[name] if name in new else parameter_value(working, name)
 
     def later(name: str) -> int | str:
         waiting = None if name in new else _pending_change(working, f"parameter/{name}")
@@ -206,7 +206,7 @@ def _parameter_value(value: object) -> int | str:
     return value
 
 
-def _parameter(working: WorkingSet, name: str) -> int | str:
+def parameter_value(working: WorkingSet, name: str) -> int | str:
     row = working.row(parameter_key(name))
     return PARAMETERS[name].default if row is None else decode_parameter(encode(row))
 
@@ -220,16 +220,16 @@ def _parameter_refusal(ctx: Context, change: Fields) -> Outcome | None:
     except Misuse:
         return Outcome.PARAMETER_OUT_OF_LIMITS
     if name == "zones" and contract_version(ctx.working, "governance") >= 3:
-        without = _countries(ctx.working) - {country for country, _ in parse_zones(change["to"])}
+        without = countries(ctx.working) - {country for country, _ in parse_zones(change["to"])}
         if without:
             ctx.detail = (
                 f"parameter zones: expected also {', '.join(sorted(without))}, whose days would be those of UTC"
             )
             return Outcome.PARAMETER_OUT_OF_LIMITS
-    return _replacement_refusal(_parameter(ctx.working, name), change)
+    return _replacement_refusal(parameter_value(ctx.working, name), change)
 
 
-def _countries(working: WorkingSet) -> set[str]:
+def countries(working: WorkingSet) -> set[str]:
     """Return the countries of the governing authorities."""
     found = (load_authority(working, name) for name in authorities(working))
     return {each.country for each in found if each is not None}
@@ -242,7 +242,7 @@ def _is_introduced(working: WorkingSet, name: str) -> bool:
 
 
 def _parameter_effect(effect: ChangeContext, change: Fields) -> None:
-    for name, value in _with_derived({change["name"]: _parameter_value(change["to"])}).items():
+    for name, value in with_derived({change["name"]: _parameter_value(change["to"])}).items():
         effect.working.put(parameter_key(name), parameter_row(value))
 
 
@@ -440,8 +440,8 @@ def _dates_after(working: WorkingSet, change: Fields, proposed_ms: int) -> tuple
 
 def _latest_day(working: WorkingSet, time_ms: int) -> str:
     """Return the latest local date of any authority, since a basis that has begun there may have been cited."""
-    zones = parse_zones(str(_parameter(working, "zones")))
-    return max(local_date(country, time_ms, zones) for country in _countries(working))
+    zones = parse_zones(str(parameter_value(working, "zones")))
+    return max(local_date(country, time_ms, zones) for country in countries(working))
 
 
 def _legal_basis_effect(effect: ChangeContext, change: Fields) -> None:

@@ -277,4 +277,4 @@ SCHEMAS_3 = SCHEMAS | {"propose": _propose(CHANGE_3)}
 # Version 4 adds the kinds of document, and their requirements.
 SCHEMAS_4 = SCHEMAS | {"propose": _propose(CHANGE_4)}
 # Version 5 allows a parameter as long as a corridor.
-_SCHEMAS_5 = SCHEMAS | {"propose": _propose(_CHANGE_5)}
+SCHEMAS_5 = SCHEMAS | {"propose": _propose(_CHANGE_5)}

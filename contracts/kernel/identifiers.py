@@ -480,7 +480,7 @@ def parse_date(text: str) -> datetime.date:
 NATIONAL_NUMBERS: dict[str, Callable[[str], object]] = {"CN": parse_cn_number, "KZ": parse_kz_number}
 
 
-def _parse_other_number(text: str) -> Ucr:
+def parse_other_number(text: str) -> Ucr:
     """Parse a number of a country without a format of its own: as a UCR, and with dots between letters or digits."""
     _expect_length_within("number", text, MAX_UCR_CHARS)
     _expect_chars("number", text, 0, len(text), UCR_CHARS | {"."}, "A-Z, 0-9, -, / or .")
@@ -492,7 +492,7 @@ def _parse_other_number(text: str) -> Ucr:
 
 def parse_national_number(country: str, text: str) -> None:
     """Validate a declaration number issued by `country`."""
-    NATIONAL_NUMBERS.get(country, _parse_other_number)(text)
+    NATIONAL_NUMBERS.get(country, parse_other_number)(text)
 
 
 def parse_declaration_number(text: str) -> object:
@@ -502,4 +502,4 @@ def parse_declaration_number(text: str) -> object:
             return parse(text)
         except IdentifierError:
             continue
-    return _parse_other_number(text)
+    return parse_other_number(text)

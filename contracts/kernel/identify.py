@@ -47,7 +47,7 @@ def _parse_dotted_number(text: str) -> identifiers.Ucr:
     """Without a dot, the number of a country that has no format of its own cannot be told from a UCR."""
     if "." not in text:
         raise identifiers.IdentifierError("number", 1, "a dot", "none")
-    return identifiers._parse_other_number(text)
+    return identifiers.parse_other_number(text)
 
 
 KINDS: dict[str, IdentifierKind] = {

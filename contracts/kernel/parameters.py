@@ -256,7 +256,7 @@ def parameter_key(name: str) -> str:
 
 
 _NAMES = (*GENESIS_PARAMETERS, *(name for name in PARAMETERS if name not in GENESIS_PARAMETERS))
-_KEYS = tuple(map(parameter_key, _NAMES))
+KEYS = tuple(map(parameter_key, _NAMES))
 
 
 def encode_parameter(value: int | str) -> bytes:
@@ -292,7 +292,7 @@ def find_contradiction(get: Callable[[str], int | str]) -> str | None:
     return None
 
 
-def _route_contradiction(get: Callable[[str], int | str]) -> str | None:
+def route_contradiction(get: Callable[[str], int | str]) -> str | None:
     """Return a message if a plan that follows a route of the corridor would be rejected, otherwise None."""
     corridor = parse_corridor(str(get("corridor")))
     for route in corridor.routes if corridor else ():
@@ -303,7 +303,7 @@ def _route_contradiction(get: Callable[[str], int | str]) -> str | None:
     return None
 
 
-def _with_derived(values: Mapping[str, int | str]) -> dict[str, int | str]:
+def with_derived(values: Mapping[str, int | str]) -> dict[str, int | str]:
     """Return parameter values, with those that their corridor decides. Raises Misuse if they state others."""
     corridor = parse_corridor(str(values.get("corridor", NO_CORRIDOR)))
     derived = corridor.derived_parameters() if corridor else {}
@@ -317,7 +317,7 @@ def genesis_parameters(named: Mapping[str, int | str]) -> dict[str, int | str]:
     """Return the parameters that have a record in the genesis state, with their initial values."""
     for name, value in sorted(named.items()):
         check_parameter(name, value)
-    named = _with_derived(named)
+    named = with_derived(named)
     return {
         name: named.get(name, rule.default)
         for name, rule in PARAMETERS.items()
@@ -376,14 +376,14 @@ class Parameters:
 
 def read_parameters(get: Callable[[str], bytes | None]) -> Parameters:
     """Read all parameters from the state. Raises UnreadableRecord if a mandatory parameter record is missing."""
-    records = tuple(map(get, _KEYS))
+    records = tuple(map(get, KEYS))
     if None in records[: len(GENESIS_PARAMETERS)]:
-        raise UnreadableRecord(f"state has no parameter record: expected {_KEYS[records.index(None)]}")
-    return _parameters_of(records)
+        raise UnreadableRecord(f"state has no parameter record: expected {KEYS[records.index(None)]}")
+    return parameters_of(records)
 
 
 @lru_cache(PARAMETER_CACHE_SIZE)
-def _parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
+def parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
     values = {
         name: PARAMETERS[name].default if raw is None else decode_parameter(raw)
         for name, raw in zip(_NAMES, records, strict=True)

@@ -22,14 +22,14 @@ def hex_view(value: bytes | None) -> str | None:
     return None if value is None else value.hex()
 
 
-def _json_view(value: Any) -> Any:
+def plain_json_view(value: Any) -> Any:
     """Convert a value for JSON output. Bytes become {"hex": ...}, which `comity sign` can read back."""
     if isinstance(value, bytes):
         return {"hex": value.hex()}
     if isinstance(value, dict):
-        return {str(name): _json_view(member) for name, member in value.items()}
+        return {str(name): plain_json_view(member) for name, member in value.items()}
     if isinstance(value, list | tuple):
-        return [_json_view(member) for member in value]
+        return [plain_json_view(member) for member in value]
     return value
 
 

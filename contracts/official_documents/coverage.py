@@ -62,7 +62,7 @@ from comity._contracts.official_documents.write_offs import (
 
 MISSING = "missing"
 # An inspection counts only if it found nothing, and only for the load that was inspected.
-_NOT_PASSED, _OUTDATED = "inspection_not_passed", "load_changed_since"
+_NOT_PASSED, OUTDATED = "inspection_not_passed", "load_changed_since"
 # Of each kind, for one declaration.
 MAX_DOCUMENTS_CONSIDERED = 128
 _CODES_SHOWN = 5
@@ -334,7 +334,7 @@ class Matcher:
         if standing == IN_FORCE and record.applies_to == kinds.MOVEMENT:
             if record.details()["inspection"]["result"] != "conforms":
                 return _NOT_PASSED
-            return _OUTDATED if record.issued_ms < self._load_changed_ms else IN_FORCE
+            return OUTDATED if record.issued_ms < self._load_changed_ms else IN_FORCE
         is_own = self._before_recognition and record.authority == self._direction.exporting
         return IN_FORCE if standing == AWAITING_RECOGNITION and is_own else standing
 

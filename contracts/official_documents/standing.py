@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, cast
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import AWAITING_RECOGNITION, IN_FORCE, OfficialDocument
 
-_CHANGES_KEPT = 32
+CHANGES_KEPT = 32
 
 
 class Standing(NamedTuple):
@@ -50,4 +50,4 @@ def put_standing(working: WorkingSet, record: OfficialDocument, time_ms: int) ->
     working.put(standing_key(record.subject), row)
     if record.history and record.history[-1][1] == status:
         return record
-    return replace(record, history=(*record.history, (time_ms, status))[-_CHANGES_KEPT:])
+    return replace(record, history=(*record.history, (time_ms, status))[-CHANGES_KEPT:])

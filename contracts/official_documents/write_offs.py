@@ -17,7 +17,7 @@ from comity._contracts.official_documents.record import OfficialDocument, curren
 
 # Trucks that may be under way with one document, so that its record fits in the state.
 MAX_TRUCKS_UNDER_WAY = 4_096
-_FINISHED_KEPT = 64
+FINISHED_KEPT = 64
 
 
 class DocumentUse(NamedTuple):
@@ -38,7 +38,7 @@ def movement_documents(working: WorkingSet, mrn: str) -> tuple[DocumentUse, ...]
     return tuple(DocumentUse(str(row[at]), str(row[at + 1]), int(row[at + 2])) for at in range(0, len(row), 3))
 
 
-def _current(working: WorkingSet, document: str) -> OfficialDocument:
+def existing_document(working: WorkingSet, document: str) -> OfficialDocument:
     record = current_document(working, document)
     if record is None:
         raise ContractBug(f"a movement uses a document that does not exist: {document}")
@@ -49,7 +49,7 @@ def totals(working: WorkingSet, uses: Iterable[DocumentUse]) -> Counter[str]:
     """Add up uses by document. Those of a replaced document count for its replacement."""
     amounts: Counter[str] = Counter()
     for use in uses:
-        amounts[_current(working, use.document).subject] += use.amount
+        amounts[existing_document(working, use.document).subject] += use.amount
     return amounts
 
 
@@ -60,7 +60,7 @@ def set_uses(working: WorkingSet, mrn: str, uses: Sequence[DocumentUse], *, unde
         return
     working.put(uses_key(mrn), tuple(value for use in uses for value in use) or None)
     for document in sorted({*before, *after}):
-        record = _current(working, document)
+        record = existing_document(working, document)
         entry = ((mrn, after[document]),) if document in after else ()
         others = tuple(each for each in record.under_way if each[0] != mrn)
         finished = tuple(each for each in record.finished if each[0] != mrn)
@@ -68,6 +68,6 @@ def set_uses(working: WorkingSet, mrn: str, uses: Sequence[DocumentUse], *, unde
             record,
             used=record.used - before[document] + after[document],
             under_way=(*others, *entry) if under_way else others,
-            finished=finished if under_way else (*finished, *entry)[-_FINISHED_KEPT:],
+            finished=finished if under_way else (*finished, *entry)[-FINISHED_KEPT:],
         )
         working.put(record.key(document), changed)

@@ -58,7 +58,7 @@ def certificate_facts(report: CertificateReport) -> Facts:
         }
     if report.story is not None:
         facts |= _story(report.story) | {"state": report.state}
-    if cited := _cited_legs(report):
+    if cited := cited_legs(report):
         facts["cites"] = [
             {"declaration": ucr, **each._asdict(), "sha256": each.sha256.hex(), "checked": False} for ucr, each in cited
         ]
@@ -78,7 +78,7 @@ def certificate_facts(report: CertificateReport) -> Facts:
     return facts
 
 
-def _cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
+def cited_legs(report: CertificateReport) -> list[tuple[str, Citation]]:
     """Return what the statements of a valid certificate cite on other ledgers, each with the subject that cites it."""
     found: list[tuple[str, Citation]] = []
     for _, statement in report.certificate.statements if report.holds and report.certificate else ():

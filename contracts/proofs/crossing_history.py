@@ -51,14 +51,14 @@ def _transitions(contract: str, machine: int) -> dict[tuple[str, str], tuple[str
     return rows
 
 
-_ENDED = (d.REJECTED, d.REFUSED, d.INVALIDATED, d.CLEARED)
+ENDED = (d.REJECTED, d.REFUSED, d.INVALIDATED, d.CLEARED)
 _MOVEMENT = _transitions(ESCORT, 0)
 # Reports rather than decisions: they count as a decision that can be undone only if they change the state.
 REPORT_EVENTS = ("control", "seen", "incident", "reach_border", "resolve", "give_up")
 # These cannot be undone; a mistake is corrected by sending the event again.
 IRREVERSIBLE_EVENTS = ("plan", "load", "seal", "reach_border")
-_STATUS = _transitions(DECLARATION, 0)
-_RECOGNITION = _transitions(DECLARATION, 1)
+STATUS = _transitions(DECLARATION, 0)
+RECOGNITION = _transitions(DECLARATION, 1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -538,7 +538,7 @@ class CrossingHistory:
             record.told.append(told)
             return told
         state = record.recognition if event in _RECOGNITION_EVENTS else record.status
-        to = (_RECOGNITION if event in _RECOGNITION_EVENTS else _STATUS).get((state, event))
+        to = (RECOGNITION if event in _RECOGNITION_EVENTS else STATUS).get((state, event))
         if to is None:
             raise _does_not_follow(told, f"declaration {ucr} is {_format_state(state)}")
         after = state if state in to else to[0]
@@ -552,7 +552,7 @@ class CrossingHistory:
             record.legal_basis = payload["legal_basis"]
         else:
             if after != state:
-                record.ended_from = state if after in _ENDED else ""
+                record.ended_from = state if after in ENDED else ""
             record.status = after
             if event == "correct_number":
                 record.correct_number(payload)
@@ -612,7 +612,7 @@ def _does_not_follow(told: HistoryEvent, why: str) -> Untrue:
     )
 
 
-_RECOGNITION_EVENTS = frozenset(event for _, event in _RECOGNITION)
+_RECOGNITION_EVENTS = frozenset(event for _, event in RECOGNITION)
 _EFFECTS = {
     "plan": CrossingHistory._planned,
     "seal": CrossingHistory._sealed,

@@ -117,7 +117,7 @@ _ANY_TYPE = re.compile(rb"application/comity\.pass\.v[1-9][0-9]{0,3}\+cbor")
 NEWEST_FORM = 3
 
 
-class _Signed(NamedTuple):
+class SignedBytes(NamedTuple):
     """The bytes of a pass that its signatures cover."""
 
     header: bytes
@@ -245,7 +245,7 @@ def goods_objections(facts: PassFacts) -> list[str]:
 
 def pass_message(payload: bytes, kid: bytes) -> bytes:
     """Return what a validator signs: the Sig_structure of one signer of a COSE_Sign."""
-    return _Signed(_BODY_HEADER, payload).message(kid)
+    return SignedBytes(_BODY_HEADER, payload).message(kid)
 
 
 def sign_pass(key: NoteSigner, facts: PassFacts) -> tuple[bytes, bytes]:
@@ -274,7 +274,7 @@ def parse_pass(data: bytes) -> CrossingPass:
     return CrossingPass(parse_facts(signed.payload), signatures)
 
 
-def _parse_known_part(data: bytes) -> tuple[CrossingPass, _Signed | None]:
+def parse_known_part(data: bytes) -> tuple[CrossingPass, SignedBytes | None]:
     """Parse a pass without its unknown facts. If it is of a later format, also return what was signed."""
     signed, signatures = _parse_envelope(data, allow_later=True)
     known = signed.payload
@@ -283,7 +283,7 @@ def _parse_known_part(data: bytes) -> tuple[CrossingPass, _Signed | None]:
     return CrossingPass(parse_facts(known), signatures), None if signed == (_BODY_HEADER, known) else signed
 
 
-def _parse_envelope(data: bytes, *, allow_later: bool) -> tuple[_Signed, tuple[tuple[bytes, bytes], ...]]:
+def _parse_envelope(data: bytes, *, allow_later: bool) -> tuple[SignedBytes, tuple[tuple[bytes, bytes], ...]]:
     if len(data) > MAX_PASS_BYTES:
         raise Malformed("too_large", f"pass is too large: expected at most {MAX_PASS_BYTES} bytes, got {len(data)}")
     if data[:2] != PASS_START[:2]:
@@ -301,7 +301,7 @@ def _parse_envelope(data: bytes, *, allow_later: bool) -> tuple[_Signed, tuple[t
         raise _bad("pass must have a payload and an array of signatures")
     signatures = tuple(_parse_signer(each) for each in signers)
     check_kids("bad_pass", [kid for kid, _ in signatures])
-    return _Signed(header, payload), signatures
+    return SignedBytes(header, payload), signatures
 
 
 def _parse_signer(value: cbor.Value) -> tuple[bytes, bytes]:
@@ -449,13 +449,13 @@ def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]
     """Return the policy's witnesses that signed. Raises Untrue if a known key's signature is invalid, or there are too
     few.
     """
-    return _verify_signatures(crossing, policy, None)
+    return verify_pass_signatures(crossing, policy, None)
 
 
-def _verify_signatures(crossing: CrossingPass, policy: Policy, later: _Signed | None) -> tuple[str, ...]:
+def verify_pass_signatures(crossing: CrossingPass, policy: Policy, later: SignedBytes | None) -> tuple[str, ...]:
     policy, end = period_of(policy, [kid for kid, _ in crossing.signatures])
     check_log(policy, crossing.facts.origin)
-    signed = later or _Signed(_BODY_HEADER, crossing.facts.encode())
+    signed = later or SignedBytes(_BODY_HEADER, crossing.facts.encode())
     names = []
     for kid, signature in crossing.signatures:
         witness = witness_of(policy, kid)

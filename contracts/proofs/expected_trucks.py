@@ -14,7 +14,7 @@ from comity._contracts.escort.lane_steps import BEFORE_HANDOVER, LANE_STEPS
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.kernel.machine import TERMINAL, Issuer
-from comity._contracts.proofs.pass_facts import _passed
+from comity._contracts.proofs.pass_facts import pass_declaration
 
 EXPECTED_STATES = (*BEFORE_HANDOVER, states.HELD, states.OVERDUE, states.DISPUTED)
 
@@ -32,7 +32,7 @@ def expects(terminal: Issuer, step: str, record: Movement) -> bool:
 
 def expected_view(get: Callable[[str], bytes | None], record: Movement) -> dict[str, Any]:
     """`get` reads its declarations. The revision leaves out positions, which change all the time."""
-    declarations = [_passed(get, *each) for each in record.plan.declarations]
+    declarations = [pass_declaration(get, *each) for each in record.plan.declarations]
     return {
         "mrn": record.plan.mrn,
         "revision": sha256(record.state.encode() + timeline_of(record).encoded).hexdigest()[:16],

@@ -191,11 +191,11 @@ _MAX_DISCLOSURE_BYTES = 5 * 1024 * 1024  # a test keeps this equal to that of `c
 
 
 def _check_disclosure(data: bytes, context: Context) -> Verification:
-    from comity._contracts.kernel.plain_view import _json_view
+    from comity._contracts.kernel.plain_view import plain_json_view
     from comity._contracts.proofs.disclosure import NOT_CHECKED, check_disclosure
 
     report = check_disclosure(context.policy, data)
-    fields = {each.name: _json_view(each.value) for each in report.fields} if report.holds else {}
+    fields = {each.name: plain_json_view(each.value) for each in report.fields} if report.holds else {}
     summary = "; ".join(f"{name}: {json.dumps(value, ensure_ascii=False)}" for name, value in fields.items())
     found = Verification("disclosure", report.checks, NOT_CHECKED, {"fields": fields}, summary)
     return found if report.proof is None else _of_statement(found, report.proof)
@@ -278,12 +278,12 @@ _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 def _check_crossing(data: bytes, context: Context) -> Verification:
     from comity._contracts.proofs.assessment.certificate import assess_certificate
     from comity._contracts.proofs.certificate_check import check_certificate
-    from comity._contracts.proofs.certificate_facts import _cited_legs, certificate_facts
+    from comity._contracts.proofs.certificate_facts import certificate_facts, cited_legs
 
     report = check_certificate(context.policy, data)
     cited = tuple(
         f"the previous leg that {ucr} cites: {each.number} on {each.ledger or '?'}, SHA-256 {each.sha256.hex() or '?'}"
-        for ucr, each in _cited_legs(report)
+        for ucr, each in cited_legs(report)
     )
     not_checked = (*report.not_checked, *cited)
     found = Verification("crossing", report.checks, not_checked, certificate_facts(report), report.summary)

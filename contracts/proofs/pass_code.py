@@ -71,10 +71,10 @@ def decode_pass_code(data: bytes) -> bytes:
     if text is None:
         return data
     check_keyboard(data)
-    return _decode_base45(text)
+    return decode_base45(text)
 
 
-def _decode_base45(text: str) -> bytes:
+def decode_base45(text: str) -> bytes:
     if len(text) > MAX_CODE_CHARS or len(text) % 3 == 1 or not _VALUES.keys() >= set(text):
         raise Malformed("bad_pass", "text of a code is damaged: expected complete base45")
     raw = bytearray()

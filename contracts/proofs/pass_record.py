@@ -16,15 +16,15 @@ from comity._contracts.escort.additions import Additions, Clearance, PoorReading
 from comity._contracts.escort.record import Custody, Movement, Plan, Seal, movement_key, seal_key
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.escort.rules.claims import plate_key
-from comity._contracts.escort.rules.commit import _record_steps
+from comity._contracts.escort.rules.commit import record_steps
 from comity._contracts.escort.rules.containers import settled_containers_g
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext
-from comity._contracts.escort.rules.identity import SEAL, _is_still_unread
+from comity._contracts.escort.rules.identity import SEAL, is_still_unread
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.outage import note_arrival
-from comity._contracts.escort.rules.quantities import _goods_permille, scale_floor_g
+from comity._contracts.escort.rules.quantities import goods_permille, scale_floor_g
 from comity._contracts.escort.rules.readings import record_reading
-from comity._contracts.escort.rules.vehicle_mass import _last_weighing, road_times_ms
+from comity._contracts.escort.rules.vehicle_mass import last_weighing, road_times_ms
 from comity._contracts.escort.rules.versions import VERSION_7, rules_in_force
 from comity._contracts.escort.timeline import (
     GRAMS,
@@ -53,12 +53,12 @@ def baseline_of(ctx: RecordContext) -> Baseline | None:
         return None
     draft = MovementDraft(rules, ctx)
     timeline, extension, additions = draft.timeline, draft.extension, draft.additions
-    permille = max(ctx.parameters.mass_tolerance_permille, _goods_permille(draft))
+    permille = max(ctx.parameters.mass_tolerance_permille, goods_permille(draft))
     parameters = replace(ctx.parameters, mass_tolerance_permille=permille, gate_wait_s=draft.offer_limit_s)
     parameters = replace(parameters, mass_tolerance_g=scale_floor_g(draft, draft.on_vehicle_g()))
     unweighed_g = None if settled_containers_g(draft) is None else 0
     measure, uses_fuel = timeline.measure(GRAMS), additions.uses_fuel(extension.manned)
-    last = _last_weighing(draft) if uses_fuel else None
+    last = last_weighing(draft) if uses_fuel else None
     return Baseline(
         destination=draft.plan.destination,
         moved_ms=timeline.moved_ms,
@@ -77,7 +77,7 @@ def baseline_of(ctx: RecordContext) -> Baseline | None:
         ),
         vehicle_changes=tuple(each[:3] for each in additions.vehicle_changes),
         poor_readings=tuple(
-            (*each[:5], int(each.part == SEAL and _is_still_unread(draft, each.expected)))
+            (*each[:5], int(each.part == SEAL and is_still_unread(draft, each.expected)))
             for each in additions.poor_readings
         ),
         clearances=tuple(
@@ -180,7 +180,7 @@ def findings_on_pass(facts: PassFacts, readings: Collection[LaneReading], in_use
         draft.statement = b"%d" % number
         note_arrival(draft)
         record_reading(draft)
-        _record_steps(draft, facts.state)
+        record_steps(draft, facts.state)
         record = draft.preview().amended(**draft.changes)
     return [*dict.fromkeys(each.kind for each in cast(Timeline, record.timeline).open_findings())]
 

@@ -22,7 +22,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from comity._contracts.kernel.plain_view import _json_view
+from comity._contracts.kernel.plain_view import plain_json_view
 from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC
 from comity._contracts.proofs.certificate_check import CertificateReport, check_certificate
 from comity._contracts.proofs.disclosed_fields import disclosed_fields, disclosures_by_certificate
@@ -59,7 +59,7 @@ def pdf_verification(data: bytes, context: Context, verify: Callable[[bytes], Ve
         return _refused("attached", "disclosure", str(error), code_of(error))
     found._printed = tuple(legs[position] for position in counted)
     found.facts["disclosed"] = [
-        {"ucr": ucr, "name": opening.name, "value": _json_view(opening.value), "in_force": is_in_force}
+        {"ucr": ucr, "name": opening.name, "value": plain_json_view(opening.value), "in_force": is_in_force}
         for _, fields in found._printed
         for ucr, opening, is_in_force in fields
     ]

@@ -22,13 +22,13 @@ from comity._contracts.proofs.crossing_pass import (
     MAX_DANGERS,
     CrossingPass,
     PassFacts,
-    _parse_known_part,
-    _Signed,
-    _verify_signatures,
+    SignedBytes,
     check_seen,
     check_time,
     goods_objections,
     objections,
+    parse_known_part,
+    verify_pass_signatures,
 )
 from comity._contracts.proofs.freshness.check import compare_with_ledger
 from comity._contracts.proofs.later_formats import not_verified
@@ -426,7 +426,7 @@ def check_pass(data: bytes, context: Context) -> Verification:
     policy = _policy(checks, context)
     crossing = later = None
     try:
-        crossing, later = _parse_known_part(decode_pass_code(data))
+        crossing, later = parse_known_part(decode_pass_code(data))
         facts = crossing.facts
         checks.holds("format", f"movement {facts.mrn} on {facts.vehicle}, {facts.exit_post} to {facts.entry_post}")
     except Malformed as error:
@@ -453,14 +453,14 @@ def check_pass(data: bytes, context: Context) -> Verification:
 
 
 def _pass_signatures(
-    checks: CheckList, crossing: CrossingPass | None, policy: Policy | None, later: _Signed | None
+    checks: CheckList, crossing: CrossingPass | None, policy: Policy | None, later: SignedBytes | None
 ) -> tuple[str, ...] | None:
     """Return the names of the signers, or None if the signatures are not sufficient."""
     if crossing is None or policy is None:
         checks.not_reached("signatures", "a policy and a pass")
         return None
     try:
-        names = _verify_signatures(crossing, policy, later)
+        names = verify_pass_signatures(crossing, policy, later)
     except VERIFICATION_ERRORS as error:
         checks.fails("signatures", error)
         return None

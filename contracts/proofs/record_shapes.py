@@ -28,7 +28,7 @@ from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.schema import SHA256_BYTES, Schema, Type
 from comity._contracts.official_documents.record import OfficialDocument
-from comity._contracts.registry.record import _LONGER_STARTS, EnrolledKey
+from comity._contracts.registry.record import LONGER_STARTS, EnrolledKey
 from comity._ledger.cbor import decode
 
 Shape = Mapping[str, Any]
@@ -64,7 +64,7 @@ def _value(value_type: Type) -> Shape:
     return {} if value_type.schema is None else _payload(value_type.schema)
 
 
-DECLARATION_FIELDS = [*stored_names(declaration.Declaration)[: declaration._FIELDS], "extension"]
+DECLARATION_FIELDS = [*stored_names(declaration.Declaration)[: declaration.FIELDS], "extension"]
 # A content is either its fields, or its encoded payload in the place of the first.
 _CONTENT = _array(
     stored_names(declaration.Content)[:-1],
@@ -81,7 +81,7 @@ _DECLARATION = _array(
     recognition=_record(declaration.Recognition),
     exit_evidence=_record(declaration.Document),
     extension=_array(
-        stored_names(declaration.Declaration)[declaration._FIELDS :],
+        stored_names(declaration.Declaration)[declaration.FIELDS :],
         consignment=_record(Consignment, under_way={"each": {"length": 2}}, gone={"each": {"length": 2}}),
         recognition_before=_record(declaration.Recognition),
         additions=_record(additions.Additions, imports=_IMPORTS, notes=_records(Note)),
@@ -90,7 +90,7 @@ _DECLARATION = _array(
 
 _ADDITIONS = {
     "keys": stored_names(escort_additions.Additions),
-    "parts": {name: _records(entry_type) for name, entry_type in escort_additions._ENTRY_TYPES.items()},
+    "parts": {name: _records(entry_type) for name, entry_type in escort_additions.ENTRY_TYPES.items()},
 }
 _OF_VERSION_6 = _array(
     ["gained_g", "items", "undeclared", "keeps_documents", "details"],
@@ -101,7 +101,7 @@ _OF_VERSION_6 = _array(
 # `timeline.encode_supplement` explains what else the list of rulings holds.
 _LIST_RULING = {**_OF_VERSION_6, "min_bytes": SHA256_BYTES, "encoded": _array(["tag", "fields"], fields=_ADDITIONS)}
 _SUPPLEMENT = _array(
-    stored_names(timeline.Supplement)[: timeline._FIELDS_OF_VERSION_5],
+    stored_names(timeline.Supplement)[: timeline.FIELDS_OF_VERSION_5],
     removed={"each": {"length": 5}},
     list_rulings={"each": _LIST_RULING},
 )
@@ -115,16 +115,16 @@ _MOVEMENT = _array(
     acceptance=_record(escort.Reading),
     incidents=_records(escort.IncidentReport),
     progress=_array([*escort.progress_names()]),
-    tracking=_array([*escort._TRACKING_NAMES, *escort._V2_NAMES]),
+    tracking=_array([*escort.TRACKING_NAMES, *escort.V2_NAMES]),
     extension=_array(
         ["fields", "supplement"],
         fields={"numbers": len(stored_names(MovementExtension))},
         supplement={"encoded": _SUPPLEMENT},
     ),
     timeline=_array(
-        [*timeline._NAMES],
+        [*timeline.NAMES],
         undo=_record(timeline.Undo),
-        **{name: _records(entry_type) for name, entry_type in timeline._LIST_TYPES.items()},
+        **{name: _records(entry_type) for name, entry_type in timeline.LIST_TYPES.items()},
     ),
 )
 
@@ -138,7 +138,7 @@ SHAPES: Mapping[str, Shape] = {
         history={"each": {"length": 2}},
         notes=_records(Note),
     ),
-    "registry": {"length": 1 + max(_LONGER_STARTS), "parts": {"9": _records(EnrolledKey)}},
+    "registry": {"length": 1 + max(LONGER_STARTS), "parts": {"9": _records(EnrolledKey)}},
 }
 
 

@@ -507,7 +507,7 @@ def figures(measured: Iterable[Measurement], utc_offset_min: int = 0) -> list[Dw
     return found
 
 
-def _border_side(post: str) -> str:
+def border_side(post: str) -> str:
     """Return the side (empty for both) whose `border` intervals count each truck once, at a post or at all posts."""
     return "" if post else DEPARTURE
 

@@ -149,7 +149,7 @@ def trade_query(
 def work_query(*, by: Sequence[str], roles: Collection[str], contract: str | None, post: str) -> ListQuery:
     """Return the query for the tasks of these sides or participants, in one contract or in all."""
     names = (contract,) if contract else tuple(LISTINGS)
-    contracts = [each for name in names for each in _work_at_post(name, post)] if contract or post else None
+    contracts = [each for name in names for each in work_at_post(name, post)] if contract or post else None
     return list_query(WORK, by=by, role=sorted(roles), contract=contracts)
 
 
@@ -189,7 +189,7 @@ def rows_of(
         rows = (Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
     else:
         rows = _record_rows(contract, record)
-    return tuple(dict.fromkeys((*rows, *_work_rows(contract.name, record, working or WorkingSet({}), posts))))
+    return tuple(dict.fromkeys((*rows, *work_rows(contract.name, record, working or WorkingSet({}), posts))))
 
 
 def _number(value: int) -> bytes:
@@ -255,7 +255,7 @@ def _record_rows(contract: Contract, record: Any) -> Iterator[Row]:
         yield Row(RECORDS, (viewer, contract.name, summary.category, summary.state), _number(summary.since_ms))
 
 
-def _work_at_post(contract: str, post: str) -> tuple[str, ...]:
+def work_at_post(contract: str, post: str) -> tuple[str, ...]:
     """Return the values of the work list's facet `contract` that select one post's work.
 
     A declaration does not name its posts, so it has a further row for each. Other records are filtered once read.
@@ -281,7 +281,7 @@ def _rows_left_to_recalls(record: Movement) -> Iterator[Row]:
             yield Row(WORK, (note.authority, RECALL, "escort"), recall_order(note.sha256))
 
 
-def _work_rows(contract: str, record: Any, working: WorkingSet, posts: Sequence[str]) -> Iterator[Row]:
+def work_rows(contract: str, record: Any, working: WorkingSet, posts: Sequence[str]) -> Iterator[Row]:
     if isinstance(record, Movement):
         yield from _rows_left_to_recalls(record)
     work = work_of(contract, record, working)

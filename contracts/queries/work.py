@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache
 
-from comity._contracts.catalogue import CONTRACTS, _newest_first
+from comity._contracts.catalogue import CONTRACTS, newest_first
 from comity._contracts.kernel.listing import Listing, Task
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.working_set import WorkingSet
@@ -17,7 +17,7 @@ from comity._ledger.errors import Misuse
 LISTINGS: dict[str, Listing] = {
     name: replace(listing)
     for name in sorted({name for name, _ in CONTRACTS})
-    if (listing := next((each.listing for each in _newest_first(name) if each.listing is not None), None)) is not None
+    if (listing := next((each.listing for each in newest_first(name) if each.listing is not None), None)) is not None
 }
 
 

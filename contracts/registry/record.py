@@ -10,7 +10,7 @@ from comity._contracts.kernel.working_set import StateView, WorkingSet, encode_r
 from comity._ledger.cbor import encode, head
 
 PARTICIPANT_TAG = "participant.v1"
-_LONGER_STARTS = {count: head(4, count + 1) + encode(PARTICIPANT_TAG) for count in (11, 12, 13)}
+LONGER_STARTS = {count: head(4, count + 1) + encode(PARTICIPANT_TAG) for count in (11, 12, 13)}
 AUTHORITY_TAG = "authority.v1"
 # Lanes of 0.6.0 reject a longer record. So steps are stored among the kinds of document, none of which has a slash.
 _STEP = "step/"
@@ -109,7 +109,7 @@ _amend = make_replacer(Participant)
 
 
 def decode_participant(raw: bytes) -> Participant:
-    count = next((count for count, start in _LONGER_STARTS.items() if raw.startswith(start)), 10)
+    count = next((count for count, start in LONGER_STARTS.items() if raw.startswith(start)), 10)
     fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, count))
     fields[11:] = map(tuple, fields[11:])
     fields[12:] = (tuple(map(tuple, notes)) for notes in fields[12:])

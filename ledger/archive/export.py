@@ -224,7 +224,7 @@ class _Export:
             for level, count in archive_levels(checkpoint.size)
         ]
         bundles = recheck if isinstance(recheck, range) else range(trusted if recheck else 0)
-        self._rechecked = {level: _tiles_above(bundles, level, old) for level, old, _ in self._levels}
+        self._rechecked = {level: tiles_above(bundles, level, old) for level, old, _ in self._levels}
         self._total = sum(
             -(-count // TILE_WIDTH) - old + len(self._rechecked[level]) for level, old, count in self._levels
         )
@@ -368,7 +368,7 @@ class _Export:
             self._progress(self.written + self.kept, self._total)
 
 
-def _tiles_above(bundles: range, level: int, count: int) -> range:
+def tiles_above(bundles: range, level: int, count: int) -> range:
     """Return which of the first `count` tiles of a level cover these bundles."""
     if not bundles:
         return range(0)

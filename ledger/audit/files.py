@@ -11,7 +11,7 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 
-from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, _tiles_above, archive_levels
+from comity._ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels, tiles_above
 from comity._ledger.archive.files import read_file
 from comity._ledger.archive.proofs import ArchiveFolder, tile_file_limit
 from comity._ledger.audit.chunks import BundleTask, read_first_entry
@@ -152,7 +152,7 @@ class FileCheck:
         self._faults.add(AuditCheck.FILES, message, entry=entry, file=path, code=FaultCode.FILE_MISSING)
 
 
-class _PeriodFiles(FileCheck):
+class PeriodFiles(FileCheck):
     """Looks only for the files of entries `first` to `end`, and so does not notice files that do not belong."""
 
     def __init__(self, directory: str, faults: FaultList, first: int, end: int | None) -> None:
@@ -171,7 +171,7 @@ class _PeriodFiles(FileCheck):
         self._bundles = range(self._first // TILE_WIDTH, -(-end // TILE_WIDTH))
         for level, count in archive_levels(size):
             missing = 0
-            for index in _tiles_above(self._bundles, level, -(-count // TILE_WIDTH)):
+            for index in tiles_above(self._bundles, level, -(-count // TILE_WIDTH)):
                 path = os.path.join(self._directory, tile_path(level, index, tile_width(level, index, size)))
                 if not os.path.lexists(path):
                     self._report_missing(level, index, index, size)

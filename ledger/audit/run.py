@@ -62,7 +62,7 @@ from comity._ledger.audit.saved_audit import (
 )
 from comity._ledger.audit.saved_states import FinalStateLoader, SavedStates, SegmentStateWriter, enough_for_segments
 from comity._ledger.audit.scope import JoinedPeriod, Period
-from comity._ledger.audit.segments import Segment, SegmentOutcome, _truncate
+from comity._ledger.audit.segments import Segment, SegmentOutcome, truncate
 from comity._ledger.audit.signers import SignerCheck
 from comity._ledger.audit.state import AuditState
 from comity._ledger.audit.tree import TreeCheck
@@ -176,11 +176,11 @@ def audit_archive(
         )
     observer = None if observe is None else _DeduplicatingObserver(observe)
     executor = spread or ProcessRunner(jobs)
-    return _Audit(os.fspath(directory), policy, replay, executor, progress, observer, since, save, kept).run()
+    return Audit(os.fspath(directory), policy, replay, executor, progress, observer, since, save, kept).run()
 
 
 @dataclass(frozen=True, slots=True)
-class _ArchiveView:
+class ArchiveView:
     """A consistent view of the archive at the start of an audit.
 
     `keys` are those in the partial bundle. `listed` are the faults found from the file names alone.
@@ -208,10 +208,10 @@ class _DeduplicatingObserver:
             self._end = chunk.first + chunk.width
 
 
-class _Checks:
+class Checks:
     """The checks that consume entries in order. Rebuilt if a parallel attempt has to be discarded."""
 
-    def __init__(self, audit: _Audit, size: int, joined: tuple[str, ...], covered: int = 0) -> None:
+    def __init__(self, audit: Audit, size: int, joined: tuple[str, ...], covered: int = 0) -> None:
         """`covered` is the number of entries in segments whose states are already saved."""
         self._joined = joined
         self.state = AuditState()
@@ -241,7 +241,7 @@ class _Checks:
 
 
 @dataclass(slots=True)
-class _Audit:
+class Audit:
     directory: str
     policy: bytes
     replay: Replay
@@ -266,7 +266,7 @@ class _Audit:
         if not size:
             self.faults.add(AuditCheck.GENESIS, "the log has no entry: expected at least the genesis record")
         joined = tuple(member.name for member in signers.joined)
-        checks = _Checks(self, size, joined)
+        checks = Checks(self, size, joined)
         before, keys = self._start(view, checks)
         keys = {**view.keys, **keys, **self._collect_keys(self._tasks(view, before))}
         begin = before
@@ -292,7 +292,7 @@ class _Audit:
         return self._unless_modified(view, report)
 
     def _check_entries(
-        self, checks: _Checks, tasks: Sequence[BundleTask], keys: dict[bytes, bytes], first: int, end: int
+        self, checks: Checks, tasks: Sequence[BundleTask], keys: dict[bytes, bytes], first: int, end: int
     ) -> int:
         """Hash these bundles, and check their entries from `first` to `end`. Return how many of those were readable."""
         entries = 0
@@ -304,7 +304,7 @@ class _Audit:
                 if fault.entry is None or fault.check is AuditCheck.FILES or first <= fault.entry < end:
                     self.faults.append(fault)
             altered = checks.tree.add(whole)
-            chunk = replace(_truncate(whole, end - whole.first), unreadable=whole.unreadable)
+            chunk = replace(truncate(whole, end - whole.first), unreadable=whole.unreadable)
             skip = max(0, first - chunk.first)
             checks.blocks.add(chunk, altered, skip)
             checks.unique.add(chunk, skip)
@@ -315,7 +315,7 @@ class _Audit:
                 self.progress(chunk.first + chunk.width, end)
         return entries
 
-    def _check_signers(self, view: _ArchiveView, checks: _Checks, root: bytes | None) -> None:
+    def _check_signers(self, view: ArchiveView, checks: Checks, root: bytes | None) -> None:
         """Compare the checkpoint's signatures with the state at its size."""
         signers, blocks, checkpoint = view.signers, checks.blocks, view.signers.checkpoint
         self.log_keys = blocks.log_keys()
@@ -328,8 +328,8 @@ class _Audit:
 
     def _report(
         self,
-        view: _ArchiveView,
-        checks: _Checks,
+        view: ArchiveView,
+        checks: Checks,
         root: bytes | None,
         before: int,
         entries: int,
@@ -379,7 +379,7 @@ class _Audit:
         review = getattr(self.replay, "_review_all", None)
         return None if review is None else review(state)
 
-    def _unless_modified(self, view: _ArchiveView, report: AuditReport) -> AuditReport:
+    def _unless_modified(self, view: ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):
             raise StoreUnavailable(f"{self.directory} was modified during the audit: audit it again")
         return report
@@ -410,7 +410,7 @@ class _Audit:
 
     # --- an archive that grows during the audit ---
 
-    def _begin(self) -> _ArchiveView:
+    def _begin(self) -> ArchiveView:
         """Read the files that a mirror replaces as the archive grows, and retry until all belong to one checkpoint."""
         for _ in range(MAX_LISTING_ATTEMPTS):
             mark = self.faults.mark()
@@ -427,14 +427,14 @@ class _Audit:
             last = BundleTask(self.directory, size // TILE_WIDTH, size % TILE_WIDTH)
             keys = collect_keys(last) if last.width else {}
             if read_file(self.directory, CHECKPOINT, MAX_NOTE_BYTES) == note == signers.note:
-                return _ArchiveView(genesis, signers, size, files.bundles(), keys, listed)
+                return ArchiveView(genesis, signers, size, files.bundles(), keys, listed)
             self.faults.back_to(mark)
         raise StoreUnavailable(f"{self.directory} keeps changing: audit it while nothing writes to it")
 
     def _files(self) -> FileCheck:
         return FileCheck(self.directory, self.faults)
 
-    def _tasks(self, view: _ArchiveView, first: int) -> list[BundleTask]:
+    def _tasks(self, view: ArchiveView, first: int) -> list[BundleTask]:
         """Return the tasks for the bundles from an entry on."""
         widths = ((index, tile_width(0, index, view.size)) for index in view.bundles if index >= first // TILE_WIDTH)
         return [self._task(index, width) for index, width in widths if width]
@@ -458,12 +458,12 @@ class _Audit:
 
     def _run_segments(
         self, kept: SavedStates, genesis: Genesis, size: int, joined: tuple[str, ...], keys: dict[bytes, bytes]
-    ) -> tuple[_Checks, int]:
+    ) -> tuple[Checks, int]:
         """Execute the segments with saved states in parallel. Return the checks, and the number of entries covered."""
         kept.open(genesis, size)
         if kept.header is not None and isinstance(self.spread, SegmentRunner):
             mark = self.faults.mark()
-            checks = _Checks(self, size, joined, kept.header.end)
+            checks = Checks(self, size, joined, kept.header.end)
             together = SegmentMerger(genesis.encode())
             segments = [
                 replace(each, tasks=tuple(self._task(task.index, task.width) for task in each.tasks))
@@ -491,11 +491,11 @@ class _Audit:
                 last.close()
         if kept.writable and not enough_for_segments(size):
             kept.tell(f"no states are saved: the log has only {size} entries, which one process executes as fast")
-        return _Checks(self, size, joined), 0
+        return Checks(self, size, joined), 0
 
     # --- from one audit to the next ----------------------------------------------------------------------------------
 
-    def _start(self, view: _ArchiveView, checks: _Checks) -> tuple[int, dict[bytes, bytes]]:
+    def _start(self, view: ArchiveView, checks: Checks) -> tuple[int, dict[bytes, bytes]]:
         """Resume after earlier audits, if any. Return the number of entries that they cover, and the keys in those."""
         if self._continues(view.genesis, view.signers.checkpoint, view.size) and self.since and view.genesis:
             return self.since.header.size, self._resume(self.since, view.genesis, checks)
@@ -518,7 +518,7 @@ class _Audit:
             return False
         return True
 
-    def _resume(self, since: SavedAudit, genesis: Genesis, checks: _Checks) -> dict[bytes, bytes]:
+    def _resume(self, since: SavedAudit, genesis: Genesis, checks: Checks) -> dict[bytes, bytes]:
         """Restore a saved audit and return its keys. Raises Misuse if the file is damaged or inconsistent."""
         header, state = since.header, checks.state
         try:
@@ -539,7 +539,7 @@ class _Audit:
         return keys
 
     def _write_saved(
-        self, save: SaveTarget, report: AuditReport, note: bytes | str, keys: Mapping[bytes, bytes], checks: _Checks
+        self, save: SaveTarget, report: AuditReport, note: bytes | str, keys: Mapping[bytes, bytes], checks: Checks
     ) -> None:
         blocks, state = checks.blocks, checks.state
         if isinstance(note, str) or report.root is None or blocks.record is None or blocks.genesis is None:

@@ -144,7 +144,7 @@ def write_saved(
 ) -> None:
     """Write a saved audit atomically. Raises OSError."""
     with new_file(path) as out:
-        _write_head(out, MAGIC, header.encode(), numbers)
+        write_head(out, MAGIC, header.encode(), numbers)
         out.write_records(records)
 
 
@@ -160,7 +160,7 @@ class SavedAudit:
             self.header = self._read_header(HashedFile(file, path))
 
     def _read_header(self, file: HashedFile) -> SavedAuditHeader:
-        return SavedAuditHeader.decode(_read_header_bytes(file, MAGIC, f"{self._path} is not a saved audit"))
+        return SavedAuditHeader.decode(read_header_bytes(file, MAGIC, f"{self._path} is not a saved audit"))
 
     def check_goes_with(self, program: str, policy: bytes) -> None:
         """Raise Misuse unless this program, under this policy, made the file."""
@@ -182,20 +182,20 @@ class SavedAudit:
         with self._path.open("rb") as raw:
             file = HashedFile(raw, self._path)
             self._read_header(file)
-            for numbers in _read_numbers(file, self.header.statements):
+            for numbers in read_numbers(file, self.header.statements):
                 number(*numbers)
             for batch in file.read_records(self.header.records, RECORDS_AT_ONCE):
                 records(batch)
             file.check_end()
 
 
-def _write_head(out: HashedFile, magic: bytes, header: bytes, numbers: Iterable[tuple[int, int, int]]) -> None:
+def write_head(out: HashedFile, magic: bytes, header: bytes, numbers: Iterable[tuple[int, int, int]]) -> None:
     out.write(magic + len(header).to_bytes(4, "big") + header)
     for each in numbers:
         out.write(b"".join(number.to_bytes(NUMBER_BYTES, "big") for number in each))
 
 
-def _read_header_bytes(file: HashedFile, magic: bytes, other_kind: str) -> bytes:
+def read_header_bytes(file: HashedFile, magic: bytes, other_kind: str) -> bytes:
     if file.read(len(magic)) != magic:
         raise Malformed("bad_audit_state", other_kind)
     length = int.from_bytes(file.read(4), "big")
@@ -206,7 +206,7 @@ def _read_header_bytes(file: HashedFile, magic: bytes, other_kind: str) -> bytes
     return file.read(length)
 
 
-def _read_numbers(file: HashedFile, statements: int) -> Iterator[tuple[int, int, int]]:
+def read_numbers(file: HashedFile, statements: int) -> Iterator[tuple[int, int, int]]:
     while statements:
         count = min(statements, COPIED_NUMBERS)
         numbers = array("Q")

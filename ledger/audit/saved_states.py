@@ -50,7 +50,7 @@ MAGIC = b"comity states 1\n"
 STATES = "states"
 MAX_HEADER_BYTES = 16 * 1024 * 1024
 _is_part = re.compile(r"[0-9]{12}\.state", re.ASCII).fullmatch
-_is_increment = re.compile(r"[0-9]{12}\.increment", re.ASCII).fullmatch
+is_increment = re.compile(r"[0-9]{12}\.increment", re.ASCII).fullmatch
 
 # Aim for 64 segments, so that they divide well among any number of processes. Each segment starts with empty caches: in
 # one that is too short, every record is decoded for only one or two statements.
@@ -124,7 +124,7 @@ class SavedStates:
         unexpected = [
             name
             for name in names
-            if name not in (STATES, LOST_AND_FOUND) and not (_is_part(name) or _is_increment(name))
+            if name not in (STATES, LOST_AND_FOUND) and not (_is_part(name) or is_increment(name))
         ]
         if unexpected:
             raise Misuse(f"{folder} contains other files, such as {min(unexpected)}: name a folder for states alone")

@@ -170,7 +170,7 @@ class _SegmentRun:
         skip = max(0, self._segment.begin - chunk.first)
         if skip >= chunk.width:
             return  # only the record before the first block was needed
-        chunk = _truncate(chunk, self._segment.end - chunk.first)
+        chunk = truncate(chunk, self._segment.end - chunk.first)
         self._blocks.add(chunk, [], skip)
         for numbers in statement_numbers(chunk, skip):
             for column, number in zip(self._numbers, numbers, strict=True):
@@ -221,7 +221,7 @@ class _SegmentRun:
         return blocks
 
 
-def _truncate(chunk: CheckedBundle, width: int) -> CheckedBundle:
+def truncate(chunk: CheckedBundle, width: int) -> CheckedBundle:
     """Return the chunk without the entries that belong to the next segment."""
     if width >= chunk.width:
         return chunk

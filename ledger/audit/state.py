@@ -19,7 +19,7 @@ from hashlib import sha256
 from typing import BinaryIO, Generic, TypeVar, cast
 
 from comity._ledger.errors import UnknownDurableState
-from comity._ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, _descend, check_sizes
+from comity._ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, check_sizes, descend
 from comity._ledger.state.stateproof import EMPTY, StateProof, state_path
 from comity._ledger.store.interface import StoreUnavailable
 
@@ -264,7 +264,7 @@ class AuditState:
     def prove(self, key: str) -> StateProof:
         """Return the proof of a key's value or absence. Proving an absence may read all records."""
         path = state_path(key)
-        siblings, slot = _descend(self._page, b"", path, self._top)
+        siblings, slot = descend(self._page, b"", path, self._top)
         if slot.leaf_path is None or slot.leaf_path == path:
             return StateProof(siblings)
         other = next(value for name, value in self.records() if sha256(name).digest() == slot.leaf_path)

@@ -21,9 +21,9 @@ from comity._ledger.chain.snapshot_builder import (
     PROGRESS,
     STAGING_PREFIX,
     BuildProgress,
-    _index_entries,
-    _root_of_256,
     bundle_key,
+    index_entries,
+    root_of_256,
 )
 from comity._ledger.chain.store_keys import (
     ENTRY,
@@ -127,7 +127,7 @@ def store_old_bundles(store: Store, chain: Chain, first: int, bundles: Sequence[
 def _bundle_writes(store: Store, chain: Chain, bundle: int, data: bytes) -> dict[bytes, bytes | None]:
     entries = decode_entry_bundle(data, TILE_WIDTH)
     leaves = [leaf_hash(entry) for entry in entries]
-    root = _root_of_256(leaves)
+    root = root_of_256(leaves)
     if root != root_of_bundle(chain, bundle):
         raise Untrue("snapshot_bundle_differs", f"bundle {bundle} of the log does not match the final checkpoint")
     summary = _summary.read_summary(store, bundle)
@@ -137,7 +137,7 @@ def _bundle_writes(store: Store, chain: Chain, bundle: int, data: bytes) -> dict
             "as evidence and investigate"
         )
     at = BuildProgress._after_gap(bundle)
-    _, blocks, (statements, by_id, _, by_subject) = _index_entries(at, entries, leaves, chain.entry(0))
+    _, blocks, (statements, by_id, _, by_subject) = index_entries(at, entries, leaves, chain.entry(0))
     writes: dict[bytes, bytes | None] = {**blocks, **statements, **by_id, **by_subject}
     writes[tile_key(0, bundle)] = b"".join(leaves)
     for index, _iss, _cti, id_prefix in _summary.statements_in(summary, bundle):

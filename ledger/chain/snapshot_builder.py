@@ -317,10 +317,10 @@ class SnapshotBuilder:
         entries = decode_entry_bundle(data, TILE_WIDTH if full else descriptor.size % TILE_WIDTH)
         leaves = [sha256(b"\x00" + entry).digest() for entry in entries]
         tile = b"".join(leaves)
-        found, expected = (_root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
+        found, expected = (root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
         if found != expected:
             raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log does not match the final checkpoint")
-        after, writes, of_statements = _index_entries(
+        after, writes, of_statements = index_entries(
             self._at, entries, leaves, self._genesis_raw, beyond_final=self.beyond_final
         )
         for each in of_statements:
@@ -449,13 +449,13 @@ class SnapshotBuilder:
                 tile = hashes[at : at + TILE_WIDTH * HASH_BYTES]
                 if len(tile) == TILE_WIDTH * HASH_BYTES:
                     writes[tile_key(level, index)] = tile
-                    above.append(_root_of_256([tile[i : i + HASH_BYTES] for i in range(0, len(tile), HASH_BYTES)]))
+                    above.append(root_of_256([tile[i : i + HASH_BYTES] for i in range(0, len(tile), HASH_BYTES)]))
                 else:
                     writes[chunk_key(level, index, 0)] = tile
             level, hashes = level + 1, b"".join(above)
 
 
-def _index_entries(
+def index_entries(
     at: BuildProgress, entries: Sequence[bytes], leaves: Sequence[bytes], genesis: bytes, *, beyond_final: bool = False
 ) -> tuple[BuildProgress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
     """Return the new progress and the writes for the next verified bundle, as `Chain.append_block` would make them.
@@ -500,7 +500,7 @@ def _index_entries(
     )
 
 
-def _root_of_256(row: Sequence[bytes]) -> bytes:
+def root_of_256(row: Sequence[bytes]) -> bytes:
     """Return the Merkle root of a full tile's 256 hashes."""
     while len(row) > 1:
         row = [sha256(b"\x01" + row[at] + row[at + 1]).digest() for at in range(0, len(row), 2)]

@@ -36,14 +36,14 @@ def is_money_field(path: str) -> bool:
     return _MONEY_FIELD.fullmatch(path) is not None
 
 
-def _value_count(text: str | bytes) -> int:
+def value_count(text: str | bytes) -> int:
     """Return an upper bound without parsing: every value follows a comma or bracket, and those in strings count too."""
     return sum(map(text.count, ",[{")) if isinstance(text, str) else sum(map(text.count, b",[{"))
 
 
-def _check_value_count(text: str | bytes) -> None:
+def check_value_count(text: str | bytes) -> None:
     """Raise UnparsableInput for JSON that may have too many values: three bytes of `{},` become seventy in memory."""
-    count = _value_count(text)
+    count = value_count(text)
     if count > MAX_JSON_VALUES:
         raise UnparsableInput(
             f"has too many values: expected at most {MAX_JSON_VALUES} commas and brackets, got {count}"
@@ -59,7 +59,7 @@ class JsonText:
     def __init__(self, data: bytes | str, *, is_money: Callable[[str], bool] = is_money_field) -> None:
         self._is_money = is_money
         self._text = decode_text(data) if isinstance(data, bytes) else data
-        _check_value_count(self._text)
+        check_value_count(self._text)
         self._has_decimal_point = False
         numbers = _NUMBERS | {"parse_float": self._decimal_number}
         try:

@@ -29,7 +29,7 @@ from comity._ledger.merkle import (
     verify_consistency,
     verify_inclusion,
 )
-from comity._ledger.state.stateproof import _verify_value_hash
+from comity._ledger.state.stateproof import verify_value_hash
 from comity._ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity._ledger.tlog.entry import BlockRecord
 from comity._ledger.tlog.note import parse_note
@@ -91,7 +91,7 @@ def changed_keys(proof: FreshnessProof, checkpoint: Checkpoint, old: Checkpoint,
     if [key for key, _, _ in proof.states] != sorted(held):
         raise Untrue(_CODE, "the answer is not about exactly the records of the file")
     for key, value_hash, state_proof in proof.states:
-        _verify_value_hash(proof.block.state_root, key, value_hash, state_proof)
+        verify_value_hash(proof.block.state_root, key, value_hash, state_proof)
     return tuple(key for key, value_hash, _ in proof.states if value_hash != _hash(held[key]))
 
 

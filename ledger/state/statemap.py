@@ -307,7 +307,7 @@ class StateMap:
         raise UnknownDurableState(f"the state map changed faster than a proof of {key!r} could be read")
 
     def _prove(self, path: bytes, key: str, slot: Slot) -> tuple[StateProof, bytes | None]:
-        siblings, slot = _descend(self._read_page, self._page_prefix, path, slot)
+        siblings, slot = descend(self._read_page, self._page_prefix, path, slot)
         other: tuple[bytes, bytes] | None = None
         value = None
         if slot.leaf_path == path:
@@ -476,7 +476,7 @@ class PageBatch:
         return Slot(page.hash(), None)
 
 
-def _descend(
+def descend(
     read_page: Callable[[bytes], Page], page_prefix: bytes, path: bytes, slot: Slot
 ) -> tuple[tuple[tuple[bytes, ...], ...], Slot]:
     """Follow a path from `slot` down to a leaf or an empty slot. Return the siblings of each page, and that slot."""

@@ -140,10 +140,10 @@ def parse_state_proof(data: bytes) -> StateProof:
 
 def verify_state_proof(root: bytes, key: str, value: bytes | None, proof: StateProof | bytes) -> None:
     """Raise `Untrue` unless ``proof`` shows that under ``root``, ``key`` has ``value`` (None: has none)."""
-    _verify_value_hash(root, key, None if value is None else sha256(value).digest(), proof)
+    verify_value_hash(root, key, None if value is None else sha256(value).digest(), proof)
 
 
-def _verify_value_hash(root: bytes, key: str, value_hash: bytes | None, proof: StateProof | bytes) -> None:
+def verify_value_hash(root: bytes, key: str, value_hash: bytes | None, proof: StateProof | bytes) -> None:
     """Do the same for a value of which only the SHA-256 is known."""
     if isinstance(proof, bytes):
         proof = parse_state_proof(proof)

@@ -69,7 +69,7 @@ def state_chunks(
         yield b"".join(parts)
 
 
-def _records_in(chunk: bytes) -> Iterator[tuple[bytes, bytes]]:
+def records_in(chunk: bytes) -> Iterator[tuple[bytes, bytes]]:
     """Yield the key and value of each record in a chunk. Raises Malformed."""
     position = 0
     while position < len(chunk):

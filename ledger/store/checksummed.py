@@ -59,7 +59,7 @@ class DamagedRecord(UnknownDurableState):
         self.key = key
 
 
-class _LaterFormat(UnknownDurableState):
+class LaterFormat(UnknownDurableState):
     """A later release has written the store."""
 
 
@@ -171,7 +171,7 @@ class ChecksummedStore(_CheckedReads):
                 f"{name}: the conversion back to the format without checksums was interrupted and must be finished"
             )
         elif mark != _CHECKED:
-            refusal = _LaterFormat if _LATER.match(mark) else UnknownDurableState
+            refusal = LaterFormat if _LATER.match(mark) else UnknownDurableState
             raise refusal(f"{name}: has a format that this program does not know: {mark[:64]!r}")
         self._number = self._last_number()
         expected = acknowledged.read() if acknowledged is not None else None

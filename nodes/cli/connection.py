@@ -52,7 +52,7 @@ def gateway_option(required: bool = True) -> Callable[[F], F]:
     return lambda command: gateway(ledger_option(command))
 
 
-def _signing_as(participant: str, key: str = "key", *, required: bool = True) -> Callable[[F], F]:
+def signing_as(participant: str, key: str = "key", *, required: bool = True) -> Callable[[F], F]:
     """Add `--as` and `--key`, as the arguments with these names."""
     who = click.option("--as", participant, required=required, metavar="ID", help="Your participant id.")
     private = click.option("--key", key, required=required, type=KEY, help="Your private key.")
@@ -61,7 +61,7 @@ def _signing_as(participant: str, key: str = "key", *, required: bool = True) ->
 
 def signer_options(command: F) -> F:
     """Add `--as` and `--key`, which identify the caller to a gateway."""
-    return _signing_as("participant_id", required=False)(command)
+    return signing_as("participant_id", required=False)(command)
 
 
 @contextmanager

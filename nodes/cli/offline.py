@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 MAX_SMALL_FILE_BYTES = 4 * 1024 * 1024
 PROGRESS_S = 2.0
 # The failures that an outdated policy file can cause.
-_MISSING_SIGNER_CODES = ("quorum_not_met", "log_signature_missing")
+MISSING_SIGNER_CODES = ("quorum_not_met", "log_signature_missing")
 PLAIN_PROGRESS_S = 10.0
 STATEMENT_SUFFIX = ".cose"
 
@@ -196,7 +196,7 @@ def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, cha
     return policy_for_checkpoint(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
 
 
-def _has_advice(message: str) -> bool:
+def has_advice(message: str) -> bool:
     """Return whether a message about missing signatures says already what is wrong with the trust file."""
     from comity._ledger.tlog.policy_rules import OTHER_LEDGER_ADVICE
 
@@ -277,7 +277,7 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 
 def stop(message: str, status: int) -> NoReturn:
     """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
-    if any(code in message for code in _MISSING_SIGNER_CODES) and not _has_advice(message):
+    if any(code in message for code in MISSING_SIGNER_CODES) and not has_advice(message):
         message = f"{message}. {stale_policy_hint('the policy file')}"
     click.echo(f"error: {message}", err=True)
     raise SystemExit(status)

@@ -21,13 +21,13 @@ from comity._ledger.statement import parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli import enrol_list as _enrol_list
 from comity._nodes.cli.connection import (
-    _signing_as,
     gateway_option,
     open_client,
     rejection_advice,
     show_receipt,
     signed_statement,
     signer_options,
+    signing_as,
 )
 from comity._nodes.cli.corridor import place_of_post
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
@@ -49,7 +49,7 @@ MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 
 
 @click.command()
-@_signing_as("iss")
+@signing_as("iss")
 @click.option("--kind", required=True, help="Kind of statement, such as declaration.lodge.")
 @click.option("--about", "sub", required=True, help="Subject of the statement: a UCR, an MRN or a participant id.")
 @click.option(
@@ -76,7 +76,7 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
 
 @click.command()
 @gateway_option()
-@_signing_as("registrar")
+@signing_as("registrar")
 @dry_run_option
 @click.option(
     "--list",

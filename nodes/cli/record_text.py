@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
-from comity._api.documents.assessment_text import _ORDINARY_PLACES, remark_text
+from comity._api.documents.assessment_text import ORDINARY_PLACES, remark_text
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages.formatting import word
 from comity._contracts.declaration.import_procedures import import_state_text
@@ -83,7 +83,7 @@ def stopped_text(trip: View) -> str:
 def outcome_text(trip: View) -> str:
     """Say where the goods of a list's truck are, unless that is ordinary, or else the worst on its record."""
     masses_g, worst = trip.get("masses_g") or {}, trip.get("adverse")
-    if not _ORDINARY_PLACES.issuperset(masses_g):
+    if not ORDINARY_PLACES.issuperset(masses_g):
         return _masses(masses_g)
     if not worst or worst["value"] in (trip["state"], trip["trouble"]):
         return ""

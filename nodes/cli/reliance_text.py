@@ -29,9 +29,9 @@ def reliance_lines(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:
 
 
 def reliance_csv(reliance: Mapping[str, Any]) -> str:
-    from comity._api.tables.files import _FORMULA_START
+    from comity._api.tables.files import FORMULA_START
 
-    rows = [[_FORMULA_START.sub("'", cell) for cell in _cells(row)] for row in reliance["crossings"]]
+    rows = [[FORMULA_START.sub("'", cell) for cell in _cells(row)] for row in reliance["crossings"]]
     text = io.StringIO()
     warning = [[INCOMPLETE]] if reliance["incomplete"] else []
     csv.writer(text, lineterminator="\n").writerows([_HEADINGS, *rows, *warning])

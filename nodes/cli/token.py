@@ -10,7 +10,7 @@ import click
 from comity._api.protocol.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import is_participant_id
-from comity._nodes.cli.connection import _signing_as, gateway_option, open_client
+from comity._nodes.cli.connection import gateway_option, open_client, signing_as
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.ledger import ledger_at
 from comity._nodes.cli.offline import stop
@@ -20,7 +20,7 @@ from comity._nodes.exit_status import EXIT_USAGE
 
 @click.command()
 @gateway_option()
-@_signing_as("participant_id")
+@signing_as("participant_id")
 @click.option(
     "--lifetime",
     "lifetime_s",

@@ -17,7 +17,7 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.trip_request import Trip as TripRequest
 from comity._nodes.demo.authoring.custom_stories import recognition_of
-from comity._nodes.demo.traffic import _OF_TRAFFIC, POLL_S, TrafficGenerator, Trip
+from comity._nodes.demo.traffic import OF_TRAFFIC, POLL_S, TrafficGenerator, Trip
 
 STEP_S: Final = 5.0
 _EVENTS: Final = ("register", "accept", "release", "accept_amendment", "recognise")
@@ -32,7 +32,7 @@ def is_left_to_routine(
     else:
         name = record.ucr if isinstance(record, Declaration) else record.subject
     has_waited = time.time() - record.since_ms / 1000 >= traffic.pace.patience_s
-    return bool(_OF_TRAFFIC.fullmatch(name)) or (has_clerks and (has_waited or traffic.decides_soon(authority)))
+    return bool(OF_TRAFFIC.fullmatch(name)) or (has_clerks and (has_waited or traffic.decides_soon(authority)))
 
 
 class Clerks:
@@ -56,7 +56,7 @@ class Clerks:
     async def _decide(self, authority: str, item: Mapping[str, Any]) -> None:
         traffic = self._traffic
         wait_s = STEP_S if traffic.decides_soon(authority) else traffic.pace.patience_s
-        if _OF_TRAFFIC.fullmatch(item["subject"]) or time.time() - item["since_ms"] / 1000 < wait_s:
+        if OF_TRAFFIC.fullmatch(item["subject"]) or time.time() - item["since_ms"] / 1000 < wait_s:
             return
         awaited = {task["event"].split()[0] for task in item["tasks"] if task["by"] == authority}
         event = next((each for each in _EVENTS[::-1] if each in awaited), "")
@@ -88,7 +88,7 @@ class Clerks:
     async def _drive(self, record: Mapping[str, Any]) -> None:
         """Drive a visitor's trip, if the connector has planned it for one of the demo's trucks and one container."""
         traffic, home, attempt = self._traffic, record["departure"], (record["mrn"], "drive", 0)
-        ucrs = [each["ucr"] for each in record["declarations"] if not _OF_TRAFFIC.fullmatch(each["ucr"])]
+        ucrs = [each["ucr"] for each in record["declarations"] if not OF_TRAFFIC.fullmatch(each["ucr"])]
         is_routine = record["steps"][:1] and record["steps"][0]["by"] == traffic.scenario.authority(home).system
         if attempt in self._tried or not is_routine or not len(ucrs) == len(record["containers"]) == 1:
             return

@@ -26,7 +26,7 @@ from comity._nodes.demo.authoring.custom_stories import recognition_of
 from comity._nodes.demo.authoring.scenario import Authority, Scenario, Truck
 from comity._nodes.demo.pictures import hash_of, picture
 from comity._nodes.demo.practice_lot import carry_lot, declare_lot, lots_of
-from comity._nodes.demo.traffic import _TARE_G, BROKEN, DIFFERS, TrafficGenerator, TrafficTiming, Trip
+from comity._nodes.demo.traffic import BROKEN, DIFFERS, TARE_G, TrafficGenerator, TrafficTiming, Trip
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.indexes.block_indexes import open_all_indexes
@@ -135,7 +135,7 @@ class RecordedTraffic(TrafficGenerator):
 
     def _new_trip(self, truck: Truck, incident: int = 0) -> Trip:
         """Number the trip by its second, as the live traffic does, so that no number is used twice."""
-        return Trip(self, truck, int(self.now_s()) - self.FIRST_NUMBER_S, incident, tare_g=_TARE_G)
+        return Trip(self, truck, int(self.now_s()) - self.FIRST_NUMBER_S, incident, tare_g=TARE_G)
 
     async def _leave_goods(self, authority: Authority) -> None:
         """Leave two declarations that a carrier can request a trip for, and one whose recognition is suspended."""

@@ -11,7 +11,7 @@ from comity._nodes.demo.authoring.lots import crossings_of_lot
 from comity._nodes.demo.authoring.scenario import Declaration, Scenario
 from comity._nodes.demo.authoring.script import declaration_story
 from comity._nodes.demo.checks.private_fields import LODGE, PRIVATE_FIELDS
-from comity._nodes.demo.traffic import _TARE_G, TrafficGenerator, Trip
+from comity._nodes.demo.traffic import TARE_G, TrafficGenerator, Trip
 from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements
 
 
@@ -47,7 +47,7 @@ async def carry_lot(traffic: TrafficGenerator, lot: Declaration) -> None:
     scenario = traffic.scenario
     for crossing in crossings_of_lot(scenario, lot):
         number = int(traffic.now_s()) - traffic.FIRST_NUMBER_S
-        trip = Trip(traffic, scenario.trucks[crossing.truck], number, 0, tare_g=_TARE_G)
+        trip = Trip(traffic, scenario.trucks[crossing.truck], number, 0, tare_g=TARE_G)
         trip.ucr = lot.ucr
         trip.mass_g = crossing.share_g
         (trip.container,) = crossing.containers

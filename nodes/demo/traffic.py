@@ -48,9 +48,9 @@ INCIDENT_CYCLE_TRIPS: Final = (
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
 MISREAD_AT: Final = {"accept": 2, "offer": 4}  # with lanes, the trips whose plate is misread at this step
-_TARE_G: Final = 14_600_000  # of a simulated truck with its empty container
+TARE_G: Final = 14_600_000  # of a simulated truck with its empty container
 DISPUTED_MASS_SHARE: Final = 0.97  # the shortfall exceeds every tolerance
-_OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z-]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
+OF_TRAFFIC: Final = re.compile(r"[A-Z]{2}26-[A-Z-]+-[0-9]+")  # the UCRs and trip requests that are not a visitor's
 UNDER_WAY: Final = (
     "planned",
     "loaded",
@@ -150,7 +150,7 @@ class TrafficGenerator:
 
     def adopt(self, trip: Trip) -> None:
         """Drive a trip that is planned already, as soon as its truck is free."""
-        trip.tare_g = trip.tare_g or _TARE_G
+        trip.tare_g = trip.tare_g or TARE_G
         self._adopted[trip.truck.id] = trip
         if trip.truck.id not in self._fleet:
             self._fleet.add(trip.truck.id)
@@ -189,7 +189,7 @@ class TrafficGenerator:
                     (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
                 )
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
-                trip = Trip(self, truck, self._number, incident, carrier, tare_g=_TARE_G)
+                trip = Trip(self, truck, self._number, incident, carrier, tare_g=TARE_G)
                 trips.create_task(self._follow(trip, planned=False))
                 await asyncio.sleep(self._pace.step_s * 2)
 
@@ -203,8 +203,8 @@ class TrafficGenerator:
                     self.scenario.trucks.get(record["truck"]),
                     "".join(each["ucr"] for each in record["declarations"]),
                 )
-                if truck is not None and _OF_TRAFFIC.fullmatch(ucr):
-                    found.append(trip := Trip(self, truck, int(ucr.rpartition("-")[2]), 0, tare_g=_TARE_G))
+                if truck is not None and OF_TRAFFIC.fullmatch(ucr):
+                    found.append(trip := Trip(self, truck, int(ucr.rpartition("-")[2]), 0, tare_g=TARE_G))
                     trip.mrn = record["mrn"]
         return found
 

@@ -21,7 +21,7 @@ from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
 from comity._contracts.escort.record_extension import MovementExtension
-from comity._contracts.escort.rules.quantities import _MEASURED
+from comity._contracts.escort.rules.quantities import MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.summary import table, witnesses
 from comity._contracts.escort.summary.documents import APPROVALS
@@ -47,18 +47,18 @@ from comity._contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.official_documents.record import OfficialDocument
-from comity._contracts.official_documents.standing import _CHANGES_KEPT
-from comity._contracts.official_documents.write_offs import _FINISHED_KEPT
+from comity._contracts.official_documents.standing import CHANGES_KEPT
+from comity._contracts.official_documents.write_offs import FINISHED_KEPT
 from comity._contracts.proofs import record_shapes
 from comity._contracts.proofs.assessment.result import Severity
 from comity._contracts.proofs.crossing_history import (
-    _ENDED,
-    _RECOGNITION,
-    _STATUS,
+    ENDED,
     ESCORT,
     IRREVERSIBLE_EVENTS,
     LAST_REPLAYED_VERSION,
+    RECOGNITION,
     REPORT_EVENTS,
+    STATUS,
 )
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
@@ -84,9 +84,9 @@ def tables_js() -> str:
     tables: dict[str, Any] = {
         "ROWS": _rows(),
         "DECLARATION_REPLAY": {
-            "statuses": {" ".join(key): list(to) for key, to in _STATUS.items()},
-            "recognitions": {" ".join(key): list(to) for key, to in _RECOGNITION.items()},
-            "ended": list(_ENDED),
+            "statuses": {" ".join(key): list(to) for key, to in STATUS.items()},
+            "recognitions": {" ".join(key): list(to) for key, to in RECOGNITION.items()},
+            "ended": list(ENDED),
             "imports": list(IMPORT_EVENTS),
         },
         "DEADLINES": {state: rule.to for state, rule in DEADLINES.items()},
@@ -136,8 +136,8 @@ def tables_js() -> str:
         "LIFTING_SHA256": LIFTING_SHA256.hex(),
         "EXCESS_NOTE": EXCESS_NOTE.pattern,
         "APPROVALS": APPROVALS,
-        "DOCUMENT_CHANGES_KEPT": _CHANGES_KEPT,
-        "DOCUMENT_TRUCKS_KEPT": _FINISHED_KEPT,
+        "DOCUMENT_CHANGES_KEPT": CHANGES_KEPT,
+        "DOCUMENT_TRUCKS_KEPT": FINISHED_KEPT,
         "REMOVAL": list(Removal._fields),
         "JOURNEY": list(JOURNEY),
         "PLACES": PLACES,
@@ -161,7 +161,7 @@ def tables_js() -> str:
         "DEFAULT_PARAMETERS": {
             name: PARAMETERS[name].default for name in ("corridor", "posts", "zones", *Tolerance._fields)
         },
-        "MEASURED_UNITS": sorted(_MEASURED),
+        "MEASURED_UNITS": sorted(MEASURED),
         "ASPECTS": list(ASPECTS),
         "PILOT_POSTS": [{"code": each.code, "names": each.names} for each in pilot_corridor().posts],
         "SEVERITIES": list(Severity),

@@ -25,7 +25,7 @@ from comity._api.runtime.credentials import CredentialError, check_common_name
 from comity._api.runtime.gc import freeze_gc
 from comity._api.runtime.logs import capture_python_logs, configure_logs, flush_logs
 from comity._api.runtime.stop_signals import stop_signals
-from comity._contracts.catalogue import _load_all_contracts
+from comity._contracts.catalogue import load_all_contracts
 from comity._ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity._ledger.keys.token import KeyUnavailable
 from comity._ledger.store.interface import StoreUnavailable
@@ -62,7 +62,7 @@ async def serve_validator(
     validator restarts in this event loop.
     """
     # A contract must not be imported in the middle of a block: an upgrade may have replaced its file by then.
-    _load_all_contracts()
+    load_all_contracts()
     present: list[Validator] = []
     stopping = asyncio.Event()
 

@@ -21,7 +21,7 @@ import psutil
 from pypdf import PdfReader
 
 from comity._api.documents.certificates.pages import render
-from comity._api.documents.certificates.pdf import _verified_document
+from comity._api.documents.certificates.pdf import verified_document
 from comity._api.documents.certificates.typography import make_paragraph
 from comity._nodes.config import load_validator_config
 from comity._nodes.validator.ordering.blocks import encode_block
@@ -135,7 +135,7 @@ def memory_after_mb(policy, certificate, serials):
     for serial in serials:
         text = chr(0x8000 + serial)
         page = SimpleNamespace(footer="", texts=[text].copy, flowables=lambda text=text: [make_paragraph(text)])
-        document = _verified_document(policy, certificate, (), ("zh",), annex=False)
+        document = verified_document(policy, certificate, (), ("zh",), annex=False)
         render([document, page], ("zh",), title="", author="", sha256_hex="")
     gc.collect()
     return psutil.Process().memory_info().rss / 10**6

@@ -6,7 +6,7 @@ The states are found by trying every step from every state, under the contracts 
 import pytest
 
 from comity._api.gateway.access.access import principal_of
-from comity._api.gateway.records.summaries import _list_row
+from comity._api.gateway.records.summaries import list_row
 from comity._api.gateway.routes.records.work import _document
 from comity._contracts.catalogue import contract_of, read_record
 from comity._contracts.kernel.outcome import Outcome
@@ -129,7 +129,7 @@ def item_for(post, who, contract, subject):
     record_type, record = read_record(contract, post.state.get(key))
     issuer = read_record("registry", post.state.get(f"registry/{who}"))[1]
     work = work_of(contract, record, WorkingSet(post.state))
-    item = _list_row((key, record, record_type.view(record)), work, principal_of(issuer, b""))
+    item = list_row((key, record, record_type.view(record)), work, principal_of(issuer, b""))
     item["possible"] = [_document(declared, each) for each in allowed_actions(declared, record, issuer, post.now_ms)]
     return {"id": who, "authority": issuer.authority}, item
 

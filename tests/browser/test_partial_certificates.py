@@ -6,7 +6,7 @@ from itertools import combinations
 import pytest
 
 from comity._api.documents.certificates.builder import certificate_of_archive
-from comity._contracts.official_documents.write_offs import _FINISHED_KEPT
+from comity._contracts.official_documents.write_offs import FINISHED_KEPT
 from comity._contracts.proofs.certificate import parse_certificate
 from tests.support.access.wheat import AGENCY, WheatPost
 from tests.support.browser.cases import Case
@@ -86,7 +86,7 @@ def test_findings_on_a_used_document_count_without_its_replacement(post, assess_
 def test_a_truck_that_the_record_no_longer_lists_gets_a_warning(post, assess_subsets):
     ucr = post.export(tonnes=3000)
     health = post.health_certificate(ucr)
-    trucks = [post.truck(ucr) for _ in range(_FINISHED_KEPT + 1)]
+    trucks = [post.truck(ucr) for _ in range(FINISHED_KEPT + 1)]
     post.withdraw(health)
     assessments = assess_subsets(trucks[0])
     alone = assessments[frozenset((health,))]

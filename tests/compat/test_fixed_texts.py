@@ -1,7 +1,7 @@
 """Some texts are stored, or pass between programs of different releases, without a code. They must not be reworded."""
 
 from comity._api.bridge.lane.shell.migration import _holder
-from comity._api.gateway.expiry import ExpiryTime, _expiry_observations
+from comity._api.gateway.expiry import ExpiryTime, expiry_observations
 from comity._api.gateway.records import scales
 from comity._api.gateway.upstream.submit_results import lacks_old_entries, unconfirmed_reason
 from comity._nodes.validator.transport.fetching import PeerFailed
@@ -31,6 +31,6 @@ def test_the_task_of_a_scale_begins_as_the_console_expects():
 def test_the_expiry_of_a_personal_key_names_nobody_however_it_is_worded(monkeypatch):
     monkeypatch.setattr(ExpiryTime, "in_words", lambda self, now_ms: f"renew {self.what}")
     endings = [ExpiryTime("key of kz-kgd/officer", 1), ExpiryTime("key of kz-kgd/registrar", 2)]
-    personal, founding = map(str, _expiry_observations(endings, 0))
+    personal, founding = map(str, expiry_observations(endings, 0))
     assert "kz-kgd/officer" not in personal
     assert "kz-kgd/registrar" in founding

@@ -183,7 +183,7 @@ def table_lines() -> list[str]:
         "genesis_parameters": GENESIS_PARAMETERS,
         "bindable_roles": BINDABLE_ROLES,
         "mass_units": quantities._MILLIGRAMS,
-        "measured_units": sorted(movement_quantities._MEASURED),
+        "measured_units": sorted(movement_quantities.MEASURED),
         "container_tares": container_types._USUAL_G,
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,

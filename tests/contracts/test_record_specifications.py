@@ -117,11 +117,11 @@ def test_the_cddl_refuses_a_record_with_a_wrong_value_in_any_place():
     [
         ("plan", [each.name for each in fields(record.Plan) if each.init]),
         ("progress", record.progress_names()),
-        ("timeline", timeline._NAMES),
+        ("timeline", timeline.NAMES),
         ("note", Note._fields),
         *(
             (re.sub(r"\B([A-Z])", r"-\1", each.__name__).lower(), each._fields)
-            for each in (timeline.Undo, *timeline._LIST_TYPES.values())
+            for each in (timeline.Undo, *timeline.LIST_TYPES.values())
         ),
     ],
 )
@@ -137,6 +137,6 @@ def test_the_cddl_numbers_the_particulars_as_the_code_does():
 
 def test_the_cddl_has_every_addition_and_the_members_of_its_entries():
     assert re.findall(r'\? "(\w+)":', CDDL[CDDL.index("\nadditions =") :]) == list(additions.Additions._fields)
-    for name, entry in additions._ENTRY_TYPES.items():
+    for name, entry in additions.ENTRY_TYPES.items():
         rule = re.search(rf'"{name}": \[\+ ([\w-]+)', CDDL)[1]
         assert re.findall(r"(\w+):", re.search(rf"(?m)^{rule} = .*", CDDL)[0]) == list(entry._fields)

@@ -30,3 +30,33 @@ def test_no_name_of_a_file_or_folder_begins_with_a_single_underscore(files):
 def test_every_folder_of_python_modules_says_what_it_holds(files):
     openings = {PurePosixPath(path).with_name("__init__.py") for path in files if path.endswith(".py")}
     assert [path for path in openings if not ast.get_docstring(ast.parse((ROOT / path).read_bytes()))] == []
+
+
+def private_names_used_in(source):
+    """Return the underscored names that this source imports, or reads from a module that it imports."""
+    nodes = list(ast.walk(ast.parse(source)))
+    imported = {
+        alias.asname or alias.name: f"{node.module}.{alias.name}"
+        for node in nodes
+        if isinstance(node, ast.ImportFrom) and node.module.startswith("comity._")
+        for alias in node.names
+    }
+    modules = {name for name, target in imported.items() if (ROOT / f"{target.replace('.', '/')}.py").exists()}
+    attributes = [
+        f"{imported[node.value.id]}.{node.attr}"
+        for node in nodes
+        if isinstance(node, ast.Attribute) and getattr(node.value, "id", None) in modules
+    ]
+    return [name for name in (*imported.values(), *attributes) if re.search(r"\._(?!_)\w+$", name)]
+
+
+def test_a_name_with_a_leading_underscore_is_used_only_in_its_own_module(files):
+    used = {path: private_names_used_in((ROOT / path).read_bytes()) for path in files if path.endswith(".py")}
+    assert {path: names for path, names in used.items() if names} == {}
+
+
+@pytest.mark.parametrize(
+    "source", ["from comity._ledger.cbor import _hidden as shown", "from comity._ledger import cbor as c\nc._hidden()"]
+)
+def test_both_ways_to_use_a_private_name_are_found(source):
+    assert private_names_used_in(source) == ["comity._ledger.cbor._hidden"]

@@ -91,8 +91,8 @@ print(audit_archive("archive", world.policy(), Replay(), jobs=1).holds)
 def test_the_mirror_waits_for_a_stop_signal(tmp_path):
     program = """
 import signal
-from comity._nodes.cli.archives.mirror import _StopRequest
-request = _StopRequest()
+from comity._nodes.cli.archives.mirror import StopRequest
+request = StopRequest()
 print(request.wait(0.01))
 signal.raise_signal(signal.SIGINT)
 print(request.wait(600))

@@ -13,7 +13,7 @@ from tests.tools.trusted_code import DECIDING, PARTS, is_within, table, trusted_
 LOAD_CONTRACTS = """
 import sys
 from comity._contracts import catalogue, execute
-catalogue._load_all_contracts()
+catalogue.load_all_contracts()
 print(*sys.modules)
 """
 

@@ -128,7 +128,7 @@ SUBJECTS: dict[str, str] = {
 }
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """
-    api.bridge.config api.bridge.counters api.bridge.drivers.mqtt api.bridge.fleet.fleet api.bridge.fleet.intervals
+    api.bridge.counters api.bridge.drivers.mqtt api.bridge.fleet.fleet api.bridge.fleet.intervals
     api.bridge.fleet.runner api.bridge.lane.shell.pictures api.client.* api.documents.certificates.*
     api.documents.formats.tabular.rows api.documents.formats.tabular.totals api.gateway.cache.*
     api.gateway.files.legal_holds api.gateway.files.storage.threads api.gateway.files.store api.gateway.records.lists

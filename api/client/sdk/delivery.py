@@ -18,6 +18,7 @@ from typing import Any, TypeVar
 import httpx
 
 from comity._api.client.errors import (
+    ClientClosed,
     ClientError,
     NotAuthenticated,
     NotFinal,
@@ -28,7 +29,6 @@ from comity._api.client.errors import (
     Unavailable,
     Unreachable,
     UntrueAnswer,
-    _ClientClosed,
 )
 from comity._api.client.exchange import Retry
 from comity._api.client.httpx_transport import REQUEST_TIMEOUT_S
@@ -102,7 +102,7 @@ class Attempts:
     async def failed(self, error: ClientError) -> None:
         """Wait until the next attempt is due, or raise."""
         delivery, gateways = self._delivery, self._gateways
-        if isinstance(error, _ClientClosed) or classify(error) is not Verdict.TRY_AGAIN:
+        if isinstance(error, ClientClosed) or classify(error) is not Verdict.TRY_AGAIN:
             raise error
         if _will_not_pass(error):
             self._answered.add(gateways.position)
@@ -221,7 +221,7 @@ class Delivery:
 
     def _require_open(self) -> None:
         if self.dispatcher.is_closed:
-            raise _ClientClosed("the connection has been closed")
+            raise ClientClosed("the connection has been closed")
 
     def enqueue(self, statement: Statement) -> Statement:
         """Store a statement of this connection's own, and return it, or the earlier one that has its key.

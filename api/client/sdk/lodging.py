@@ -60,7 +60,7 @@ from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.lodging import readable_hashes, seal_prepared, takes_files
 from comity._api.documents.formats.preparing import prepare
 from comity._api.documents.formats.questions import with_answers
-from comity._api.documents.formats.ucr import _secret_of
+from comity._api.documents.formats.ucr import secret_of
 from comity._api.documents.formats.wco.importer import LODGE
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.errors import Malformed, Misuse
@@ -163,7 +163,7 @@ class _Lodging:
             self._result = import_dictionary(consignment.source, options)
         else:
             file = read_document(Path(consignment.source))
-            self._result = _of_file(file, replace(options, ucr_secret=_secret_of(self._identity.key)))
+            self._result = _of_file(file, replace(options, ucr_secret=secret_of(self._identity.key)))
             self._original = file if takes_files(self._result, network.contract_version) else None
 
     def record_once(self) -> Result[Any]:
@@ -311,7 +311,7 @@ def _obstacles(result: ImportResult) -> list[str]:
 
 def _under_lodged_ucr(client: Client, identity: Identity, result: ImportResult) -> ImportResult:
     """Give a file the UCR under which it was lodged before, perhaps with another key, or else a free one."""
-    search = Search(result, _secret_of(identity.key))
+    search = Search(result, secret_of(identity.key))
     lodged = find_lodged(client, identity.participant, result, search, b"", partial(original_file, client))
     if lodged is None and (doubt := search.doubt) is not None:
         reason = reason_for_doubt(result, doubt)

@@ -42,7 +42,7 @@ from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.saved import load_saved
 from comity._api.documents.inbound.inputs import DeclarationFile, ReceiptFile, read_input
 from comity._api.protocol.payload_json import payload_from_json
-from comity._ledger.parsing.json_text import MAX_JSON_VALUES, JsonText, _value_count, is_money_field
+from comity._ledger.parsing.json_text import MAX_JSON_VALUES, JsonText, is_money_field, value_count
 from comity._ledger.parsing.text import UnparsableInput, decode_text
 
 MAX_DECISION_BYTES = 1024 * 1024
@@ -86,7 +86,7 @@ def _looks_like_json(data: bytes) -> bool:
 
 def is_incomplete(data: bytes) -> bool:
     """Return whether this may be the beginning of a message that is still being written."""
-    if len(data) > MAX_FILE_BYTES or (_looks_like_json(data) and _value_count(data) > MAX_JSON_VALUES):
+    if len(data) > MAX_FILE_BYTES or (_looks_like_json(data) and value_count(data) > MAX_JSON_VALUES):
         return False
     try:
         if _looks_like_json(data):
@@ -158,7 +158,7 @@ def read_documents(source: Input, name: str, data: bytes, tables: CodeTables) ->
     try:
         if _looks_like_json(data):
             return [_json_decision(source, data)]
-        if registry._receipt_form(file):
+        if registry.receipt_form(file):
             return list(read_input(file, ReadOptions(tables)))
         if registry.is_wco(file):
             return [Export(file)]

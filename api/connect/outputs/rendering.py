@@ -54,10 +54,10 @@ from comity._api.connect.errors import BadMessageError, NotTakenError, NotYetErr
 from comity._api.connect.followers.events import CERTIFICATE, RecordEvent
 from comity._api.connect.ledger import Ledger
 from comity._api.connect.message import CLOUDEVENTS_MEDIA_TYPE, Message
-from comity._api.documents.certificates.builder import _verified_report
+from comity._api.documents.certificates.builder import verified_report
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError
-from comity._api.documents.formats.exporting import _check_profiles, export_draft
+from comity._api.documents.formats.exporting import check_profiles, export_draft
 from comity._api.documents.formats.interface import DeclarationDraft, WriteOptions
 from comity._api.documents.formats.profile_file import load_profiles
 from comity._api.documents.formats.profiles.profile import Profile
@@ -83,7 +83,7 @@ def file_name(event: RecordEvent, message_format: str) -> str:
 def output_profiles(output: Output) -> tuple[Profile, ...]:
     """Return the profiles as they are now. Raises FormatError."""
     profiles = () if output.profiles is None else load_profiles(output.profiles)
-    _check_profiles(output.format, profiles)
+    check_profiles(output.format, profiles)
     return profiles
 
 
@@ -223,7 +223,7 @@ class Renderer:
             raw = self._ledger.client.certificate(event.subject)
         except NotFound as error:
             raise NotYetError(f"the gateway gives no certificate: {error.detail}") from error
-        report = self._ledger.verified(lambda: _verified_report(self._ledger.trust, raw))
+        report = self._ledger.verified(lambda: verified_report(self._ledger.trust, raw))
         if report.checkpoint is None or report.checkpoint.size <= event.index:
             raise NotYetError("the gateway's certificate is from before the end of the trip")
         if report.state != DISCHARGED:

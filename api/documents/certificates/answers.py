@@ -10,7 +10,7 @@ from reportlab.platypus import Flowable, Spacer
 
 from comity._api.documents.assessment_text import Answer, answers, lead
 from comity._api.documents.certificates.graphics import GAP, WIDTH
-from comity._api.documents.certificates.tables import _CELL_PADDING, _UnsplitRowTable
+from comity._api.documents.certificates.tables import CELL_PADDING, UnsplitRowTable
 from comity._api.documents.certificates.typography import RULE, make_paragraph
 from comity._api.messages.formatting import translate
 from comity._contracts.proofs.assessment.result import Assessment
@@ -44,6 +44,6 @@ def answers_table(assessment: Assessment, languages: Sequence[str]) -> list[Flow
         # A row for each remark, because a row cannot continue on the next page.
         details = zip(*(each.details for each in translations), strict=True)
         rows += [["", [make_paragraph(f"– {text}", 8.5) for text in texts]] for texts in details]
-    table = _UnsplitRowTable(rows, colWidths=[_QUESTION_WIDTH, WIDTH - _QUESTION_WIDTH])
-    table.setStyle([("BOX", (0, 0), (-1, -1), 0.8, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
+    table = UnsplitRowTable(rows, colWidths=[_QUESTION_WIDTH, WIDTH - _QUESTION_WIDTH])
+    table.setStyle([("BOX", (0, 0), (-1, -1), 0.8, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *CELL_PADDING])
     return [*first, Spacer(0, 2 * mm), table, Spacer(0, GAP)]

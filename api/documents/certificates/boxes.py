@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from comity._api.documents.assessment_text import _time, import_line, onward_lines
+from comity._api.documents.assessment_text import import_line, onward_lines, time_text
 from comity._api.documents.certificates.names import proven_names, proven_officers
 from comity._api.messages import catalogue
 from comity._api.messages.formatting import labelled, mass, translate, word
@@ -21,7 +21,7 @@ from comity._contracts.escort.summary import witnesses
 from comity._contracts.escort.summary.witnesses import Observation
 from comity._contracts.escort.timeline import Reading
 from comity._contracts.kernel.corridor import Corridor
-from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, _item_name, assess_certificate
+from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, assess_certificate, item_name
 from comity._contracts.proofs.assessment.result import Assessment, Goods, Overview
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.crossing_history import CrossingHistory
@@ -165,7 +165,7 @@ class _Filler:
         return NOTHING if mass_g is None else mass(mass_g, self._language)
 
     def _local_time(self, at_ms: int, authority: str) -> str:
-        return _time(at_ms, self._form.corridor.utc_offset_min(self._countries.get(authority, "")) or 0)
+        return time_text(at_ms, self._form.corridor.utc_offset_min(self._countries.get(authority, "")) or 0)
 
     def _parties(self, role: str, trade_role: str) -> list[Row]:
         """Name each party once, with its declarations unless it has them all."""
@@ -403,11 +403,11 @@ def _described(goods: Goods, content: Mapping[str, Any], disclosed: Mapping[str,
     """Add what an assessment lacks: disclosed descriptions, and the items of a file without declarations' records."""
     declared, items = content.get("goods", ()), list(goods.items)
     if not items:
-        items = [_item_name(each.get("description", ""), each["hs"]) for each in declared]
-        items += [_item_name("", hs) for hs in listed_codes(content["goods_list"])] if "goods_list" in content else []
+        items = [item_name(each.get("description", ""), each["hs"]) for each in declared]
+        items += [item_name("", hs) for hs in listed_codes(content["goods_list"])] if "goods_list" in content else []
         goods = replace(goods, more_items=len(items[MAX_ITEMS_NAMED:]), declared_g=content["gross_mass_g"])
     for number, each in enumerate(declared):
-        description, bare = disclosed.get(f"goods/{number}/description"), _item_name("", each["hs"])
+        description, bare = disclosed.get(f"goods/{number}/description"), item_name("", each["hs"])
         if description and bare in items:
-            items[items.index(bare)] = _item_name(str(description), each["hs"])
+            items[items.index(bare)] = item_name(str(description), each["hs"])
     return replace(goods, items=tuple(items[:MAX_ITEMS_NAMED]))

@@ -137,7 +137,7 @@ def certificate_of_archive(
     return _assemble(directory, policy, note, (genesis, last, size), mrn, ucrs, records, lambda _: enumerate(reading))
 
 
-def _certificate_of_index(directory: Path, policy: bytes, note: bytes, index: ArchiveIndex, mrn: str) -> bytes:
+def certificate_of_index(directory: Path, policy: bytes, note: bytes, index: ArchiveIndex, mrn: str) -> bytes:
     """Return what `certificate_of_archive` does, from an index that ends at the checkpoint in `note`."""
 
     def entries_about(subjects: Collection[str]) -> Iterator[tuple[int, bytes]]:
@@ -224,11 +224,11 @@ def _feed(selector: StatementSelector, entries: Iterable[tuple[int, bytes]], sub
 
 def require_valid_certificate(policy: bytes, certificate: bytes) -> bytes:
     """Verify a certificate and return it. Raises Untrue with the first check that fails."""
-    _verified_report(policy, certificate)
+    verified_report(policy, certificate)
     return certificate
 
 
-def _verified_report(policy: bytes, certificate: bytes) -> CertificateReport:
+def verified_report(policy: bytes, certificate: bytes) -> CertificateReport:
     report = check_certificate(policy, certificate)
     for check in report.checks:
         if check.verdict is not Verdict.HOLDS:

@@ -16,7 +16,7 @@ from reportlab.platypus import Flowable, KeepInFrame, Spacer, Table
 from comity._api.documents.assessment_text import remark_text
 from comity._api.documents.certificates.boxes import PROOF_BOX, Box, Form
 from comity._api.documents.certificates.graphics import GAP, HEIGHT, QR_SIZE, WIDTH, QrCode
-from comity._api.documents.certificates.tables import _BREAK_BEFORE_HEADING, _NO_PADDING, _title, _UnsplitRowTable
+from comity._api.documents.certificates.tables import BREAK_BEFORE_HEADING, NO_PADDING, UnsplitRowTable, title_paragraph
 from comity._api.documents.certificates.translations import LANGUAGES, join_translations, translate
 from comity._api.documents.certificates.typography import BAND, FAINT, INK, RULE, make_paragraph
 from comity._api.documents.certificates.verdict_panel import annex_remark_lines, clipped, remark_lines, verdict_panel
@@ -104,11 +104,11 @@ class FirstPage:
         if shown != [remark_text(each, first) for each in remarks]:
             translations = zip(*(annex_remark_lines(remarks, each) for each in self._languages), strict=True)
             lines = (" / ".join(dict.fromkeys(each)) for each in translations)
-            parts += [_title(self._t("box.remarks")), *(make_paragraph(f"• {each}", 8) for each in lines)]
+            parts += [title_paragraph(self._t("box.remarks")), *(make_paragraph(f"• {each}", 8) for each in lines)]
             parts.append(Spacer(0, GAP))
         for box in self._boxes.values():
             if _cut(box, self._limits) != box:
-                parts += [_BREAK_BEFORE_HEADING, _title(f"{box.number} {box.label}")]
+                parts += [BREAK_BEFORE_HEADING, title_paragraph(f"{box.number} {box.label}")]
                 parts += [*self._contents(box, _NO_LIMITS), Spacer(0, GAP)]
         return parts
 
@@ -119,7 +119,7 @@ class FirstPage:
         rows = [*(self._row(keys, extra_padding) for keys in _GRID), self._proof()]
         if "documents" in self._boxes:
             rows.append(self._row(("documents",), 0))
-        style = [*_NO_PADDING, ("INNERGRID", (0, 0), (-1, -1), 0.5, INK), ("BOX", (0, 0), (-1, -1), 1.1, INK)]
+        style = [*NO_PADDING, ("INNERGRID", (0, 0), (-1, -1), 0.5, INK), ("BOX", (0, 0), (-1, -1), 1.1, INK)]
         return [
             self._heading(),
             Spacer(0, 3 * mm),
@@ -146,7 +146,7 @@ class FirstPage:
             make_paragraph(self._t("box.number"), 7, color=FAINT, align=TA_RIGHT),
             make_paragraph(form.story.mrn, 12, bold=True, align=TA_RIGHT),
         ]
-        return Table([[title, number]], [WIDTH - 58 * mm, 58 * mm], style=_NO_PADDING)
+        return Table([[title, number]], [WIDTH - 58 * mm, 58 * mm], style=NO_PADDING)
 
     def _row(self, keys: Sequence[str], extra_padding: float) -> Table:
         width = WIDTH / len(keys)
@@ -223,7 +223,7 @@ def _cut(box: Box, limits: _Limits) -> Box:
 def _label(number: int, label: str, width: float) -> Table:
     cells = [make_paragraph(str(number), 7, bold=True), make_paragraph(label, 7, color=FAINT)]
     indent = 8 if number < 10 else 12
-    style = [_TOP, *_NO_PADDING, ("BOTTOMPADDING", (0, 0), (-1, -1), 2)]
+    style = [_TOP, *NO_PADDING, ("BOTTOMPADDING", (0, 0), (-1, -1), 2)]
     return Table([cells], [indent, width - 2 * _PADDING - indent], style=style)
 
 
@@ -242,7 +242,7 @@ def _values_in_columns(box: Box) -> Table:
     cells += [""] * (-len(cells) % _DOCUMENTS_PER_ROW)
     rows = [cells[start : start + _DOCUMENTS_PER_ROW] for start in range(0, len(cells), _DOCUMENTS_PER_ROW)]
     width = (WIDTH - 2 * _PADDING) / _DOCUMENTS_PER_ROW
-    style = [*_NO_PADDING, _TOP, ("RIGHTPADDING", (0, 0), (-1, -1), _PADDING)]
+    style = [*NO_PADDING, _TOP, ("RIGHTPADDING", (0, 0), (-1, -1), _PADDING)]
     return Table(rows, [width] * _DOCUMENTS_PER_ROW, style=style)
 
 
@@ -264,12 +264,10 @@ def _table(box: Box) -> Table:
     head = [make_paragraph(text, 6.5, color=FAINT, align=alignments[at]) for at, text in enumerate(box.headings)]
     style = [
         _TOP,
-        *_NO_PADDING,
+        *NO_PADDING,
         ("RIGHTPADDING", (0, 0), (-2, -1), 4),
         *((f"{side}PADDING", (0, 0), (-1, -1), 1.5) for side in ("TOP", "BOTTOM")),
         ("LINEABOVE", (0, 1), (-1, -1), 0.4, RULE),
     ]
     rows = [[cell(*each) for each in enumerate(row)] for row in box.rows]
-    return _UnsplitRowTable(
-        [head, *rows], [each * (WIDTH - 2 * _PADDING) for each in shares], style=style, repeatRows=1
-    )
+    return UnsplitRowTable([head, *rows], [each * (WIDTH - 2 * _PADDING) for each in shares], style=style, repeatRows=1)

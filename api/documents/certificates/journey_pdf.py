@@ -15,8 +15,13 @@ from reportlab.platypus import Flowable, Spacer
 from comity._api.documents.certificates.answers import answer_texts, answers_table
 from comity._api.documents.certificates.graphics import GAP, WIDTH
 from comity._api.documents.certificates.pages import Part, catalogue_texts, chosen_languages, render
-from comity._api.documents.certificates.pdf import _verified_document
-from comity._api.documents.certificates.tables import _BREAK_BEFORE_HEADING, _CELL_PADDING, _title, _UnsplitRowTable
+from comity._api.documents.certificates.pdf import verified_document
+from comity._api.documents.certificates.tables import (
+    BREAK_BEFORE_HEADING,
+    CELL_PADDING,
+    UnsplitRowTable,
+    title_paragraph,
+)
 from comity._api.documents.certificates.translations import join_translations, mass, translate, utc
 from comity._api.documents.certificates.typography import FAINT, RULE, make_paragraph
 from comity._contracts.proofs.certificate import parse_certificate
@@ -51,7 +56,7 @@ def journey_pdf(
     shown = [[disclosure.encode() for disclosure in own] for own in shares]
     links = Links(report.legs)
     documents = [
-        _verified_document(
+        verified_document(
             each.policy, certificates[at], shown[at], languages, followed=cited_positions(links, each.leg), annex=annex
         )
         for at, each in enumerate(report.legs)
@@ -91,8 +96,8 @@ class _Overview:
             Spacer(0, GAP),
             self._table(),
             Spacer(0, GAP),
-            _BREAK_BEFORE_HEADING,
-            _title(self._t("paper.not_checked")),
+            BREAK_BEFORE_HEADING,
+            title_paragraph(self._t("paper.not_checked")),
         ]
         for key in ("journey.not.others", "journey.not.between"):
             parts += [make_paragraph(f"– {translate(each, key)}", 7.5, color=FAINT) for each in self._languages]
@@ -111,10 +116,8 @@ class _Overview:
     def _table(self) -> Flowable:
         head = [make_paragraph(self._t(key), 7, bold=True, color=FAINT) for key in _COLUMNS]
         rows = [self._row(number, leg) for number, leg in self._legs.items()]
-        table = _UnsplitRowTable([head, *rows], colWidths=_WIDTHS, repeatRows=1)
-        table.setStyle(
-            [("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING]
-        )
+        table = UnsplitRowTable([head, *rows], colWidths=_WIDTHS, repeatRows=1)
+        table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *CELL_PADDING])
         return table
 
     def _row(self, number: int, leg: Leg) -> list[list[Flowable]]:

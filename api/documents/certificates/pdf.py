@@ -56,11 +56,11 @@ from comity._api.documents.certificates.graphics import (
 )
 from comity._api.documents.certificates.pages import catalogue_texts, chosen_languages, render
 from comity._api.documents.certificates.tables import (
-    _BREAK_BEFORE_HEADING,
-    _CELL_PADDING,
-    _pairs,
-    _title,
-    _UnsplitRowTable,
+    BREAK_BEFORE_HEADING,
+    CELL_PADDING,
+    UnsplitRowTable,
+    pairs_table,
+    title_paragraph,
 )
 from comity._api.documents.certificates.timeline_sections import is_delayed, timeline_sections
 from comity._api.documents.certificates.translations import (
@@ -96,7 +96,7 @@ from comity._contracts.kernel.corridor import Corridor, countries_mismatch
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.certificate_check import CertificateReport, check_certificate
-from comity._contracts.proofs.certificate_facts import _cited_legs
+from comity._contracts.proofs.certificate_facts import cited_legs
 from comity._contracts.proofs.crossing_history import CrossingHistory, DeclarationHistory, HistoryEvent, SealHistory
 from comity._contracts.proofs.disclosed_fields import (
     DisclosedField,
@@ -155,7 +155,7 @@ def certificate_pdf(
     post since. Without `annex`, it is one page. Raises Untrue with the first check that fails.
     """
     languages = chosen_languages(language, second)
-    document = _verified_document(policy, raw, disclosures, languages, corridor, annex=annex)
+    document = verified_document(policy, raw, disclosures, languages, corridor, annex=annex)
     if corridor is not None and not is_own_corridor:
         document.check_corridor()
     title, author = f"Crossing certificate {document.mrn}", ", ".join(document.ordered_authorities())
@@ -163,7 +163,7 @@ def certificate_pdf(
     return with_attachments(pdf, f"{document.mrn}.crossing", raw, document.printed_disclosures())
 
 
-def _verified_document(
+def verified_document(
     policy: bytes,
     raw: bytes,
     disclosures: Sequence[bytes],
@@ -353,7 +353,7 @@ class _Document:
             (t("paper.weighed"), "; ".join(self._weighed(told, each) for told, each in story.masses_g)),
             (t("movement.state.discharged"), f"{utc(story.discharged.time_ms)} UTC" if story.discharged else ""),
         ]
-        return _pairs([row for row in rows if row[1]], 36 * mm)
+        return pairs_table([row for row in rows if row[1]], 36 * mm)
 
     def _weighed(self, told: HistoryEvent, mass_g: int) -> str:
         """Describe a weighing: its step, the mass and the vehicle's tare."""
@@ -369,7 +369,7 @@ class _Document:
     def _custody(self) -> list[Flowable]:
         bar = CustodyBar(self._story, self._colors, self._languages)
         said = self._lines(self._passages, 8)
-        return [KeepTogether([_title(self._t("paper.custody")), bar, *said]), Spacer(0, GAP)]
+        return [KeepTogether([title_paragraph(self._t("paper.custody")), bar, *said]), Spacer(0, GAP)]
 
     def _passages(self, language: str) -> str:
         return "; ".join(
@@ -387,19 +387,24 @@ class _Document:
             rows = [
                 (row[0][0], " / ".join(dict.fromkeys(text for _, text in row))) for row in zip(*tables, strict=True)
             ]
-            parts += [_BREAK_BEFORE_HEADING, _title(" / ".join(titles)), _pairs(rows, 36 * mm), Spacer(0, GAP)]
+            parts += [
+                BREAK_BEFORE_HEADING,
+                title_paragraph(" / ".join(titles)),
+                pairs_table(rows, 36 * mm),
+                Spacer(0, GAP),
+            ]
         return parts
 
     def _declarations(self) -> list[Flowable]:
         parts: list[Flowable] = []
         for declaration in self._story.carried().values():
-            title = _title(f"{self._t('declaration')} {declaration.number or declaration.ucr}")
+            title = title_paragraph(f"{self._t('declaration')} {declaration.number or declaration.ucr}")
             parts += [KeepTogether([title, self._declaration(declaration)])]
             parts.append(Spacer(0, GAP))
         if self._story.not_told():
             missing = ", ".join(self._story.not_told())
             parts += [
-                _title(self._t("field.declarations")),
+                title_paragraph(self._t("field.declarations")),
                 make_paragraph(f"{missing}: {self._t('paper.not_part')}"),
                 Spacer(0, GAP),
             ]
@@ -407,14 +412,14 @@ class _Document:
 
     def _citations(self) -> list[Flowable]:
         rows = []
-        for subject, cited in _cited_legs(self._report):
+        for subject, cited in cited_legs(self._report):
             at = self._followed.get(cited)
             verdict = self._t("paper.cited.not_checked") if at is None else self._t("paper.cited.checked", leg=at + 1)
             what = f"{cited.number}, {cited.ledger or '?'}, SHA-256 {cited.sha256.hex() or '?'}"
             # The verdict comes first, because the rest is the signer's own text.
             rows.append((subject, f"{verdict} {what}"))
         return (
-            [_BREAK_BEFORE_HEADING, _title(self._t("paper.cited")), _pairs(rows, 48 * mm), Spacer(0, GAP)]
+            [BREAK_BEFORE_HEADING, title_paragraph(self._t("paper.cited")), pairs_table(rows, 48 * mm), Spacer(0, GAP)]
             if rows
             else []
         )
@@ -475,7 +480,7 @@ class _Document:
         ]
         if any(field.ucr == declaration.ucr and not self._first_page.shows(field) for field in self._form.disclosed):
             rows.append(("", t("paper.stays_attached")))
-        return _pairs(rows)
+        return pairs_table(rows)
 
     def _goods(self, content: Mapping[str, Any], opened: Mapping[str, Any], committed: set[str]) -> str:
         lines = []
@@ -509,11 +514,11 @@ class _Document:
         time, who, entry = 33 * mm, 34 * mm, 12 * mm
         beside = 19 * mm * len(countries)
         widths = [time, *[19 * mm] * len(countries), WIDTH - time - beside - who - entry, who, entry]
-        table = _UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
+        table = UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
         style: list[Any] = [
             ("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE),
             ("VALIGN", (0, 0), (-1, -1), "TOP"),
-            *_CELL_PADDING,
+            *CELL_PADDING,
         ]
         for number, told in enumerate(self._story.told, 1):
             color = self._colors.get(told.authority)
@@ -524,7 +529,7 @@ class _Document:
         note += self._corridor_warning() or self._lines(
             partial(translate, key="paper.corridor.founding"), 7, color=FAINT
         )
-        return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
+        return [BREAK_BEFORE_HEADING, title_paragraph(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
     def _partial_lifts(self) -> set[bytes | None]:
         steps = self._story.timeline.steps if isinstance(self._story, RecordedHistory) else ()
@@ -564,11 +569,9 @@ class _Document:
         rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
         rows += [self._seal(seal) for seal in self._story.seals.values()]
         widths = [32 * mm, 27 * mm, 34 * mm, WIDTH - 123 * mm, 30 * mm]
-        table = _UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
-        table.setStyle(
-            [("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING]
-        )
-        return [KeepTogether([_title(self._t("paper.seals")), table]), Spacer(0, GAP)]
+        table = UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
+        table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *CELL_PADDING])
+        return [KeepTogether([title_paragraph(self._t("paper.seals")), table]), Spacer(0, GAP)]
 
     def _seal(self, seal: SealHistory) -> list[Any]:
         t = self._t
@@ -600,11 +603,11 @@ class _Document:
         )
 
     def _incidents(self) -> list[Flowable]:
-        title = _title(self._t("incident"))
+        title = title_paragraph(self._t("incident"))
         if not self._story.incidents:
             return [title, make_paragraph(self._t("paper.no_incident")), Spacer(0, GAP)]
         rows = [(utc(told.block_time_ms), self._incident(told)) for told in self._story.incidents]
-        return [KeepTogether([title, _pairs(rows, 32 * mm)]), Spacer(0, GAP)]
+        return [KeepTogether([title, pairs_table(rows, 32 * mm)]), Spacer(0, GAP)]
 
     def _incident(self, told: HistoryEvent) -> str:
         consequence = INCIDENTS[told.payload["code"]].consequence
@@ -622,13 +625,13 @@ class _Document:
 
     def _checked(self) -> list[Flowable]:
         report = self._report
-        parts: list[Flowable] = [_BREAK_BEFORE_HEADING, _title(self._t("paper.checked"))]
+        parts: list[Flowable] = [BREAK_BEFORE_HEADING, title_paragraph(self._t("paper.checked"))]
         told = zip(*(check_findings(report, self._policy, language) for language in self._languages), strict=True)
         rows = []
         for number, each in enumerate(told, 1):
             names, found = zip(*each, strict=True)
             rows.append((f"{number} {' / '.join(names)}", " / ".join(found)))
-        parts.append(_pairs(rows, 32 * mm, 7.5))
+        parts.append(pairs_table(rows, 32 * mm, 7.5))
         if report.quorum is not None and report.checkpoint is not None:
             checkpoint = report.checkpoint
             rows = [
@@ -637,8 +640,8 @@ class _Document:
                 (self._t("paper.vouched"), self._in_all_languages(partial(signers, report))),
                 (self._t("field.sha256"), f"{self._t('paper.bytes', n=len(self._raw))}, SHA-256 {self._digest}"),
             ]
-            parts += [Spacer(0, 2 * mm), _title(self._t("paper.checkpoint")), _pairs(rows, 26 * mm, 7.5)]
-        parts += [Spacer(0, 2 * mm), _title(self._t("paper.not_checked"))]
+            parts += [Spacer(0, 2 * mm), title_paragraph(self._t("paper.checkpoint")), pairs_table(rows, 26 * mm, 7.5)]
+        parts += [Spacer(0, 2 * mm), title_paragraph(self._t("paper.not_checked"))]
         parts += [
             make_paragraph(f"– {line}", 7.5, color=FAINT)
             for each in self._languages

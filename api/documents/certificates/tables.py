@@ -25,9 +25,9 @@ from comity._api.documents.certificates.typography import (
 )
 
 # Moves a heading to the next page if it would be alone at the bottom of this one.
-_BREAK_BEFORE_HEADING = CondPageBreak(40 * mm)
-_NO_PADDING = [(f"{side}PADDING", (0, 0), (-1, -1), 0) for side in ("LEFT", "RIGHT", "TOP", "BOTTOM")]
-_CELL_PADDING = [
+BREAK_BEFORE_HEADING = CondPageBreak(40 * mm)
+NO_PADDING = [(f"{side}PADDING", (0, 0), (-1, -1), 0) for side in ("LEFT", "RIGHT", "TOP", "BOTTOM")]
+CELL_PADDING = [
     ("LEFTPADDING", (0, 0), (-1, -1), 4),
     ("RIGHTPADDING", (0, 0), (-1, -1), 3),
     ("TOPPADDING", (0, 0), (-1, -1), 2.5),
@@ -35,7 +35,7 @@ _CELL_PADDING = [
 ]
 
 
-class _UnsplitRowTable(Table):  # type: ignore[misc]
+class UnsplitRowTable(Table):  # type: ignore[misc]
     """A table that splits a row across pages only if the row does not fit a page below the repeated headings."""
 
     def split(self, width: float, height: float) -> list[Flowable]:
@@ -45,16 +45,16 @@ class _UnsplitRowTable(Table):  # type: ignore[misc]
         return parts
 
 
-def _title(text: str) -> Paragraph:
+def title_paragraph(text: str) -> Paragraph:
     style = style_of(10.5, bold=True)
     style.spaceAfter = 1.5 * mm
     return Paragraph(escape_markup(text), style)
 
 
-def _pairs(rows: Sequence[tuple[str, str]], first: float = 26 * mm, size: float = 8) -> Table:
-    table = _UnsplitRowTable(
+def pairs_table(rows: Sequence[tuple[str, str]], first: float = 26 * mm, size: float = 8) -> Table:
+    table = UnsplitRowTable(
         [[make_paragraph(name, 7.5, color=FAINT), make_paragraph(value, size)] for name, value in rows],
         colWidths=[first, WIDTH - first],
     )
-    table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
+    table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *CELL_PADDING])
     return table

@@ -14,7 +14,7 @@ from typing import Any
 
 from comity._api import messages
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
-from comity._api.messages.formatting import _DAY_FIRST, _number
+from comity._api.messages.formatting import DAY_FIRST, number_text
 from comity._api.messages.formatting import labelled as labelled
 from comity._api.messages.formatting import mass as mass
 from comity._api.messages.formatting import translate as translate
@@ -54,7 +54,7 @@ def local(at_ms: int, country: str, language: str = "en", corridor: Corridor | N
     offset_min = (corridor or pilot_corridor()).utc_offset_min(country)
     if offset_min is None:
         return ""
-    spelled = "%d.%m.%Y %H:%M" if language in _DAY_FIRST else "%Y-%m-%d %H:%M"
+    spelled = "%d.%m.%Y %H:%M" if language in DAY_FIRST else "%Y-%m-%d %H:%M"
     return (_moment(at_ms) + timedelta(minutes=offset_min)).strftime(spelled)
 
 
@@ -76,7 +76,7 @@ def money(value: Mapping[str, Any], language: str = "en") -> str:
     amount, currency = value["amount"], value["currency"]
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     whole, rest = divmod(amount, 10**digits)
-    return f"{_number(whole, f'{rest:0{digits}}' if digits else '', language)}\u00a0{currency}"
+    return f"{number_text(whole, f'{rest:0{digits}}' if digits else '', language)}\u00a0{currency}"
 
 
 def duration(took_ms: int, language: str = "en") -> str:

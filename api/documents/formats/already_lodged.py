@@ -51,7 +51,7 @@ from comity._api.documents.formats.importing import ImportOptions, ImportResult,
 from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.formats.lodging import differences
 from comity._api.documents.formats.names import number_key, plain_key
-from comity._api.documents.formats.ucr import _is_of_another_secret, _successor
+from comity._api.documents.formats.ucr import is_of_another_secret, successor
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.declaration.record import INVALIDATED, REFUSED, REJECTED
 from comity._contracts.queries.fingerprints import fingerprint
@@ -171,7 +171,7 @@ class Search:
         elif verdict is Verdict.UNKNOWN:
             self.doubt = self.doubt or candidate
         elif candidate.ucr == self.subject:
-            self.subject = _successor(self.subject, self._secret)
+            self.subject = successor(self.subject, self._secret)
             self.derived.insert(0, self.subject)
 
 
@@ -188,7 +188,7 @@ def compare(result: ImportResult, candidate: Candidate, secret: bytes, *, is_der
     if candidate.is_named:
         return Verdict.SAME
     # With one secret, a national file's UCR changes only with its identifiers or goods, sealed ones included.
-    if not (is_derived or result.sheets or _is_of_another_secret(candidate.ucr, secret)):
+    if not (is_derived or result.sheets or is_of_another_secret(candidate.ucr, secret)):
         return Verdict.OTHER
     verdict = _by_identifiers(result, candidate, is_derived=is_derived)
     # Sealed parties and vehicles may be others.

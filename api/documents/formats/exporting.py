@@ -54,7 +54,7 @@ def check_choice(name: str, version: str = "") -> None:
         )
 
 
-def _check_profiles(name: str, profiles: Iterable[Profile]) -> None:
+def check_profiles(name: str, profiles: Iterable[Profile]) -> None:
     """Raise FormatError if a profile is for another format."""
     for profile in profiles:
         if profile.format != name:
@@ -65,7 +65,7 @@ def _check_profiles(name: str, profiles: Iterable[Profile]) -> None:
 def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> DeclarationDraft:
     """Write a draft from a content whose goods items are in place. Values that are still sealed count as missing."""
     check_choice(name, options.version)
-    _check_profiles(name, options.profiles)
+    check_profiles(name, options.profiles)
     draft = _writers()[name](from_content(ucr, content, options.tables), options)
     # `goods/7/value` and `goods/8/value` are one kind of field.
     sealed = dict.fromkeys(

@@ -45,7 +45,7 @@ from comity._api.documents.formats.preparing import Draft, PreparedDraft, Source
 from comity._api.documents.formats.questions import Question
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.to_content import ContentBuilder, filled
-from comity._api.documents.formats.ucr import _invoice_ucrs, _keyed_ucrs, derived_ucrs
+from comity._api.documents.formats.ucr import derived_ucrs, invoice_ucrs, keyed_ucrs
 from comity._api.documents.formats.wco import importer as wco
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import Message, message_json, message_of, plain
@@ -371,11 +371,11 @@ def _subjects(
         if options.amendment_reason and not (declaration.number or options.finds_amended):
             report.problem(Message("import.no_ucr_to_amend"), "subject")
         basis = "customs number" if declaration.number else "parties, transport, documents and goods"
-        by_invoice = _invoice_ucrs(declaration) if is_sheet and not declaration.number else ()
+        by_invoice = invoice_ucrs(declaration) if is_sheet and not declaration.number else ()
         report.note(f"the UCR is derived from the {'consignor and invoice' if by_invoice else basis}")
         unkeyed = by_invoice or derived_ucrs(declaration)
         if options.ucr_secret:
-            return _keyed_ucrs(unkeyed, headless, options.ucr_secret)
+            return keyed_ucrs(unkeyed, headless, options.ucr_secret)
         report.note("do not lodge under this UCR, which can be guessed: an import with a key derives a private one")
         return unkeyed
     if declaration.ucr not in ("", given):

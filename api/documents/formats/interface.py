@@ -106,7 +106,7 @@ class DeclarationDraft:
 
 
 @dataclass(frozen=True, slots=True)
-class _NumberForm:
+class NumberForm:
     """The form of a country's declaration numbers, for hints and for correcting what people type."""
 
     country: str
@@ -115,7 +115,7 @@ class _NumberForm:
 
 
 @dataclass(frozen=True, slots=True)
-class _ReceiptForm:
+class ReceiptForm:
     """The receipts of one format. `detect` never raises; `read` raises FormatError."""
 
     detect: Callable[[InputFile], bool]
@@ -163,7 +163,7 @@ class Format:
     profile: ProfileForm | None = None  # what an importer's profile may fill
     short_name: str = ""  # for buttons and tabs: `R.055`
     countries: tuple[str, ...] = ()  # whose national systems take its drafts
-    numbers: tuple[_NumberForm, ...] = ()  # for the console's example, `comity identify` and `comity declaration`
-    receipts: _ReceiptForm | None = None  # the national system's answers, for `comity inbound` and the connector
+    numbers: tuple[NumberForm, ...] = ()  # for the console's example, `comity identify` and `comity declaration`
+    receipts: ReceiptForm | None = None  # the national system's answers, for `comity inbound` and the connector
     return_procedures: tuple[str, ...] = ()  # of import declarations that send the goods back instead of admitting them
     read_procedure: Callable[[Declaration, Report, CodeTables], NationalProcedure] | None = None

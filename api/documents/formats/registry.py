@@ -31,9 +31,9 @@ from comity._api.documents.formats.interface import (
     MAX_FILE_BYTES,
     Format,
     InputFile,
+    NumberForm,
     ReadOptions,
-    _NumberForm,
-    _ReceiptForm,
+    ReceiptForm,
 )
 from comity._api.documents.formats.model import Declaration
 from comity._api.documents.formats.report import Report
@@ -85,18 +85,18 @@ def document_table(country: str, tables: CodeTables) -> CodeTable | None:
     return tables.get(names[0]) if names else None
 
 
-def _receipt_form(file: InputFile) -> _ReceiptForm | None:
+def receipt_form(file: InputFile) -> ReceiptForm | None:
     """Return the reader of a file that is a receipt of some format."""
     return next((each.receipts for each in formats().values() if each.receipts and each.receipts.detect(file)), None)
 
 
-def _number_forms() -> list[_NumberForm]:
+def number_forms() -> list[NumberForm]:
     return [form for each in formats().values() for form in each.numbers]
 
 
-def _typed_number(country: str, text: str) -> str:
+def typed_number(country: str, text: str) -> str:
     """Return a declaration number in its country's spelling if it has one, and otherwise as it was typed."""
-    spellings = (canonical(form.kind, text) for form in _number_forms() if form.country == country)
+    spellings = (canonical(form.kind, text) for form in number_forms() if form.country == country)
     return next(filter(None, spellings), text)
 
 

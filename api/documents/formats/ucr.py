@@ -54,7 +54,7 @@ def derived_ucrs(declaration: Declaration) -> tuple[str, ...]:
     return (_ucr(declaration, "number", declaration.number), by_content) if declaration.number else (by_content,)
 
 
-def _invoice_ucrs(declaration: Declaration) -> tuple[str, ...]:
+def invoice_ucrs(declaration: Declaration) -> tuple[str, ...]:
     """Return the unkeyed UCR of a sheet that names its invoice. Neither the truck nor the goods change it."""
     # Some suppliers count from 1 again each year.
     invoices = [
@@ -71,12 +71,12 @@ def _keyed(ucr: str, secret: bytes, purpose: str = "ucr") -> str:
     return body + _mac(secret, "tag", body)[:_TAG_CHARS]
 
 
-def _successor(ucr: str, secret: bytes) -> str:
+def successor(ucr: str, secret: bytes) -> str:
     """Return the UCR to use if this one is taken: by a rejected declaration, or by another consignment."""
     return _keyed(ucr, secret, "successor")
 
 
-def _keyed_ucrs(own: tuple[str, ...], declaration: Declaration, secret: bytes) -> tuple[str, ...]:
+def keyed_ucrs(own: tuple[str, ...], declaration: Declaration, secret: bytes) -> tuple[str, ...]:
     """Return the UCR to lodge under, and then all others under which this secret or release 0.3.0 may have lodged.
 
     `own` are the unkeyed UCRs of today, and `declaration` is the file as earlier releases read it.
@@ -90,12 +90,12 @@ def _keyed_ucrs(own: tuple[str, ...], declaration: Declaration, secret: bytes) -
     return tuple(dict.fromkeys((*keyed, *unkeyed, *derived_ucrs(replace(declaration, items=items)))))
 
 
-def _is_of_another_secret(ucr: str, secret: bytes) -> bool:
+def is_of_another_secret(ucr: str, secret: bytes) -> bool:
     """Return whether a UCR has the form of a keyed one, and was not derived with this secret."""
     return bool(_KEYED.fullmatch(ucr)) and ucr[-_TAG_CHARS:] != _mac(secret, "tag", ucr[:-_TAG_CHARS])[:_TAG_CHARS]
 
 
-def _secret_of(key: PrivateKey) -> bytes:
+def secret_of(key: PrivateKey) -> bytes:
     """Return the secret of a signing key. A token's ECDSA key gives another each time; fingerprints make up for it."""
     try:
         material = key.to_pem()

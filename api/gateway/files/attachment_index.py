@@ -22,7 +22,7 @@ from comity._api.gateway.files.storage.usage import ALL_SENDERS, recount_usage_s
 
 FILE_MODE = 0o600
 _PAGE_FILES = 1000
-_TABLES = f"""
+TABLES = f"""
 BEGIN;
 CREATE TABLE IF NOT EXISTS deleted (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS pending_deletions (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
@@ -86,7 +86,7 @@ class AttachmentIndex:
     """The index, in an SQLite file or in the shared database. Raises OSError if it cannot be read or written."""
 
     def __init__(self, path: Path | Database) -> None:
-        self._database = SqliteDatabase(path, _TABLES) if isinstance(path, Path) else path
+        self._database = SqliteDatabase(path, TABLES) if isinstance(path, Path) else path
 
     def close(self) -> None:
         self._database.close()

@@ -40,13 +40,13 @@ FILE_MODE = 0o600
 DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
-_LONGEST_TTL_S = 3_600.0
+LONGEST_TTL_S = 3_600.0
 # Those of `api.gateway.trucks.truck_holds`, which outlive that time.
 LASTING_KINDS = ("truck_hold", "lifted_hold", "unrecorded_lift")
 LIFT_KEPT_S = 366 * 86_400.0
 KEY_BYTES = 32
 # Gateways of several releases may use one file: tables and columns may be added, and none changed.
-_TABLES = """
+TABLES = """
 PRAGMA secure_delete = ON;  -- notices contain personal names
 CREATE TABLE IF NOT EXISTS notices (
     kind TEXT NOT NULL, name TEXT NOT NULL, sender TEXT NOT NULL, at_s REAL NOT NULL, content TEXT NOT NULL,
@@ -117,8 +117,8 @@ class NoticeStore:
             return
         place = None if folder is None else folder / SHARED
         try:
-            place = None if place is None else _ensure_folder(place) / f"{authority}.sqlite"
-            self._database = SqliteDatabase(place, _TABLES)
+            place = None if place is None else ensure_folder(place) / f"{authority}.sqlite"
+            self._database = SqliteDatabase(place, TABLES)
             self.load_cursor_key()
         except OSError as error:
             raise OSError(EIO, f"{place}: {error.strerror or error}") from error
@@ -194,7 +194,7 @@ class NoticeStore:
             db.execute(_DELETE_EXPIRED, (rules.kind, now_s, rules.kept_s))
 
 
-def _ensure_folder(folder: Path) -> Path:
+def ensure_folder(folder: Path) -> Path:
     """Create the folder if needed and return it. It may be a link to a folder that does not exist yet."""
     made = folder.resolve()
     made.mkdir(parents=True, exist_ok=True, mode=DIRECTORY_MODE)

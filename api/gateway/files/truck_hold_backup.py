@@ -15,7 +15,7 @@ from errno import EIO
 from pathlib import Path
 from typing import Final
 
-from comity._api.gateway.files.notices import _TABLES, LASTING_KINDS, LIFT_KEPT_S, SHARED, _ensure_folder
+from comity._api.gateway.files.notices import LASTING_KINDS, LIFT_KEPT_S, SHARED, TABLES, ensure_folder
 from comity._api.gateway.files.storage.interfaces import Transaction
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 from comity._ledger.time_format import time_text
@@ -46,8 +46,8 @@ def read(path: Path) -> list[Row]:
 def add(rows: Sequence[Row], path: Path) -> None:
     if not rows:
         return
-    _ensure_folder(path.parent)
-    with closing(SqliteDatabase(path, _TABLES)) as database, database.transaction("notices") as db:
+    ensure_folder(path.parent)
+    with closing(SqliteDatabase(path, TABLES)) as database, database.transaction("notices") as db:
         db.executemany(f"INSERT INTO notices ({COLUMNS}) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING", rows)
         drop_lifted(db)
         db.execute("DELETE FROM notices WHERE kind = ? AND at_s < ?", (_LIFTED, time.time() - LIFT_KEPT_S))

@@ -91,7 +91,7 @@ async def describe(
         # A scale that is also outvoted has this task already.
         if caller.sees_all and not works[number].tasks and (task := await scale_task(gateway, record)):
             works[number] = Work((task,), "")
-    return [_list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
+    return [list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
 
 
 async def scales_to_check(gateway: Gateway, caller: Principal) -> list[Found]:
@@ -129,7 +129,7 @@ def bare_row(found: Found) -> dict[str, Any]:
     }
 
 
-def _list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
+def list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
     key, record, view = found
     contract, _, subject = key.partition("/")
     summary = LISTINGS[contract].summary(record)

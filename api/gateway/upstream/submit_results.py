@@ -56,7 +56,7 @@ DEFAULT_RETRY_AFTER_MS = 1_000
 # The prefix of a validator's error for an unconfirmed read. It distinguishes this from an unreachable validator.
 NOT_CONFIRMED = "read not confirmed: "
 # The prefix of its error for a read that needs old entries which it has not fetched yet.
-_OLD_ENTRIES_MISSING = "not here yet: "
+OLD_ENTRIES_MISSING = "not here yet: "
 # Per request to a validator: building each proof delays its heartbeats by a fifth of a millisecond.
 MAX_PROOFS = 32
 
@@ -110,4 +110,4 @@ def unconfirmed_reason(details: str) -> str | None:
 
 def lacks_old_entries(details: str) -> bool:
     """Return whether a validator's error says that it has not yet fetched the entries that a read needs."""
-    return details.startswith(_OLD_ENTRIES_MISSING)
+    return details.startswith(OLD_ENTRIES_MISSING)

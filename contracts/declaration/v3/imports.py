@@ -52,17 +52,17 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.cbor import encode
 
 
-def _find(record: Declaration, number: str) -> ImportDeclaration | None:
+def find_import(record: Declaration, number: str) -> ImportDeclaration | None:
     return next((each for each in record.imports if each.number == number), None)
 
 
-def _current(ctx: Context) -> ImportDeclaration:
+def current_import(ctx: Context) -> ImportDeclaration:
     record: Declaration = ctx.record
     return next(each for each in record.imports if each.number == ctx.payload["number"])
 
 
-def _state(record: Declaration, payload: Mapping[str, Any]) -> str | Outcome:
-    found = _find(record, payload["number"]) if record.imports else None
+def import_state(record: Declaration, payload: Mapping[str, Any]) -> str | Outcome:
+    found = find_import(record, payload["number"]) if record.imports else None
     return NONE if found is None else found.state
 
 
@@ -100,7 +100,7 @@ def sealed_values_stay_sealed(ctx: Context) -> Outcome | None:
 def import_fits_record(ctx: Context) -> Outcome | None:
     """The export has at most 256 import declarations, with at most 256 KiB of figures together."""
     others = [each for each in ctx.record.imports if each.number != ctx.payload["number"] and each.state != CANCELLED]
-    size = sum(len(each.figures or b"") for each in others) + len(_figures(ctx).get("figures", b""))
+    size = sum(len(each.figures or b"") for each in others) + len(import_figures(ctx).get("figures", b""))
     if len(others) >= MAX_IMPORTS:
         ctx.detail = f"expected at most {MAX_IMPORTS} import declarations, got one more"
     elif size > MAX_FIGURES_BYTES:
@@ -113,13 +113,13 @@ def import_fits_record(ctx: Context) -> Outcome | None:
 @refuses(Outcome.NOTHING_CHANGES)
 def figures_are_new(ctx: Context) -> Outcome | None:
     """The figures differ from those that the import declaration has."""
-    return Outcome.NOTHING_CHANGES if _figures(ctx)["figures"] == _current(ctx).figures else None
+    return Outcome.NOTHING_CHANGES if import_figures(ctx)["figures"] == current_import(ctx).figures else None
 
 
 @refuses(Outcome.NOTHING_CHANGES)
 def control_is_new(ctx: Context) -> Outcome | None:
     """A further control is of another kind than the one under way."""
-    known = _current(ctx).control
+    known = current_import(ctx).control
     return Outcome.NOTHING_CHANGES if ctx.payload.get("control", known) == known else None
 
 
@@ -132,16 +132,16 @@ def release_is_final(ctx: Context) -> Outcome | None:
 @refuses(Outcome.NOTHING_CHANGES)
 def receipt_is_not_outdated(ctx: Context) -> Outcome | None:
     """The national receipt is not older than the one behind the present state: receipts may arrive out of order."""
-    known, time_ms = _find(ctx.record, ctx.payload["number"]), ctx.payload.get("receipt", {}).get("time_ms")
+    known, time_ms = find_import(ctx.record, ctx.payload["number"]), ctx.payload.get("receipt", {}).get("time_ms")
     if known is None or known.receipt is None or time_ms is None or time_ms >= known.receipt[1]:
         return None
     ctx.detail = f"receipt.time_ms: expected {known.receipt[1]} or later, as a later receipt is recorded, got {time_ms}"
     return Outcome.NOTHING_CHANGES
 
 
-def _misnumbered(ctx: Context) -> ImportDeclaration | None:
+def misnumbered(ctx: Context) -> ImportDeclaration | None:
     """Return the import declaration whose number a `correct_number` names as wrong."""
-    found = _find(ctx.record, ctx.payload["wrong"]) if v1.partner(ctx) else None
+    found = find_import(ctx.record, ctx.payload["wrong"]) if v1.partner(ctx) else None
     return None if found is None or found.state == CANCELLED else found
 
 
@@ -150,24 +150,24 @@ def corrected_number_is_good(ctx: Context) -> Outcome | None:
     """The right number is another one, and can be given. It is left out only where no number is needed any more."""
     if ctx.payload.get("number") == ctx.payload["wrong"]:
         return Outcome.NOTHING_CHANGES
-    if _misnumbered(ctx) is None:
+    if misnumbered(ctx) is None:
         return replacement_number_is_valid(ctx)
     if "number" not in ctx.payload:
         return Outcome.DECLARATION_NUMBER_MISSING
-    taken = _state(ctx.record, ctx.payload) not in (NONE, CANCELLED)
+    taken = import_state(ctx.record, ctx.payload) not in (NONE, CANCELLED)
     return Outcome.DECLARATION_NUMBER_TAKEN if taken else number_can_be_given(ctx)
 
 
 # Effects.
 
 
-def _figures(ctx: Context) -> dict[str, Any]:
+def import_figures(ctx: Context) -> dict[str, Any]:
     if "figures" not in ctx.payload:
         return {}
     return {"figures": encode(ctx.payload["figures"]), "figures_statement": ctx.statement.id}
 
 
-def _entering(ctx: Context, state: str) -> dict[str, Any]:
+def entering(ctx: Context, state: str) -> dict[str, Any]:
     receipt = ctx.payload.get("receipt")
     return {
         "state": state,
@@ -180,7 +180,7 @@ def _entering(ctx: Context, state: str) -> dict[str, Any]:
 
 def _updated(ctx: Context, **changes: Any) -> Declaration:
     record: Declaration = ctx.record
-    current = _current(ctx)
+    current = current_import(ctx)
     return record.with_additions(
         imports=tuple(replace(each, **changes) if each is current else each for each in record.imports)
     )
@@ -193,24 +193,24 @@ def declare_import(ctx: Context) -> Declaration:
     others = [each for each in record.imports if each.number != number]
     if len(others) >= MAX_IMPORTS:  # the guard counted only those in force, so one of them is cancelled
         others.remove(next(each for each in others if each.state == CANCELLED))
-    declared = ImportDeclaration(number, **_entering(ctx, DECLARED), **_figures(ctx))
+    declared = ImportDeclaration(number, **entering(ctx, DECLARED), **import_figures(ctx))
     return record.with_additions(imports=(*others, declared))
 
 
 def amend_import(ctx: Context) -> Declaration:
-    return _updated(ctx, **_figures(ctx))
+    return _updated(ctx, **import_figures(ctx))
 
 
 def control_import(ctx: Context) -> Declaration:
-    return _updated(ctx, **_entering(ctx, UNDER_CONTROL), control=ctx.payload.get("control", ""))
+    return _updated(ctx, **entering(ctx, UNDER_CONTROL), control=ctx.payload.get("control", ""))
 
 
 def release_import(ctx: Context) -> Declaration:
-    return _updated(ctx, **_entering(ctx, RELEASED_ON_GUARANTEE if ctx.payload.get("guarantee") else RELEASED))
+    return _updated(ctx, **entering(ctx, RELEASED_ON_GUARANTEE if ctx.payload.get("guarantee") else RELEASED))
 
 
 def clear_import(ctx: Context) -> Declaration:
-    return _updated(ctx, **_entering(ctx, CLEARED))
+    return _updated(ctx, **entering(ctx, CLEARED))
 
 
 def cancel_import(ctx: Context) -> Declaration:
@@ -219,12 +219,12 @@ def cancel_import(ctx: Context) -> Declaration:
     number = ctx.payload["number"]
     if all(each is None or each.number != number for each in (record.recognition, record.recognition_before)):
         ctx.working.put(number_key(record.partner_country, number), None)
-    return _updated(ctx, **_entering(ctx, CANCELLED), figures=None, figures_statement=None)
+    return _updated(ctx, **entering(ctx, CANCELLED), figures=None, figures_statement=None)
 
 
 def correct_number(ctx: Context) -> Declaration:
     """As in version 2, and an import declaration with the wrong number gets the right one."""
-    record, wrong = correct_number_2(ctx), _misnumbered(ctx)
+    record, wrong = correct_number_2(ctx), misnumbered(ctx)
     if wrong is None:
         return record
     right = ctx.payload["number"]
@@ -234,19 +234,19 @@ def correct_number(ctx: Context) -> Declaration:
 
 # The table.
 
-_PARTNER = (AllowedSender(OFFICER, v1.partner), AllowedSender(SYSTEM, v1.partner))
+PARTNER = (AllowedSender(OFFICER, v1.partner), AllowedSender(SYSTEM, v1.partner))
 _FIGURES_ARE_VALID = (figures_are_well_formed, sealed_values_stay_sealed, import_fits_record)
 _IN_ORDER = (receipt_is_not_outdated,)
 _DECLARE = Transition(
-    _PARTNER,
+    PARTNER,
     declare_import,
     (DECLARED,),
     (v1.declaration_is_accepted, *_IN_ORDER, named_version_is_current, number_can_be_given, *_FIGURES_ARE_VALID),
 )
-_CONTROL = Transition(_PARTNER, control_import, (UNDER_CONTROL,), _IN_ORDER)
-_RELEASE = Transition(_PARTNER, release_import, (RELEASED, RELEASED_ON_GUARANTEE), _IN_ORDER)
-_CLEAR = Transition(_PARTNER, clear_import, (CLEARED,), _IN_ORDER)
-_IN_FORCE = (DECLARED, UNDER_CONTROL, RELEASED_ON_GUARANTEE, RELEASED, CLEARED)
+_CONTROL = Transition(PARTNER, control_import, (UNDER_CONTROL,), _IN_ORDER)
+_RELEASE = Transition(PARTNER, release_import, (RELEASED, RELEASED_ON_GUARANTEE), _IN_ORDER)
+_CLEAR = Transition(PARTNER, clear_import, (CLEARED,), _IN_ORDER)
+IN_FORCE = (DECLARED, UNDER_CONTROL, RELEASED_ON_GUARANTEE, RELEASED, CLEARED)
 
 IMPORT_TRANSITIONS: Transitions = {
     (NONE, "declare_import"): _DECLARE,
@@ -274,16 +274,16 @@ IMPORT_TRANSITIONS: Transitions = {
     (RELEASED_ON_GUARANTEE, "clear_import"): _CLEAR,
     (RELEASED, "clear_import"): _CLEAR,
     **{
-        (state, "amend_import"): Transition(_PARTNER, amend_import, (state,), (*_FIGURES_ARE_VALID, figures_are_new))
-        for state in _IN_FORCE
+        (state, "amend_import"): Transition(PARTNER, amend_import, (state,), (*_FIGURES_ARE_VALID, figures_are_new))
+        for state in IN_FORCE
     },
-    **{(state, "cancel_import"): Transition(_PARTNER, cancel_import, (CANCELLED,), _IN_ORDER) for state in _IN_FORCE},
+    **{(state, "cancel_import"): Transition(PARTNER, cancel_import, (CANCELLED,), _IN_ORDER) for state in IN_FORCE},
 }
 
 IMPORT_MACHINE = Machine(
     "import",
     IMPORT_TRANSITIONS,
-    _state,
+    import_state,
     Outcome.IMPORT_TRANSITION_NOT_ALLOWED,
     {
         NONE: "the partner has recorded no import declaration with this number",

@@ -354,9 +354,9 @@ IMPORT_FIGURES = Schema(
     )
 )
 
-_NUMBER = Field("number", NUMBER, meaning="the partner's number of the import declaration")
+NUMBER_FIELD = Field("number", NUMBER, meaning="the partner's number of the import declaration")
 _FIGURES = Field("figures", map_of(IMPORT_FIGURES, name="import figures"), meaning="as the importer declared them")
-_NOTE = _optional("note", text())
+NOTE = _optional("note", text())
 RECEIPT = Schema(
     (
         _optional("code", text(16), "such as `P` in China"),
@@ -370,28 +370,28 @@ _CONTENT = map_of(CONTENT_3, name="content")
 IMPORT_SCHEMAS: dict[str, Schema] = {
     "declare_import": Schema(
         (
-            _NUMBER,
+            NUMBER_FIELD,
             _optional("version", integer(1, MAX_VERSION), "of the export declaration; refused if it has another"),
             replace(_FIGURES, required=False),
             _RECEIPT,
-            _NOTE,
+            NOTE,
         ),
         meaning="The partner records one of its own import declarations for these goods.",
     ),
     "amend_import": Schema(
-        (_NUMBER, _FIGURES, _NOTE), meaning="The partner adds or replaces the figures of an import declaration."
+        (NUMBER_FIELD, _FIGURES, NOTE), meaning="The partner adds or replaces the figures of an import declaration."
     ),
     "control_import": Schema(
-        (_NUMBER, _optional("control", choice("documentary", "physical", "scan")), _RECEIPT, _NOTE),
+        (NUMBER_FIELD, _optional("control", choice("documentary", "physical", "scan")), _RECEIPT, NOTE),
         meaning="The partner orders a control of the documents or goods of an import declaration.",
     ),
     "release_import": Schema(
-        (_NUMBER, _optional("guarantee", boolean(), "true if released against a guarantee"), _RECEIPT, _NOTE),
+        (NUMBER_FIELD, _optional("guarantee", boolean(), "true if released against a guarantee"), _RECEIPT, NOTE),
         meaning="The partner releases the goods of an import declaration.",
     ),
-    "clear_import": Schema((_NUMBER, _RECEIPT, _NOTE), meaning="The partner closes an import declaration."),
+    "clear_import": Schema((NUMBER_FIELD, _RECEIPT, NOTE), meaning="The partner closes an import declaration."),
     "cancel_import": Schema(
-        (_NUMBER, _REASON, _RECEIPT),
+        (NUMBER_FIELD, _REASON, _RECEIPT),
         meaning="The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.",
     ),
 }

@@ -45,11 +45,7 @@ from comity._contracts.declaration.record import (
     content_of,
     declaration_key,
 )
-from comity._contracts.declaration.required_documents import (
-    _REFUSALS,
-    release_refusal,
-    required_documents_are_present,
-)
+from comity._contracts.declaration.required_documents import REFUSALS, release_refusal, required_documents_are_present
 from comity._contracts.declaration.v1 import contract as v1
 from comity._contracts.declaration.v3.contract import DECLARATION_3
 from comity._contracts.kernel.machine import Context, Contract, Effect, Guard, Transition, refuses
@@ -98,26 +94,26 @@ def nothing_has_left(ctx: Context) -> Outcome | None:
     return Outcome.DECLARATION_HAS_EXITED if count is not None and count.breached[0] else v1.nothing_has_left(ctx)
 
 
-@refuses(*_REFUSALS)
+@refuses(*REFUSALS)
 def documents_cover_the_goods(ctx: Context) -> Outcome | None:
     """Every document that both authorities require is valid, and has enough left for each kind of goods."""
     return release_refusal(ctx, AllocatingMatcher)
 
 
 def _documents_covered(find_shortfall: FindShortfall) -> Guard:
-    @refuses(*_REFUSALS)
+    @refuses(*REFUSALS)
     def documents_covered_the_exits(ctx: Context) -> Outcome | None:
         """The present content has the documents that were required when its goods crossed."""
         found = find_shortfall(ctx, ctx.record)
         if found is not None:
             position, ctx.detail = found
-            return _REFUSALS[position]
+            return REFUSALS[position]
         if "evidence" not in ctx.payload or ctx.record.version == 1:
             return None
         # No movement has checked these goods, and the release may have been of an earlier version. Once the partner
         # has recognised this one, its documents may have expired since the exit, but they must exist.
         refusal = documents_cover_the_goods(ctx)
-        return refusal if refusal is _REFUSALS[0] or not ctx.record.recognised() else None
+        return refusal if refusal is REFUSALS[0] or not ctx.record.recognised() else None
 
     return documents_covered_the_exits
 

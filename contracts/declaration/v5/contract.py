@@ -24,7 +24,7 @@ from dataclasses import replace
 from comity._contracts.declaration.numbers import number_can_be_given
 from comity._contracts.declaration.record import RECOGNISED
 from comity._contracts.declaration.v1.contract import partner
-from comity._contracts.declaration.v3.imports import _misnumbered, corrected_number_is_good
+from comity._contracts.declaration.v3.imports import corrected_number_is_good, misnumbered
 from comity._contracts.declaration.v5 import imports
 from comity._contracts.kernel.machine import Context, Contract, Guard, Transition, refusals, refuses
 from comity._contracts.kernel.outcome import Outcome
@@ -40,7 +40,7 @@ def number_is_absent_or_valid(ctx: Context) -> Outcome | None:
 def corrected_number_is_valid(ctx: Context) -> Outcome | None:
     """The right number is another one, and can be given. A recognition may be left without a number."""
     refusal = corrected_number_is_good(ctx)
-    is_of_recognition = partner(ctx) and _misnumbered(ctx) is None
+    is_of_recognition = partner(ctx) and misnumbered(ctx) is None
     return None if is_of_recognition and refusal is Outcome.DECLARATION_NUMBER_MISSING else refusal
 
 

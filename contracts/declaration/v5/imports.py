@@ -50,7 +50,7 @@ from comity._contracts.declaration.additions import (
 )
 from comity._contracts.declaration.record import Declaration, number_key
 from comity._contracts.declaration.v3 import imports as v3
-from comity._contracts.declaration.v3.payloads import _NOTE, _NUMBER, IMPORT_SCHEMAS
+from comity._contracts.declaration.v3.payloads import IMPORT_SCHEMAS, NOTE, NUMBER_FIELD
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.machine import Context, Effect, Guard, Transition, Transitions, refuses
 from comity._contracts.kernel.outcome import Outcome
@@ -62,14 +62,14 @@ Carries = Callable[[Context, str], bool]
 MAX_MOVEMENTS_NAMED = 1_000
 ASSIGN_IMPORT = Schema(
     (
-        _NUMBER,
+        NUMBER_FIELD,
         Field(
             "movements",
             list_of(identifier(parse_mrn, "MRN"), 0, MAX_MOVEMENTS_NAMED, unique=True),
             meaning="all the trucks with its goods; empty if it is cancelled and no goods stay refused",
         ),
         Field("cancellation", sha256(), False, "the statement that cancelled it, if its number was used again"),
-        _NOTE,
+        NOTE,
     ),
     meaning="The partner says which trucks an import declaration concerns. This replaces any earlier list.",
 )
@@ -108,14 +108,16 @@ def _after_declaration(ctx: Context) -> tuple[ImportDeclaration, ...]:
     assigned = [each for each in ctx.record.all_imports if each.number == number and each.movements is not None]
     follows_refusal = bool(assigned and assigned[-1].movements)
     declared = ImportDeclaration(
-        number, **v3._entering(ctx, DECLARED), **v3._figures(ctx), follows_refusal=follows_refusal
+        number, **v3.entering(ctx, DECLARED), **v3.import_figures(ctx), follows_refusal=follows_refusal
     )
     return (*ctx.record.all_imports, declared)
 
 
 def _after_amendment(ctx: Context) -> tuple[ImportDeclaration, ...]:
-    current = v3._current(ctx)
-    return tuple(replace(each, **v3._figures(ctx)) if each is current else each for each in ctx.record.all_imports)
+    current = v3.current_import(ctx)
+    return tuple(
+        replace(each, **v3.import_figures(ctx)) if each is current else each for each in ctx.record.all_imports
+    )
 
 
 # Guards.
@@ -187,7 +189,7 @@ def _detaching(effect: Effect) -> Effect:
 
     @wraps(effect)
     def corrected(ctx: Context) -> Declaration:
-        wrong = v3._misnumbered(ctx)
+        wrong = v3.misnumbered(ctx)
         after: Declaration = effect(ctx)
         if wrong is None:
             return after
@@ -229,6 +231,6 @@ def upgraded(event: str, row: Transition) -> Transition:
 def assignment_rows(carries: Carries) -> Transitions:
     guards = (assignment_is_possible, _fit(_after_assignment), _carried(carries))
     return {
-        (state, "assign_import"): Transition(v3._PARTNER, assign_import, (state,), guards)
-        for state in (*v3._IN_FORCE, CANCELLED)
+        (state, "assign_import"): Transition(v3.PARTNER, assign_import, (state,), guards)
+        for state in (*v3.IN_FORCE, CANCELLED)
     }

@@ -46,7 +46,7 @@ def _receipt_key(cancellation: bytes) -> str:
 
 def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) -> Declaration:
     """Add to a cancelled import what the statement says about its goods."""
-    before = v3._current(ctx)
+    before = v3.current_import(ctx)
     is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
     movements = before.movements
     if ctx.payload.get("refused") is False:

@@ -33,7 +33,7 @@ from __future__ import annotations
 
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.record import Content, Declaration, content_of
-from comity._contracts.declaration.sealed_field_rules import _open_fields, sealed_field_kinds
+from comity._contracts.declaration.sealed_field_rules import open_fields, sealed_field_kinds
 from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
@@ -60,7 +60,7 @@ def _sealed_import_key(ctx: Context, number: str) -> str:
 
 
 def _has_sealed_values(record: Declaration, number: str) -> bool:
-    declared = v3._find(record, number)
+    declared = v3.find_import(record, number)
     return declared is not None and "commitments" in (declared.figures_payload() or ())
 
 
@@ -88,11 +88,11 @@ def _newly_open_kinds(ctx: Context, new: Content, protected: set[str]) -> set[st
     """Return the kinds of field in which new content may show a value that the record does not."""
     record: Declaration = ctx.record
     payload = new.payload()
-    shown = _open_fields(new)
+    shown = open_fields(new)
     if _is_by_declarant(ctx):
         documents = payload.get("documents", ())
         shown["documents"] = [each for each in documents if "certificate" not in each and not is_citation(each)]
-    for known in map(_open_fields, _contents(record)):
+    for known in map(open_fields, _contents(record)):
         shown = {kind: [each for each in values if each not in known[kind]] for kind, values in shown.items()}
     opened = {kind for kind, values in shown.items() if values}
     if new.listed is not None and new.listed != record.content.listed:
@@ -162,7 +162,7 @@ def remember_sealed_import(ctx: Context, after: Declaration) -> Declaration:
 
 def remember_renumbered_import(ctx: Context, after: Declaration) -> Declaration:
     """Keep an import's values sealed under its corrected number, and under the wrong one, which a system may resend."""
-    if v3._misnumbered(ctx) is not None and _has_ever_sealed_values(ctx, ctx.payload["wrong"]):
+    if v3.misnumbered(ctx) is not None and _has_ever_sealed_values(ctx, ctx.payload["wrong"]):
         for name in ("wrong", "number"):
             ctx.working.put(_sealed_import_key(ctx, ctx.payload[name]), ("value",))
     return after

@@ -66,8 +66,8 @@ def corrected_number_is_free_or_shared(ctx: Context) -> Outcome | None:
     refusal = corrected_number_is_valid(ctx)
     if refusal is not Outcome.DECLARATION_NUMBER_TAKEN:
         return refusal
-    is_of_import = v3._misnumbered(ctx) is not None
-    if is_of_import and v3._state(ctx.record, ctx.payload) not in (NONE, CANCELLED):
+    is_of_import = v3.misnumbered(ctx) is not None
+    if is_of_import and v3.import_state(ctx.record, ctx.payload) not in (NONE, CANCELLED):
         return refusal
     return _sharing_refusal(ctx, is_of_import=is_of_import)
 

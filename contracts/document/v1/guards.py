@@ -203,7 +203,7 @@ def validity_fits_kind(ctx: Context) -> Outcome | None:
     return _reject(ctx, Outcome.DOCUMENT_VALIDITY_NOT_ALLOWED, detail)
 
 
-def _target_fault(ctx: Context, authorities: frozenset[str]) -> Outcome | None:
+def target_fault(ctx: Context, authorities: frozenset[str]) -> Outcome | None:
     target = target_of(ctx)
     name = "ucr" if "ucr" in ctx.payload else "mrn"
     if target is None or target.authorities != authorities:
@@ -219,7 +219,7 @@ def consignment_is_known(ctx: Context) -> Outcome | None:
     """A declaration or movement that it names is one between its two sides, and has room for another document."""
     if "ucr" not in ctx.payload and "mrn" not in ctx.payload:
         return None
-    return _target_fault(ctx, frozenset((ctx.issuer.authority, ctx.payload["partner"])))
+    return target_fault(ctx, frozenset((ctx.issuer.authority, ctx.payload["partner"])))
 
 
 @refuses(Outcome.DOCUMENT_NOT_REPLACEABLE, Outcome.DOCUMENT_LIMIT_REACHED)
@@ -256,7 +256,7 @@ def document_fits_consignment(ctx: Context) -> Outcome | None:
         return Outcome.DOCUMENT_ALREADY_PRESENTED
     if record.ucr or record.mrn or (record.holders and target.owner not in record.holders):
         return _reject(ctx, foreign, "it was issued for another holder, declaration or movement")
-    return _target_fault(ctx, frozenset((record.authority, record.partner)))
+    return target_fault(ctx, frozenset((record.authority, record.partner)))
 
 
 @refuses(Outcome.DOCUMENT_HAS_ENDED)

@@ -22,7 +22,6 @@ from comity._contracts.escort.rules.stale_readings import is_superseded, keep_fi
 from comity._contracts.escort.rules.tares import has_own_tare, weighed_g, weighing_behind
 from comity._contracts.escort.rules.vehicle_mass import fuel_change_g, take_vehicle_change
 from comity._contracts.escort.timeline import (
-    _OF_VEHICLE,
     BY_RULE,
     CONFIRMED,
     DISPUTED,
@@ -30,6 +29,7 @@ from comity._contracts.escort.timeline import (
     FINDING,
     GRAMS,
     MISREAD,
+    OF_VEHICLE,
     RECEIVED,
     Finding,
     Measure,
@@ -62,12 +62,12 @@ def answer(ctx: Context, draft: MovementDraft) -> None:
         numbers |= {each.number for each in weighed if each.statement in misread}
     answered = [each for each in found if each.number in numbers]
     close_findings(draft, answered, verdict)
-    if verdict == _OF_VEHICLE:
+    if verdict == OF_VEHICLE:
         take_vehicle_change(draft, [each for each in answered if each.subject != ATTESTED_TARE])
     for tare in (each for each in answered if each.subject == STATED_TARE and has_own_tare(draft)):
         if verdict == MISREAD:
             _compare_again(draft, tare, MISREAD)
-        elif verdict == _OF_VEHICLE:
+        elif verdict == OF_VEHICLE:
             _check_weighing_behind(draft, tare)
     if draft.rules.late_readings_keep_their_time:
         keep_findings_newer_than_confirmed(draft)

@@ -146,7 +146,7 @@ def _record_progress(draft: MovementDraft) -> None:
         timeline.nominees = ()  # the side that named them no longer answers for the goods
     state = timeline.released_state()
     if draft.new_steps:
-        _record_steps(draft, state)
+        record_steps(draft, state)
     # A movement that has left the timed milestones may still have a running or paused limit to cancel.
     if timeline.milestone in _TIMED or record.deadline_s is not None or record.remaining_s is not None:
         _run_time_limit(draft)
@@ -166,7 +166,7 @@ def _frozen_record(draft: MovementDraft) -> Movement:
     )
 
 
-def _record_steps(draft: MovementDraft, state: str) -> None:
+def record_steps(draft: MovementDraft, state: str) -> None:
     timeline, before, statement = draft.timeline, draft.before, draft.statement or None
     for what, happened_ms in draft.new_steps:
         step = Step(

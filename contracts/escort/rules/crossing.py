@@ -14,7 +14,7 @@ from comity._contracts.escort.account import account
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import load_movement
-from comity._contracts.escort.required_documents import _REFUSALS
+from comity._contracts.escort.required_documents import REFUSALS
 from comity._contracts.escort.rules.bookings import is_unweighed
 from comity._contracts.escort.rules.claims import other_holder
 from comity._contracts.escort.rules.documents import carried_g, matches, requirements_as_of
@@ -92,7 +92,7 @@ def missing_documents(
     for ucr, coverage in lacking.items():
         position, detail = first_shortfall(coverage) or (0, "")
         summary = " ".join(dict.fromkeys(each.kind.name for each in coverage))
-        yield Violation(FindingKind.DOCUMENT, ucr, _REFUSALS[position], detail=detail, summary=summary)
+        yield Violation(FindingKind.DOCUMENT, ucr, REFUSALS[position], detail=detail, summary=summary)
     for ucr in masses_g if crossed_ms is None else ():
         # Without the recognised content nobody can tell which documents it needs, so the partner must decide first.
         if recognised_content(draft.working, draft.declaration(ucr)) is None:

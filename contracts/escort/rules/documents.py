@@ -36,7 +36,7 @@ from comity._contracts.declaration.recognised_content import recognised_content
 from comity._contracts.declaration.record import Content
 from comity._contracts.declaration.required_documents import declared_goods
 from comity._contracts.escort.account import crossed_at_ms
-from comity._contracts.escort.required_documents import _load_changed_ms
+from comity._contracts.escort.required_documents import load_changed_ms
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.items import by_item, by_line, within_ruled_undeclared
 from comity._contracts.escort.rules.order import held_by_later_trucks
@@ -105,7 +105,7 @@ def _changed_ms(draft: MovementDraft) -> int:
     # It was last loaded under an earlier version, or never.
     loadings = [each.recorded_ms for each in timeline.readings if each.event == "load"]
     openings = [each.time_ms for each in draft.record.incidents if each.seal]
-    return max(_load_changed_ms(draft.preview()), *loadings, *openings, 0)
+    return max(load_changed_ms(draft.preview()), *loadings, *openings, 0)
 
 
 def matches(

@@ -50,13 +50,13 @@ from comity._contracts.escort.rules.readings import (
 )
 from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.timeline import (
-    _OF_VEHICLE,
     BREACH,
     CONFIRMED,
     DISPUTED,
     FINDING,
     GRAMS,
     MISREAD,
+    OF_VEHICLE,
     OFFERED,
     Reading,
     Step,
@@ -208,7 +208,7 @@ def _contradicts_receiving_side(draft: MovementDraft) -> bool:
     measure = timeline.measure(GRAMS)
     if measure is None or timeline.weighed_by == destination:
         return False
-    void = (each for each in timeline.findings if each.verdict in (MISREAD, _OF_VEHICLE))
+    void = (each for each in timeline.findings if each.verdict in (MISREAD, OF_VEHICLE))
     misread = {each.statement for each in void if isinstance(each.seen, int)}
     for reading in reversed(timeline.readings):
         if reading.authority == destination and reading.goods_g is not None and reading.statement not in misread:

@@ -207,10 +207,10 @@ def _may_forgive(draft: MovementDraft, difference: Difference) -> bool:
     # Nobody reads the seals again after goods have come back, or after an empty vehicle has entered.
     is_entry = "accept" in (step, draft.event) or draft.event == "accept_with_differences"
     is_last = step == "take_back" or (draft.extension.empty and (is_entry or step == "arrive"))
-    return not (is_last or (is_entry and strictness != LENIENT) or _is_still_unread(draft, difference.expected))
+    return not (is_last or (is_entry and strictness != LENIENT) or is_still_unread(draft, difference.expected))
 
 
-def _is_still_unread(draft: MovementDraft, seal: str) -> bool:
+def is_still_unread(draft: MovementDraft, seal: str) -> bool:
     """Return whether an earlier lane was forgiven for this seal, and nobody has found it intact since."""
     earlier = [each for each in _at_other_lanes(draft, SEAL) if each.expected == seal]
     if not earlier or not earlier[-1].forgiven:

@@ -11,7 +11,7 @@ from comity._contracts.equipment.record import parse_tag
 from comity._contracts.escort.additions import IN_SHARE, NOT_ROUTINE
 from comity._contracts.escort.base.fields import MAX_CONTAINERS, MAX_SEALS, TIME
 from comity._contracts.escort.lane_steps import GARBLED_CHARS, LANE_STEPS, MAX_BLOCKED_S, STRICTNESS
-from comity._contracts.escort.timeline import _OF_VEHICLE, CONFIRMED, MISREAD
+from comity._contracts.escort.timeline import CONFIRMED, MISREAD, OF_VEHICLE
 from comity._contracts.kernel.container_types import parse_container_type
 from comity._contracts.kernel.schema import (
     Field,
@@ -58,7 +58,7 @@ _BURNS_FUEL = Field(
 )
 _VERDICT = Field(
     "verdict",
-    choice(CONFIRMED, MISREAD, _OF_VEHICLE),
+    choice(CONFIRMED, MISREAD, OF_VEHICLE),
     meaning="`confirmed`: the record follows what was seen; `misread`: it stays; `vehicle`: the vehicle's mass differs",
 )
 _CONTAINER_TARE = Schema(

@@ -31,7 +31,7 @@ from comity._contracts.kernel.machine import TERMINAL
 PACKAGES = "XPK"
 _WIDER_FLOOR_G = 50_000
 # Units that are measured rather than counted. A count has no tolerance.
-_MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
+MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
 _ONE = to_millionths("1")
 
 
@@ -100,14 +100,14 @@ def divide(draft: MovementDraft, goods_g: int | None, *, anew: bool = False) -> 
     draft.timeline.lots = (*divided(draft, goods_g, anew=anew), *others)
 
 
-def _goods_permille(draft: MovementDraft) -> int:
+def goods_permille(draft: MovementDraft) -> int:
     lots = draft.aboard()
     return min((consignment.goods_permille_of(draft.declaration(lot.ucr), draft.parameters) for lot in lots), default=0)
 
 
 def tolerance_g(draft: MovementDraft, goods_g: int) -> int:
     """Return the one tolerance for this mass of the goods aboard: that of weighing, or of their kind if greater."""
-    return consignment.tolerance_at_rate_g(goods_g, _goods_permille(draft), draft.parameters)
+    return consignment.tolerance_at_rate_g(goods_g, goods_permille(draft), draft.parameters)
 
 
 def scale_floor_g(draft: MovementDraft, goods_g: int) -> int:
@@ -122,7 +122,7 @@ def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: in
     """Return whether two amounts agree within the tolerance of the scale, or of the kind of goods if greater."""
     parameters, difference = draft.parameters, abs(seen - expected)
     if unit != GRAMS:
-        permille = max(parameters.mass_tolerance_permille, _goods_permille(draft)) if unit in _MEASURED else 0
+        permille = max(parameters.mass_tolerance_permille, goods_permille(draft)) if unit in MEASURED else 0
         return difference * 1000 <= expected * permille
     if draft.rules.one_tolerance and not draft.extension.empty:
         return difference <= scale_floor_g(draft, expected) or difference <= tolerance_g(draft, expected)
@@ -130,7 +130,7 @@ def agrees(draft: MovementDraft, unit: str, seen: int, expected: int, tare_g: in
         return True
     if draft.extension.empty:
         return difference <= parameters.empty_tolerance_g
-    return difference * 1000 <= expected * _goods_permille(draft)
+    return difference * 1000 <= expected * goods_permille(draft)
 
 
 def differs_from(draft: MovementDraft, unit: str, seen: int, tare_g: int = 0) -> int | None:

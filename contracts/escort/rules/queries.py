@@ -12,7 +12,7 @@ from comity._contracts.escort.account import account, crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import REFUSED, Movement, load_movement
-from comity._contracts.escort.required_documents import _REFUSALS, movement_coverage
+from comity._contracts.escort.required_documents import REFUSALS, movement_coverage
 from comity._contracts.escort.rules.crossing import UNWEIGHED_LOAD, as_findings, missing_documents, obstacles
 from comity._contracts.escort.rules.documents import carried_g, matches
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext, Violation
@@ -185,7 +185,7 @@ def uncovered_crossing(ctx: Context, declaration: Declaration) -> tuple[int, str
             continue
         for each in missing_documents(draft, crossed_at_ms(draft.plan, draft.timeline), masses_g=used_g(draft)):
             if (each.kind, each.subject) == (FindingKind.DOCUMENT, ucr):
-                return _REFUSALS.index(each.outcome), f"movement {draft.plan.mrn}: {each.detail}"
+                return REFUSALS.index(each.outcome), f"movement {draft.plan.mrn}: {each.detail}"
     return None
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind
-from comity._contracts.escort.required_documents import _REFUSALS
+from comity._contracts.escort.required_documents import REFUSALS
 from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.crossing import obstacles
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
@@ -18,11 +18,11 @@ from comity._contracts.escort.rules.mass import imbalance
 from comity._contracts.escort.rules.vehicle_mass import claimed_change_g
 from comity._contracts.escort.rules.verdicts import is_contradicted
 from comity._contracts.escort.rules.wrong_declarations import dropped_objection
-from comity._contracts.escort.timeline import _OF_VEHICLE, CONFIRMED, ENDED
+from comity._contracts.escort.timeline import CONFIRMED, ENDED, OF_VEHICLE
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
 
-BREACH_OUTCOMES = (*OUTCOMES, *_REFUSALS, Outcome.WEIGHING_MISSING)
+BREACH_OUTCOMES = (*OUTCOMES, *REFUSALS, Outcome.WEIGHING_MISSING)
 _Check = Callable[[Context, MovementDraft], Outcome | None]
 
 
@@ -65,7 +65,7 @@ def invariants_hold(ctx: Context, draft: MovementDraft) -> Outcome | None:
 
 
 # Rule 2: it is easier to keep a truck in the yard than to turn it back at the border.
-@checks_result(*OUTCOMES, *_REFUSALS)
+@checks_result(*OUTCOMES, *REFUSALS)
 def goods_may_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """Nothing stands in the way of the crossing that cannot be mended on the road: the goods are released, recognised,
     within what was declared and covered by their documents, and nothing is on another movement.
@@ -137,7 +137,7 @@ def record_follows_what_is_confirmed(ctx: Context, draft: MovementDraft) -> Outc
 @checks_result(Outcome.OTHER_STATEMENT_NEEDED)
 def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """The verdict `vehicle` answers only a difference of mass or tare, up to `vehicle_verdict_limit_g` in all."""
-    limit_g, mark = draft.parameters.vehicle_verdict_limit_g, (_OF_VEHICLE, draft.statement)
+    limit_g, mark = draft.parameters.vehicle_verdict_limit_g, (OF_VEHICLE, draft.statement)
     answered = [each for each in draft.timeline.findings if (each.verdict, each.answer_statement) == mark]
     weighings = {each.statement for each in answered if each.kind == FindingKind.MASS}
     for each in answered:

@@ -61,12 +61,12 @@ from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.stale_readings import agrees_with_record, was_signed_before
 from comity._contracts.escort.rules.vehicle_mass import explained_change_g
 from comity._contracts.escort.timeline import (
-    _OF_VEHICLE,
     BY_RULE,
     CLOSED,
     CONFIRMED,
     GRAMS,
     MISREAD,
+    OF_VEHICLE,
     Finding,
     Reading,
     Timeline,
@@ -283,7 +283,7 @@ def _pair_with_earlier(draft: MovementDraft, finding: Finding, findings: Sequenc
         if is_alike:
             _add_witness(draft, earlier, draft.by)
         # Both have seen the same snow or spare wheel. But one misreading says nothing about a later reading.
-        if is_alike and finding.verdict == _OF_VEHICLE:
+        if is_alike and finding.verdict == OF_VEHICLE:
             withdrawn = withdrawn_sources(draft.working, draft.timeline, earlier)
             if not draft.rules.discounts_withdrawn_signers or earlier.answered_by not in withdrawn:
                 _add_witness(draft, finding, earlier.answered_by)

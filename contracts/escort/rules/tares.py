@@ -37,7 +37,7 @@ def take_tare(draft: MovementDraft, tare_g: int) -> None:
             open_finding(draft, FindingKind.TARE)
         elif all(each.subject != STATED_TARE for each in dismissed_at_this_lane(draft)):
             open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
-    elif known_g is None or draft.timeline.phase == PLANNED or _explains_new_tare(draft):
+    elif known_g is None or draft.timeline.phase == PLANNED or explains_new_tare(draft):
         draft.amend_extension(tare_g=tare_g)
         if draft.rules.checks_tare_against_register and draft.plan.containers:
             is_whole = draft.passage.get("step") == WEIGH_IN or not draft.extension.empty
@@ -60,7 +60,7 @@ def _is_same_tare(draft: MovementDraft, tare_g: int, known_g: int) -> bool:
     return (is_fuel and draft.event != "amend") or draft.parameters.mass_within_tolerance(tare_g, known_g)
 
 
-def _explains_new_tare(draft: MovementDraft) -> bool:
+def explains_new_tare(draft: MovementDraft) -> bool:
     """Return whether the statement has put the goods on other equipment."""
     record, trailer = draft.record, draft.before.trailer
     exchanged = (record.vehicle, record.plan.containers) != (draft.vehicle, draft.plan.containers)

@@ -64,7 +64,7 @@ def fuel_change_g(draft: MovementDraft, apparent_goods_g: int) -> int:
     if measure is None or not draft.additions.uses_fuel(draft.extension.manned):
         return 0
     least_g, most_g = _allowance_g(draft, 0)
-    known_g, last = 0, _last_weighing(draft)
+    known_g, last = 0, last_weighing(draft)
     if last is not None:
         # What the vehicle weighed then is the new starting point, so that one allowance is not used twice.
         vehicle_g = (last.mass_g or 0) - (last.goods_g or 0)
@@ -107,7 +107,7 @@ def _road_time_ms(timeline: Timeline, since_ms: int, until_ms: int) -> int:
     return sum(max(0, stop_ms - max(since_ms, start_ms)) for start_ms, stop_ms in legs)
 
 
-def _last_weighing(draft: MovementDraft) -> Reading | None:
+def last_weighing(draft: MovementDraft) -> Reading | None:
     """Return the last weighing of this vehicle with this load that the record agrees with."""
     timeline = draft.timeline
     if draft.extension.tare_g != draft.record.extension.tare_g:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._contracts.escort.summary.table import TOPICS
-from comity._contracts.escort.timeline import _OF_VEHICLE, BREACH, CONFIRMED, LOST, MISREAD, Finding, Ruling, Timeline
+from comity._contracts.escort.timeline import BREACH, CONFIRMED, LOST, MISREAD, OF_VEHICLE, Finding, Ruling, Timeline
 
 # A container is not among these. An officer can confirm a swapped one only by recording it, which must not excuse it.
 _AMENDED_FIELDS = {"vehicle": "vehicle", "trailer": "trailer", "seal_unknown": "seals"}
@@ -12,7 +12,7 @@ _AMENDED_FIELDS = {"vehicle": "vehicle", "trailer": "trailer", "seal_unknown": "
 def is_resolved(timeline: Timeline, finding: Finding) -> bool:
     if not finding.verdict:
         return False
-    if finding.verdict in (MISREAD, _OF_VEHICLE) or finding.kind in TOPICS["finding"].curable:
+    if finding.verdict in (MISREAD, OF_VEHICLE) or finding.kind in TOPICS["finding"].curable:
         return True
     if finding.kind == "mass":
         return _is_overturned(timeline, finding) or _is_verified_correction(timeline, finding)
@@ -24,7 +24,7 @@ def is_resolved(timeline: Timeline, finding: Finding) -> bool:
 def is_correction(finding: Finding) -> bool:
     """Return whether an officer has corrected the mass on record, or has attributed a difference to the vehicle."""
     is_restated = (finding.kind, finding.verdict, finding.reason_code) == ("mass", CONFIRMED, "data_error")
-    return is_restated or finding.verdict == _OF_VEHICLE
+    return is_restated or finding.verdict == OF_VEHICLE
 
 
 def last_delivery_ruling(timeline: Timeline) -> Ruling | None:

@@ -134,7 +134,7 @@ _CHANGE_REFUSALS = (
 )
 
 
-def _changes(ctx: Context) -> tuple[Change, ...]:
+def proposed_changes(ctx: Context) -> tuple[Change, ...]:
     """Return the changes of the existing proposal, or else those in the payload."""
     if ctx.record is not None:
         return cast(Proposal, ctx.record).changes
@@ -144,7 +144,7 @@ def _changes(ctx: Context) -> tuple[Change, ...]:
 @refuses(*_CHANGE_REFUSALS)
 def the_changes_can_be_made(ctx: Context) -> Outcome | None:
     """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
-    return changes_refusal(ctx, _changes(ctx))
+    return changes_refusal(ctx, proposed_changes(ctx))
 
 
 @refuses(Outcome.EFFECT_HEIGHT_TOO_EARLY)
@@ -163,7 +163,7 @@ def height_is_ahead(ctx: Context) -> Outcome | None:
 )
 def membership_is_signed(ctx: Context) -> Outcome | None:
     """A membership change is signed by the key that signs the statement, and that key is Ed25519."""
-    text, signature = membership_text(_changes(ctx)), ctx.payload.get("membership_signature")
+    text, signature = membership_text(proposed_changes(ctx)), ctx.payload.get("membership_signature")
     if text is None:
         return None if signature is None else Outcome.MEMBERSHIP_SIGNATURE_NOT_EXPECTED
     if signature is None:
@@ -247,7 +247,7 @@ def propose(ctx: Context) -> Proposal:
         state=OPEN,
         authority=ctx.issuer.authority,
         title=ctx.payload["title"],
-        changes=_changes(ctx),
+        changes=proposed_changes(ctx),
         not_before_height=ctx.payload.get("height", 0),
         approvals=(_approval(ctx),),
         lapse_s=lapse_s,

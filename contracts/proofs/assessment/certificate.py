@@ -95,7 +95,7 @@ def _goods(carried: Consignment, declaration: Declaration | None, mrn: str) -> G
     declared = remarks.declared_items(declaration)
     named = [each for each in declared if any(each[0].startswith(hs) or hs.startswith(each[0]) for hs in carried.codes)]
     items = named or declared
-    names = tuple(_item_name(description, code) for code, description in items[:MAX_ITEMS_NAMED])
+    names = tuple(item_name(description, code) for code, description in items[:MAX_ITEMS_NAMED])
     return Goods(
         carried.ucr,
         carried.carried_g,
@@ -106,7 +106,7 @@ def _goods(carried: Consignment, declaration: Declaration | None, mrn: str) -> G
     )
 
 
-def _item_name(description: str, code: str) -> str:
+def item_name(description: str, code: str) -> str:
     if len(description) > MAX_DESCRIPTION_CHARS:
         description = f"{description[: MAX_DESCRIPTION_CHARS - 1]}…"
     return f"{description} (HS {code})" if description else f"HS {code}"

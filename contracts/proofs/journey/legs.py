@@ -18,7 +18,7 @@ from comity._contracts.declaration.record import Declaration, declaration_key, d
 from comity._contracts.escort.account import RETURNED, account
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import INTACT, LOADED, PLANNED, Movement
-from comity._contracts.escort.rules.quantities import _MEASURED
+from comity._contracts.escort.rules.quantities import MEASURED
 from comity._contracts.escort.summary.crossing import crossing_time_ms
 from comity._contracts.escort.summary.movement import delivered_early_g
 from comity._contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, SEIZED, Timeline
@@ -55,7 +55,7 @@ class Tolerance(NamedTuple):
     def amounts_agree(self, expected: int, seen: int, code: str, unit: str) -> bool:
         """What is counted has no tolerance."""
         permille = max(self.mass_tolerance_permille, goods_permille(self.goods_tolerances, [code]))
-        return 1000 * abs(seen - expected) <= (expected * permille if unit in _MEASURED else 0)
+        return 1000 * abs(seen - expected) <= (expected * permille if unit in MEASURED else 0)
 
 
 @dataclass(frozen=True, slots=True)

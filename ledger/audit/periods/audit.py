@@ -43,7 +43,7 @@ from comity._ledger.archive.reader import VerifiedLog
 from comity._ledger.audit.archive_tree import ArchiveTree
 from comity._ledger.audit.attention import Attention
 from comity._ledger.audit.chunks import KnownKeys, check_bundle
-from comity._ledger.audit.files import FileCheck, _PeriodFiles
+from comity._ledger.audit.files import FileCheck, PeriodFiles
 from comity._ledger.audit.periods.results import PeriodHeader, SavedPeriod, consecutive, write_period
 from comity._ledger.audit.periods.states import KeptStates
 from comity._ledger.audit.processes import ProcessRunner
@@ -51,14 +51,14 @@ from comity._ledger.audit.replay import Replay, ReplayCheck
 from comity._ledger.audit.report import AuditCheck, AuditReport
 from comity._ledger.audit.review import Review, ReviewedState, Reviewer
 from comity._ledger.audit.run import (
+    ArchiveView,
+    Audit,
     AuditNotSaved,
     BundleRunner,
+    Checks,
     Observer,
     Progress,
     SaveTarget,
-    _ArchiveView,
-    _Audit,
-    _Checks,
 )
 from comity._ledger.audit.scope import AssumedState, JoinedPeriod, Period
 from comity._ledger.audit.state import AuditState
@@ -189,10 +189,10 @@ def _require_prefix(tree: ArchiveTree, size: int, root: bytes, checkpoint: Check
 
 
 @dataclass(slots=True)
-class _AuditFromState(_Audit):
+class _AuditFromState(Audit):
     start: Start = field(default_factory=Start)
 
-    def _resume_from_state(self, genesis: Genesis, checkpoint: Checkpoint, checks: _Checks) -> None:
+    def _resume_from_state(self, genesis: Genesis, checkpoint: Checkpoint, checks: Checks) -> None:
         """Prove that the state's block record is in the checkpoint, and continue after it."""
         size, record, tree = self.start.size, self.start.record, ArchiveTree(self.directory)
         if record is None:
@@ -208,7 +208,7 @@ class _AuditFromState(_Audit):
     def _blocks(self, joined: tuple[str, ...]) -> ReplayCheck:
         return ReplayCheck(self.replay, self.faults, joined, self.start.state)
 
-    def _resume_tree(self, tree: ArchiveTree, checks: _Checks) -> None:
+    def _resume_tree(self, tree: ArchiveTree, checks: Checks) -> None:
         # These hashes need no proof of their own: the root that the audit computes at its end is built on them.
         bundles = self.start.size // TILE_WIDTH
         checks.tree.resume(Frontier(bundles, Frontier.from_tiles(bundles * TILE_WIDTH, tree._tile).hashes))
@@ -234,7 +234,7 @@ class _PeriodAudit(_AuditFromState):
 
     def run(self) -> AuditReport:
         view = self._begin()
-        checks = _Checks(self, view.size, tuple(member.name for member in view.signers.joined))
+        checks = Checks(self, view.size, tuple(member.name for member in view.signers.joined))
         try:
             return self._run(view, checks)
         finally:
@@ -242,9 +242,9 @@ class _PeriodAudit(_AuditFromState):
             self.start.state.close()
 
     def _files(self) -> FileCheck:
-        return _PeriodFiles(self.directory, self.faults, self.start.size, self.end)
+        return PeriodFiles(self.directory, self.faults, self.start.size, self.end)
 
-    def _run(self, view: _ArchiveView, checks: _Checks) -> AuditReport:
+    def _run(self, view: ArchiveView, checks: Checks) -> AuditReport:
         checkpoint, first = view.signers.checkpoint, self.start.size
         end = view.size if self.end is None else self.end
         if checkpoint is not None and not first < end <= view.size:
@@ -301,7 +301,7 @@ class _PeriodAudit(_AuditFromState):
 class _JoinedAudit(_AuditFromState):
     periods: Sequence[SavedPeriod] = ()
 
-    def _resume_tree(self, tree: ArchiveTree, checks: _Checks) -> None:
+    def _resume_tree(self, tree: ArchiveTree, checks: Checks) -> None:
         """Hash the periods' bundles again: a period vouches for its entries, and not for this copy of them."""
         bundles, no_keys = self.start.size // TILE_WIDTH, KnownKeys({})
         for index in range(bundles):
@@ -312,7 +312,7 @@ class _JoinedAudit(_AuditFromState):
             if self.progress is not None:
                 self.progress(chunk.first + TILE_WIDTH, tree.checkpoint.size)
 
-    def _start(self, view: _ArchiveView, checks: _Checks) -> tuple[int, dict[bytes, bytes]]:
+    def _start(self, view: ArchiveView, checks: Checks) -> tuple[int, dict[bytes, bytes]]:
         checkpoint = view.signers.checkpoint
         try:
             if checkpoint is None or view.genesis is None:

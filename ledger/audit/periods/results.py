@@ -12,7 +12,7 @@ from pathlib import Path
 
 from comity._ledger import cbor
 from comity._ledger.audit.hashed_file import HashedFile, new_file
-from comity._ledger.audit.saved_audit import _read_header_bytes, _read_numbers, _write_head
+from comity._ledger.audit.saved_audit import read_header_bytes, read_numbers, write_head
 from comity._ledger.errors import Malformed, Misuse
 
 MAGIC = b"comity audit period 1\n"
@@ -31,7 +31,7 @@ class PeriodHeader:
 def write_period(path: Path, header: PeriodHeader, numbers: Iterable[tuple[int, int, int]]) -> None:
     """Write the file atomically. Raises OSError."""
     with new_file(path) as out:
-        _write_head(out, MAGIC, cbor.encode(astuple(header)), numbers)
+        write_head(out, MAGIC, cbor.encode(astuple(header)), numbers)
 
 
 class SavedPeriod:
@@ -48,11 +48,11 @@ class SavedPeriod:
         """Yield what the search for duplicates needs of each statement. Damage raises Malformed at the end."""
         with self.path.open("rb") as raw:
             file = HashedFile(raw, self.path)
-            yield from _read_numbers(file, self._read_header(file).statements)
+            yield from read_numbers(file, self._read_header(file).statements)
             file.check_end()
 
     def _read_header(self, file: HashedFile) -> PeriodHeader:
-        data = _read_header_bytes(file, MAGIC, f"{self.path} is not the saved audit of a period")
+        data = read_header_bytes(file, MAGIC, f"{self.path} is not the saved audit of a period")
         match cbor.decode(data, max_bytes=len(data)):
             case [str(program), int(first), int(end), bytes(root), int(statements), bytes(attention)]:
                 if first >= 0 and 0 <= statements < end - first:

@@ -24,7 +24,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, 
 from comity._ledger.audit.hashed_file import HashedFile, new_file
 from comity._ledger.audit.review import Reviewer
 from comity._ledger.audit.saved_audit import RECORDS_AT_ONCE
-from comity._ledger.audit.saved_states import _is_increment
+from comity._ledger.audit.saved_states import is_increment
 from comity._ledger.audit.state import AuditState
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity._ledger.state.statemap import root_of_sorted_leaves
@@ -61,7 +61,7 @@ class KeptStates:
 
     def sizes(self) -> list[int]:
         names = [each.name for each in self.folder.iterdir()] if self.folder.exists() else []
-        return sorted(int(name.partition(".")[0]) for name in filter(_is_increment, names))
+        return sorted(int(name.partition(".")[0]) for name in filter(is_increment, names))
 
     def latest(self, size: int) -> int:
         """Return the last state within the first `size` entries, or 0: the empty state before the genesis record."""

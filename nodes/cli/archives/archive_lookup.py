@@ -108,10 +108,10 @@ class ArchiveLookup:
 
     def certificate(self, mrn: str) -> bytes:
         """Build and verify the crossing certificate of a movement."""
-        from comity._api.documents.certificates.builder import _certificate_of_index
+        from comity._api.documents.certificates.builder import certificate_of_index
 
         archive, policy = self._archive, read_policy(self._policy_path)
-        return archive.ask(lambda index: _certificate_of_index(self._directory, policy, archive.note, index, mrn))
+        return archive.ask(lambda index: certificate_of_index(self._directory, policy, archive.note, index, mrn))
 
     def declaration(self, ucr: str) -> dict[str, Any]:
         """Return the current record of a declaration that was found, in the form in which a gateway gives it."""

@@ -92,7 +92,7 @@ def dwell_command(
             click.echo(dwell.encode_report(shown))
         elif not coverage.is_empty:
             _print(shown)
-            side = dwell._border_side(post)
+            side = dwell.border_side(post)
             if took_ms := sorted(
                 each.took_ms for each in within if each.interval == "border" and side in ("", each.side)
             ):

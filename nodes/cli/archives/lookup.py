@@ -201,11 +201,11 @@ def _write_certificates(found: list[dict[str, Any]], source: Client | ArchiveLoo
     written = {}
     for each in found:
         if each["contract"] == "escort":
-            written[each["key"]] = _save_certificate(folder, each["subject"], source.certificate(each["subject"]))
+            written[each["key"]] = save_certificate(folder, each["subject"], source.certificate(each["subject"]))
     return written
 
 
-def _save_certificate(folder: Path, mrn: str, raw: bytes) -> Path:
+def save_certificate(folder: Path, mrn: str, raw: bytes) -> Path:
     """Return the file that has these records. An earlier certificate is evidence, so a changed one gets a new name."""
     path, number = folder / f"{mrn}.crossing", 1
     while path.exists():

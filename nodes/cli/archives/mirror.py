@@ -59,7 +59,7 @@ MAX_PAUSE_S = 300.0
 CONTRADICTION_SUFFIX = ".contradiction"
 _UPKEEP_EVERY_S = 3600
 
-_recheck_option = click.option(
+recheck_option = click.option(
     "--recheck",
     metavar="BUNDLES",
     type=click.IntRange(0),
@@ -85,7 +85,7 @@ _recheck_option = click.option(
     help="Seconds between two requests.",
 )
 @click.option("--once", is_flag=True, help="Update the archive once, then exit.")
-@_recheck_option
+@recheck_option
 @click.option("--json", "as_json", is_flag=True, help="Print a line of JSON for each checkpoint.")
 def mirror(
     directory: Path,
@@ -120,13 +120,13 @@ def mirror(
     """
     if participant_id is None:
         stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
-    with closing(_StopRequest()) as stop_request:
-        _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json, recheck).run(
+    with closing(StopRequest()) as stop_request:
+        Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json, recheck).run(
             stop_request, every_s, once
         )
 
 
-class _StopRequest:
+class StopRequest:
     """Records that a stop signal has arrived. A second signal ends the process at once, which is also safe.
 
     It polls: the handler runs in the waiting thread, which may hold the lock of a `threading.Event`.
@@ -161,7 +161,7 @@ class _Stopped(Exception):
 
 
 @contextmanager
-def _progress_until(stop_request: _StopRequest, what: str) -> Iterator[Callable[[int, int], None]]:
+def _progress_until(stop_request: StopRequest, what: str) -> Iterator[Callable[[int, int], None]]:
     with progress_bar(what) as progress:
 
         def step(done: int, total: int) -> None:
@@ -172,7 +172,7 @@ def _progress_until(stop_request: _StopRequest, what: str) -> Iterator[Callable[
         yield step
 
 
-class _Mirror:
+class Mirror:
     def __init__(
         self,
         directory: Path,
@@ -201,7 +201,7 @@ class _Mirror:
         self._silent = False
         self.is_behind = False
 
-    def run(self, stop_request: _StopRequest, every_s: float, once: bool) -> None:
+    def run(self, stop_request: StopRequest, every_s: float, once: bool) -> None:
         from comity._api.client import http
 
         failures = 0
@@ -225,7 +225,7 @@ class _Mirror:
             except _Stopped:
                 return
 
-    def _round(self, client: Client, stop_request: _StopRequest) -> None:
+    def _round(self, client: Client, stop_request: StopRequest) -> None:
         from comity._api.client import http
 
         began_s = time.monotonic()
@@ -314,7 +314,7 @@ class _Mirror:
             self._policy = present
 
     def _export(
-        self, client: Client, note: bytes, changes: bytes, stop_request: _StopRequest, bundles: int
+        self, client: Client, note: bytes, changes: bytes, stop_request: StopRequest, bundles: int
     ) -> ExportReport:
         from comity._ledger.archive.export import export_archive
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
-from comity._nodes.cli.connection import _signing_as, command_ledger, gateway_option, open_client
+from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, signing_as
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_all
@@ -127,7 +127,7 @@ def _report(decisions: list[_Decision], failures: Mapping[_Decision, Any], dry_r
 @click.command()
 @click.argument("declarant")
 @gateway_option()
-@_signing_as("officer")
+@signing_as("officer")
 @click.option("--reason", required=True, help="Recorded with each decision, and never erased: name no person.")
 @click.option("--dry-run", is_flag=True, help="Show what would be decided, and sign nothing.")
 @click.option("--json", "as_json", is_flag=True, help="Print every decision as JSON.")

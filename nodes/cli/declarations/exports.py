@@ -152,7 +152,7 @@ def export(
             stop(
                 "--movement, --declaration, --profile, --format-version and --tables do not apply to tables", EXIT_USAGE
             )
-        source = _Source(directory, gateway, policy_path, participant_id, key)
+        source = ExportSource(directory, gateway, policy_path, participant_id, key)
         days = first_day and first_day.date(), last_day and last_day.date()
         _export_tables(document_format, source, genesis_path, draft, out, days, as_json, allow_partial)
         return
@@ -163,7 +163,7 @@ def export(
     if document_format in _DRAFT_FORMATS:
         if ucr is None or mrn is not None:
             stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_USAGE)
-        source = _Source(directory, gateway, policy_path, participant_id, key)
+        source = ExportSource(directory, gateway, policy_path, participant_id, key)
         _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
         return
     if any(draft_values.values()):
@@ -192,7 +192,7 @@ def export(
 
 
 @dataclass(frozen=True, slots=True)
-class _Source:
+class ExportSource:
     """Where a draft's declaration is read from: an archive or a gateway."""
 
     directory: Path | None
@@ -204,7 +204,7 @@ class _Source:
 
 def _export_tables(
     file_format: str,
-    source: _Source,
+    source: ExportSource,
     genesis_path: Path | None,
     options: _DraftOptions,
     out: Path | None,
@@ -230,9 +230,11 @@ def _export_tables(
         export_tables(source.directory, source.policy_path, genesis_path, request, as_json)
 
 
-def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
+def _export_draft(
+    name: str, ucr: str, source: ExportSource, draft: _DraftOptions, out: Path | None, as_json: bool
+) -> None:
     from comity._api.documents.formats.errors import FormatError
-    from comity._api.documents.formats.exporting import _check_profiles, check_choice
+    from comity._api.documents.formats.exporting import check_choice, check_profiles
     from comity._api.documents.formats.interface import WriteOptions
     from comity._api.documents.formats.profile_file import load_profiles
     from comity._nodes.cli.declarations.export_draft import write_draft
@@ -243,19 +245,19 @@ def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, ou
         stop(f"--format-version: {error}", EXIT_USAGE)
     try:
         profiles = () if draft.profile_path is None else load_profiles(draft.profile_path)
-        _check_profiles(name, profiles)
+        check_profiles(name, profiles)
     except FormatError as error:
         stop(f"--profile: {error}", EXIT_USAGE)
     if draft.profile_path is not None and not profiles:
         stop(f"--profile: {draft.profile_path} has no .toml file", EXIT_USAGE)
     now = datetime.datetime.now(datetime.UTC)
     options = WriteOptions(code_tables(draft.tables_path), draft.version, now, profiles=profiles)
-    content = _declaration_content(ucr, source, draft.envelope_keys, draft.attachments, "DIRECTORY")
+    content = declaration_content(ucr, source, draft.envelope_keys, draft.attachments, "DIRECTORY")
     write_draft(name, ucr, content, options, out, as_json)
 
 
-def _declaration_content(
-    ucr: str, source: _Source, envelope_keys: Sequence[Path], attachments: Sequence[Path], archive_option: str
+def declaration_content(
+    ucr: str, source: ExportSource, envelope_keys: Sequence[Path], attachments: Sequence[Path], archive_option: str
 ) -> Mapping[str, Any]:
     from comity._api.documents.attachments.envelope import EnvelopePrivateKey
     from comity._nodes.cli.declarations.export_draft import content_from_archive, content_from_gateway

@@ -54,7 +54,7 @@ def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) ->
         if len(text) > MAX_TEXT_CHARS:
             click.echo(f"error: too long: expected at most {MAX_TEXT_CHARS} characters, got {len(text)}", err=True)
             raise SystemExit(EXIT_USAGE)
-    numbers = [form.kind for form in registry._number_forms()]
+    numbers = [form.kind for form in registry.number_forms()]
     found = [_as_typed(identify(text, (kind,) if kind else (), numbers)) for text in wanted]
     if as_json:
         click.echo(json.dumps([_document(each) for each in found], indent=2, ensure_ascii=False))

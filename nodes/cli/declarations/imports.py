@@ -22,7 +22,7 @@ from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
 from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.tabular.pairing import packing_lists
-from comity._api.documents.formats.ucr import _secret_of
+from comity._api.documents.formats.ucr import secret_of
 from comity._api.runtime.rare_collections import rare_collections
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity._ledger.keys.loader import KeyLocation
@@ -417,7 +417,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         goods_sheet=arguments.goods_sheet,
         authorities=network.authorities,
         contract_version=arguments.contract_version or network.contract_version,
-        ucr_secret=b"" if arguments.key is None else _secret_of(private_key(arguments.key)),
+        ucr_secret=b"" if arguments.key is None else secret_of(private_key(arguments.key)),
         cites=[read_small_file(path) for path in arguments.cites],
     )
 

@@ -14,7 +14,7 @@ from comity._api.documents.inbound.figures import has_values
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import _signing_as, gateway_option, open_client
+from comity._nodes.cli.connection import gateway_option, open_client, signing_as
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
@@ -51,7 +51,7 @@ def _signing_options(command: _F) -> _F:
         click.option(
             "--ucr", help="The export declaration. Needed for a new number, or to decide on one export of several."
         ),
-        _signing_as("signer"),
+        signing_as("signer"),
         gateway_option(),
     ):
         command = option(command)

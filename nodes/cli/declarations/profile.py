@@ -13,7 +13,7 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE
 from comity._ledger.keys.loader import KeyLocation
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
-from comity._nodes.cli.declarations.exports import _declaration_content, _Source
+from comity._nodes.cli.declarations.exports import ExportSource, declaration_content
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import canonical_identifier, read_small_file, stop
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -79,8 +79,8 @@ def profile(
         earlier = None if earlier_path is None else load_profile(earlier_path)
     except FormatError as error:
         stop(f"--extend: {error}", EXIT_USAGE)
-    source = _Source(archive, gateway, policy_path, participant_id, key)
-    content = _declaration_content(ucr, source, envelope_keys, attachments, "--archive")
+    source = ExportSource(archive, gateway, policy_path, participant_id, key)
+    content = declaration_content(ucr, source, envelope_keys, attachments, "--archive")
     try:
         learned = learn_profile(filed, from_content(ucr, content, tables), tables, earlier, numbers)
     except FormatError as error:

@@ -13,19 +13,19 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity._contracts.kernel.plain_view import _json_view
+from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse, Untrue
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.cli.connection import (
-    _signing_as,
     gateway_option,
     open_client,
     show_receipt,
     signed_statement,
     signer_options,
+    signing_as,
 )
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.help.group import OrderedGroup
@@ -86,7 +86,7 @@ def _private_key(path: Path) -> EnvelopePrivateKey:
 
 @envelope.command("publish-key")
 @gateway_option()
-@_signing_as("registrar")
+@signing_as("registrar")
 @dry_run_option
 @click.option("--authority", required=True, metavar="NAME", help="Name of the authority, such as kz-kgd.")
 @click.option("--public-key", required=True, type=FILE, help="The .pub file that `comity envelope new-key` wrote.")
@@ -403,7 +403,7 @@ def _statement(path: Path) -> Statement:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
-json_view = _json_view  # released here
+json_view = plain_json_view  # released here
 
 
 def _fields_as_json(openings: tuple[Opening, ...]) -> dict[str, Any]:

@@ -83,12 +83,12 @@ def crossing_make(
         raw = _from_archive(archive, policy, movement, not without_declarations)
     else:
         with open_client(gateway or "", participant_id, key) as client:
-            raw = _from_gateway(client, policy, movement, not without_declarations)
-    _write(out, policy, raw)
-    _show(out, policy, raw, as_json)
+            raw = from_gateway(client, policy, movement, not without_declarations)
+    write_certificate(out, policy, raw)
+    show_certificate(out, policy, raw, as_json)
 
 
-def _write(out: Path, policy: bytes, raw: bytes) -> None:
+def write_certificate(out: Path, policy: bytes, raw: bytes) -> None:
     """Write a verified certificate in the form that the file's name promises."""
     if out.suffix.lower() == ".pdf":
         from comity._api.documents.certificates.pdf import certificate_pdf
@@ -112,7 +112,7 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
         stop(f"{archive}: {error.filename or ''}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def _from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool) -> bytes:
+def from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool) -> bytes:
     from comity._api.documents.certificates.builder import require_valid_certificate
     from comity._contracts.proofs.certificate import parse_certificate
 
@@ -126,7 +126,7 @@ def _from_gateway(client: Client, policy: bytes, mrn: str, declarations: bool) -
     return raw
 
 
-def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
+def show_certificate(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
     from comity._api.documents.assessment_text import answers, assessment_json
     from comity._contracts.proofs.assessment.certificate import assess_certificate
     from comity._contracts.proofs.certificate_check import check_certificate

@@ -20,9 +20,9 @@ from comity._contracts.proofs.sibling_statement import sibling_statement
 from comity._ledger.safe_text import escape_controls
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.offline import (
-    _MISSING_SIGNER_CODES,
     MAX_SMALL_FILE_BYTES,
-    _has_advice,
+    MISSING_SIGNER_CODES,
+    has_advice,
     read_policy,
     read_scanned,
     read_small_file,
@@ -215,8 +215,8 @@ def report(
             click.echo("\n  ".join(("not checked:", *lines)))
         else:
             click.echo(translate(language, "answer.add_verbose"))
-        failed = [check for _, each in found for check in each.checks if check.code in _MISSING_SIGNER_CODES]
-        if failed and not any(_has_advice(check.detail) for check in failed):
+        failed = [check for _, each in found for check in each.checks if check.code in MISSING_SIGNER_CODES]
+        if failed and not any(has_advice(check.detail) for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
     unmet = [
         (file, name, each.assessment.stale and (name, answer) == ("current", "not_shown"))

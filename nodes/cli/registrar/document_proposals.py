@@ -9,7 +9,7 @@ import click
 
 from comity._contracts.official_documents import kinds
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import _signing_as, gateway_option, open_client, show_receipt, signed_statement
+from comity._nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signing_as
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
@@ -30,7 +30,7 @@ _TITLE_CHARS = 200
 def _registrar_options(command: Callable[..., None]) -> Callable[..., None]:
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON."),
-        _signing_as("registrar"),
+        signing_as("registrar"),
         dry_run_option,
         gateway_option(),
     ):

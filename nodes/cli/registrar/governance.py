@@ -41,12 +41,12 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.time_format import SHORT, time_text
 from comity._nodes.cli.connection import (
-    _signing_as,
     gateway_option,
     open_client,
     show_receipt,
     signed_statement,
     signer_options,
+    signing_as,
 )
 from comity._nodes.cli.corridor import corridor_change_lines, corridor_lines, corridor_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
@@ -70,7 +70,7 @@ if TYPE_CHECKING:
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _GATEWAY = gateway_option()
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
-_REGISTRAR = _signing_as("registrar", "key_path")
+_REGISTRAR = signing_as("registrar", "key_path")
 _REASON = click.option("--reason", required=True, help="The reason. It can never be erased: do not name people.")
 _READ = click.option(
     "--proposal",

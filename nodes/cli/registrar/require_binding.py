@@ -22,7 +22,7 @@ import click
 
 from comity._contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import _signing_as, gateway_option, open_client, show_receipt, signed_statement
+from comity._nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signing_as
 from comity._nodes.cli.dry_run import dry_run_option
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
@@ -49,7 +49,7 @@ def extended_roles(present: str, added: tuple[str, ...]) -> str:
     "roles", nargs=-1, required=True, metavar="ROLE...", type=click.Choice([ALL_ROLES, _CUSTOMS, *BINDABLE_ROLES])
 )
 @gateway_option()
-@_signing_as("registrar")
+@signing_as("registrar")
 @dry_run_option
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def require_binding(

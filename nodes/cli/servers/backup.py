@@ -75,7 +75,7 @@ from comity._api.runtime.store_record import StoreRecord
 from comity._ledger.errors import Misuse
 from comity._ledger.folders import is_vacant
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.archives.mirror import _Mirror, _recheck_option, _StopRequest
+from comity._nodes.cli.archives.mirror import Mirror, StopRequest, recheck_option
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.contexts.defaults import first_ready
 from comity._nodes.cli.help.group import OrderedGroup
@@ -200,7 +200,7 @@ def _unconfirmed(place: Path | SharedState) -> str | None:
 @gateway_option(required=False)
 @click.option("--fallback-gateway", "fallbacks", multiple=True, metavar="URL", help="Read here if it is not ready.")
 @signer_options
-@_recheck_option
+@recheck_option
 @_new_option
 @_json_option
 def backup_archive(
@@ -238,10 +238,8 @@ def backup_archive(
             gateway = f"{'https' if config.public_tls else 'http'}://{address}"
         gateway = first_ready((gateway, *fallbacks))
         began_s = int(time.time())
-        mirror = _Mirror(
-            directory, gateway, policy_path, None, participant_id, key, as_json, recheck, keeps_states=True
-        )
-        with closing(_StopRequest()) as stop_request:
+        mirror = Mirror(directory, gateway, policy_path, None, participant_id, key, as_json, recheck, keeps_states=True)
+        with closing(StopRequest()) as stop_request:
             mirror.run(stop_request, every_s=0, once=True)
         if stop_request.stop:
             stop("interrupted: the archive is consistent, but not up to date", EXIT_UNAVAILABLE)

@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from comity._api.client.planning import POSTS, PostError, complete_movement, corridor_in_force
-from comity._api.documents.formats.registry import _typed_number
+from comity._api.documents.formats.registry import typed_number
 from comity._contracts.catalogue import contract_of
 from comity._nodes.cli.corridor import place_of_post
 from comity._nodes.cli.offline import stop
@@ -130,4 +130,4 @@ def _complete_decision(session: Session, event: str, ucr: str, payload: Payload)
             basis, date = bases[0]
             payload["legal_basis"] = {"agreement": basis["agreement"], "article": basis["article"], "effective": date}
     if "number" in payload:
-        payload["number"] = _typed_number(session.authority()[1], payload["number"])
+        payload["number"] = typed_number(session.authority()[1], payload["number"])

@@ -107,19 +107,19 @@ def certificate(session: Session, truck: str, place: str, without_declarations: 
     A plate means the vehicle's latest trip that has ended, preferring one that started. No file is overwritten.
     --out NAME.pdf prints it in English; `comity crossing pdf` has the other languages.
     """
-    from comity._nodes.cli.archives.lookup import _save_certificate
+    from comity._nodes.cli.archives.lookup import save_certificate
     from comity._nodes.cli.proofs import crossing
 
     policy, mrn = read_policy(policy_path), mrn_of(session.client, truck, "certificate")
-    raw = crossing._from_gateway(session.client, policy, mrn, not without_declarations)
+    raw = crossing.from_gateway(session.client, policy, mrn, not without_declarations)
     out = Path(place)
     if place.endswith(("/", os.sep)):
         out.mkdir(parents=True, exist_ok=True)
     if out.is_dir():
-        out = _save_certificate(out, mrn, raw)
+        out = save_certificate(out, mrn, raw)
     else:
-        crossing._write(out, policy, raw)
-    crossing._show(out, policy, raw, session.as_json)
+        crossing.write_certificate(out, policy, raw)
+    crossing.show_certificate(out, policy, raw, session.as_json)
 
 
 def _kid(session: Session, subject: str, typed: str | None, option: str) -> bytes:

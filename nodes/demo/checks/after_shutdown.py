@@ -7,12 +7,12 @@ from typing import Any, Final
 
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.demo.checks.archive import (
-    _run_together,
     archive_entries,
     archive_size,
     check_exactly_once,
     flip_one_byte,
     run_comity,
+    run_together,
 )
 from comity._nodes.demo.checks.attachments import verify_batches
 from comity._nodes.demo.checks.crossing_documents import check_official_documents, verify_crossing_documents
@@ -47,7 +47,7 @@ def _verify_proofs(run: DemoRun, network: Network) -> None:
             {"file": f"proofs/{file.name}", "statement": f"proofs/{file.with_suffix('.cose').name}"} for file in files
         ]
         policies = (str(run.places.policy(authority.name)) for authority in network.authorities)
-        results = _run_together(*(("verify", *map(str, files), "--policy", each, "--json") for each in policies))
+        results = run_together(*(("verify", *map(str, files), "--policy", each, "--json") for each in policies))
         for authority, ended in zip(network.authorities, results, strict=True):
             require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
             proofs = ended.report()["proofs"]

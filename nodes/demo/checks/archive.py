@@ -81,7 +81,7 @@ def run_comity(*arguments: str) -> CommandResult:
     )
 
 
-def _run_together(*commands: Sequence[str]) -> list[CommandResult]:
+def run_together(*commands: Sequence[str]) -> list[CommandResult]:
     """Run independent `comity` commands at the same time, and return their results in the order given."""
     with ThreadPoolExecutor(len(commands)) as threads:
         return list(threads.map(lambda arguments: run_comity(*arguments), commands))

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 from comity._api.client.errors import NotCopied
 from comity._contracts.escort.telemetry import check_batch
-from comity._nodes.demo.checks.archive import _run_together, run_comity
+from comity._nodes.demo.checks.archive import run_comity, run_together
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import StatementDelivery
 from comity._nodes.demo.network import RunningNetwork
@@ -80,7 +80,7 @@ def verify_batches(run: DemoRun) -> None:
         statement, proof = str(file.with_suffix(".cose")), str(file.with_suffix(".tlog-proof"))
         verify = ("telemetry", "verify", str(file), "--statement", statement, "--proof", proof, "--json")
         policies = (str(run.places.policy(authority.name)) for authority in run.scenario.authorities)
-        for ended in _run_together(*((*verify, "--policy", each) for each in policies)):
+        for ended in run_together(*((*verify, "--policy", each) for each in policies)):
             require(ended.status == 0, f"comity telemetry verify exited with status {ended.status}: {ended.said()}")
         found = ended.report()
         raw = bytearray(file.read_bytes())

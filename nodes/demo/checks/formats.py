@@ -13,7 +13,7 @@ from importlib.resources import files
 from typing import Any, Final
 
 from comity._ledger.statement import parse_statement
-from comity._nodes.demo.checks.archive import _run_together, run_comity
+from comity._nodes.demo.checks.archive import run_comity, run_together
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.delivery import Receipt, StatementDelivery
 from comity._nodes.demo.network import RunningNetwork
@@ -69,7 +69,7 @@ def export_formats(run: DemoRun) -> None:
         wco = run.places.formats / f"{crossing.declarations[0]}.wco.xml".replace("/", "~")
         policy = str(run.places.policy(run.scenario.authorities[0].name))
         export = ("export", str(run.places.archive), "--policy", policy)
-        results = _run_together(
+        results = run_together(
             (*export, "--format", "epcis", "--movement", crossing.mrn, "--out", str(epcis)),
             (*export, "--format", "wco", "--declaration", crossing.declarations[0], "--out", str(wco)),
         )

@@ -20,7 +20,7 @@ from comity._contracts.declaration.commitments import Opening
 from comity._contracts.proofs.disclosure import Disclosure, parse_disclosure
 from comity._ledger.cbor import Value
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
-from comity._nodes.demo.checks.archive import _run_together, run_comity
+from comity._nodes.demo.checks.archive import run_comity, run_together
 from comity._nodes.demo.context import DemoRun
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.script_player import ScriptPlayer
@@ -203,7 +203,7 @@ def verify_disclosure(run: DemoRun) -> None:
         forged = run.places.work / "forged.disclosure"
         forged.write_bytes(Disclosure(genuine.statement, genuine.proof, (other,)).encode())
         policies = [str(run.places.policy(authority.name)) for authority in run.scenario.authorities]
-        refused, *accepted = _run_together(
+        refused, *accepted = run_together(
             ("disclosure", "verify", str(forged), "--policy", policies[-1]),
             *(("disclosure", "verify", str(file), "--policy", each, "--json") for each in policies),
         )

@@ -18,12 +18,7 @@ from comity._nodes.config.declared import as_table
 from comity._nodes.config.map import place_tables
 from comity._nodes.config.shared_storage import shared_storage_tables
 from comity._nodes.setup import certificate_evidence
-from comity._nodes.setup.provisioning.document_exchange import (
-    COPIER_KEY,
-    _new_copier_key,
-    copier_id,
-    with_envelope_keys,
-)
+from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, new_copier_key, with_envelope_keys
 from comity._nodes.setup.provisioning.node_folders import FileContents, gateway_keys, gateway_settings, write_files
 from comity._nodes.setup.provisioning.rehearsal_network import check_node_name
 from comity._nodes.validator.transport import certificates
@@ -69,12 +64,12 @@ def make_gateway(
         raise ConfigError(f"{ca_directory}: expected ca.pem and ca.key of {like.authority}: {error}") from error
     if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(trusted):
         raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} trusts")
-    config, copies = directory / "gateway.toml", _CopiedFiles(directory)
+    config, copies = directory / "gateway.toml", CopiedFiles(directory)
     chosen = {"": _copied_settings(like, copies), "attachments": _copied_attachment_settings(like, name, copies)}
     files = (
         gateway_keys(directory, name, ca, http.host)
         | copies.files
-        | ({} if like.copying is None else _new_copier_key(config))
+        | ({} if like.copying is None else new_copier_key(config))
         | gateway_settings(
             directory,
             name,
@@ -91,7 +86,7 @@ def make_gateway(
     return config
 
 
-class _CopiedFiles:
+class CopiedFiles:
     """The files that the copied settings name. They are put into the new folder, so that it can be moved."""
 
     def __init__(self, directory: Path) -> None:
@@ -124,7 +119,7 @@ class _CopiedFiles:
         return folder
 
 
-def _copied_settings(like: GatewayConfig, copies: _CopiedFiles) -> dict[str, Any]:
+def _copied_settings(like: GatewayConfig, copies: CopiedFiles) -> dict[str, Any]:
     """Return the settings outside `[attachments]`. Only those that the file has in another form are named here."""
     converted: dict[str, Any] = {
         "map": as_table(like.map, copies.copy, places=place_tables(like.map) or None),
@@ -144,7 +139,7 @@ def _copied_settings(like: GatewayConfig, copies: _CopiedFiles) -> dict[str, Any
     return as_table(like, copies.copy, without=(*_NOT_COPIED, "attachments", "envelope_keys", "copying"), **converted)
 
 
-def _copied_attachment_settings(like: GatewayConfig, name: str, copies: _CopiedFiles) -> dict[str, Any]:
+def _copied_attachment_settings(like: GatewayConfig, name: str, copies: CopiedFiles) -> dict[str, Any]:
     """Return the table `[attachments]`. The new gateway copies from the same sources, under its own name and key."""
     table = {}
     if like.attachments is not None:

@@ -57,10 +57,10 @@ def with_copying(
         toml_text({"participant": participant, "key": COPIER_KEY, **rate}),
         *(f"\n[[attachments.copy.sources]]\n{toml_text(source)}" for source in sources),
     ]
-    return files | {config: "".join(parts)} | _new_copier_key(config)
+    return files | {config: "".join(parts)} | new_copier_key(config)
 
 
-def _new_copier_key(config: Path) -> FileContents:
+def new_copier_key(config: Path) -> FileContents:
     key = PrivateKey.generate(EDDSA)
     return {config.with_name(COPIER_KEY): key.to_pem(), config.with_name(f"{COPIER_KEY}.pub"): key.public.cose_key}
 

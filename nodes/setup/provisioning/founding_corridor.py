@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from comity._contracts.corridors.in_force import corridor_gaps, corridor_of
 from comity._contracts.corridors.plausibility import corridor_warnings
 from comity._contracts.governance.payloads import MAX_PARAMETER_CHARS
-from comity._contracts.kernel.parameters import PARAMETERS, _route_contradiction, genesis_parameters
+from comity._contracts.kernel.parameters import PARAMETERS, genesis_parameters, route_contradiction
 from comity._ledger.errors import Misuse
 from comity._ledger.tlog.entry import Genesis
 
@@ -36,7 +36,7 @@ def corridor_refusal(
         if contracts.get(name, 0) < version:
             return f"a corridor file needs version {version} of the contract {name}"
     gaps = corridor_gaps(corridor, countries) if countries else []
-    return gaps[0] if gaps else _route_contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
+    return gaps[0] if gaps else route_contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
 
 
 def founding_warnings(genesis: Genesis) -> list[str]:

@@ -28,7 +28,7 @@ from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey
 from comity._ledger.tlog.signed_changes import split_chain, verify_chain
 from comity._nodes.config import Address, AuthorityEntry, ConfigError, Tuning, ValidatorConfig, parse_address
 from comity._nodes.config.declared import as_table, settings_of
-from comity._nodes.setup.provisioning.additional_gateway import _CopiedFiles
+from comity._nodes.setup.provisioning.additional_gateway import CopiedFiles
 from comity._nodes.setup.provisioning.node_folders import (
     FileContents,
     ListenAddresses,
@@ -169,7 +169,7 @@ def make_new_validator(
         b"".join(notes),
     )
     files |= validator_keys(directory, name, ca, None if neutral else key, log_key)
-    copies = _CopiedFiles(directory)
+    copies = CopiedFiles(directory)
     files[directory / MEMBER] = step.line()
     files |= validator_settings(
         directory,
@@ -195,7 +195,7 @@ def make_new_validator(
     )
 
 
-def _copied_settings(like: ValidatorConfig, copies: _CopiedFiles, *, neutral: bool) -> dict[str, Any]:
+def _copied_settings(like: ValidatorConfig, copies: CopiedFiles, *, neutral: bool) -> dict[str, Any]:
     """Return every setting that does not belong to one machine, so that a new setting is copied too."""
     if neutral:  # another party has its own firewall and collector, and cosigns nothing
         like = replace(like, line=replace(like.line, dial=True), tracing=None, further=None)

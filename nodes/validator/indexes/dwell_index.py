@@ -38,10 +38,10 @@ from comity._ledger.store.interface import Store
 PASSAGE = b"index/p/"
 COUNTED = b"index/c/"
 INTERVAL = b"index/d/"
-_CHANGED = b"index/h/"
-_UNSUMMARISED = b"index/u/"
-_SUMMARY = b"index/f/"
-_HOUR_MS = 3_600_000
+CHANGED = b"index/h/"
+UNSUMMARISED = b"index/u/"
+SUMMARY = b"index/f/"
+HOUR_MS = 3_600_000
 _TIME_AND_ENTRY_BYTES = 16
 # Summaries keep times as signed numbers of 64 bits.
 _MAX_MS = 2**63 - 1
@@ -128,11 +128,11 @@ def _interval_writes(measured: Measurement, entry: int, place: bytes, row: str) 
     are_times_storable = 0 <= measured.took_ms <= _MAX_MS and 0 <= measured.ended_ms <= _MAX_MS
     if not are_times_storable or measured.interval not in INTERVALS or not _are_words(measured.side, measured.post):
         raise Misuse(f"expected an interval that the index can store, got {measured}")
-    post, hour = measured.post.encode(), (measured.ended_ms - measured.ended_ms % _HOUR_MS).to_bytes(8, "big")
+    post, hour = measured.post.encode(), (measured.ended_ms - measured.ended_ms % HOUR_MS).to_bytes(8, "big")
     return {
         INTERVAL + post + b"\x00" + place: row.encode(),
-        _CHANGED + post + b"\x00" + hour: entry.to_bytes(8, "big"),
-        _UNSUMMARISED + hour + post: b"",
+        CHANGED + post + b"\x00" + hour: entry.to_bytes(8, "big"),
+        UNSUMMARISED + hour + post: b"",
     }
 
 
@@ -161,15 +161,15 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
     An empty `post` means all posts. Raises TooManyIntervals if there are more than `most`.
     """
     start_ms, stop_ms = (day_start_ms(day, span.utc_offset_min) for day in (span.first_day, span.last_day + 1))
-    return _passages_between(store, post, start_ms, stop_ms, span.size, most)
+    return passages_between(store, post, start_ms, stop_ms, span.size, most)
 
 
-def _passages_between(
+def passages_between(
     store: Store, post: str, start_ms: int, stop_ms: int, size: int, most: int
 ) -> Iterator[tuple[Measurement, int]]:
     start, stop = start_ms.to_bytes(8, "big"), stop_ms.to_bytes(8, "big")
     count = 0
-    for name in [post.encode()] if post else list(_posts(store)):
+    for name in [post.encode()] if post else list(indexed_posts(store)):
         prefix = INTERVAL + name + b"\x00"
         # Intervals with the same end time. A cancelling row has that time too, and sorts after the row that it cancels.
         same_end: dict[tuple[int, str, str, str], Measurement] = {}
@@ -213,7 +213,7 @@ def complete_blocks(chain: Chain, size: int) -> tuple[int, int]:
     return complete_blocks(chain, record.first)
 
 
-def _posts(store: Store) -> Iterator[bytes]:
+def indexed_posts(store: Store) -> Iterator[bytes]:
     """Yield every post that has an interval, skipping from one post's keys to the next."""
     start = INTERVAL
     while (found := next(store.iterate(start, INTERVAL + b"\xff"), None)) is not None:

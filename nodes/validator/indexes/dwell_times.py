@@ -34,15 +34,15 @@ from comity._ledger import cbor
 from comity._ledger.chain.chain import Chain
 from comity._ledger.store.interface import Store
 from comity._nodes.validator.indexes.dwell_index import (
-    _CHANGED,
-    _HOUR_MS,
-    _SUMMARY,
-    _UNSUMMARISED,
+    CHANGED,
+    HOUR_MS,
+    SUMMARY,
+    UNSUMMARISED,
     DwellRange,
     TooManyIntervals,
-    _passages_between,
-    _posts,
+    indexed_posts,
     longest_first,
+    passages_between,
 )
 
 # An hour with more intervals is left without a summary, because blocks wait while one is made. It is 2,500 crossings.
@@ -89,16 +89,16 @@ class DwellTimes:
         """Summarise the earliest finished hour that has changed. Return False if there is none."""
         head = self._chain.head
         now_ms = 0 if head.last_block is None else head.last_block.time_ms
-        found = next(self._store.iterate(_UNSUMMARISED, _UNSUMMARISED + _number(now_ms - now_ms % _HOUR_MS)), None)
+        found = next(self._store.iterate(UNSUMMARISED, UNSUMMARISED + _number(now_ms - now_ms % HOUR_MS)), None)
         if found is None:
             return False
-        mark = found[0][len(_UNSUMMARISED) :]
+        mark = found[0][len(UNSUMMARISED) :]
         start_ms, post = int.from_bytes(mark[:8], "big"), mark[8:].decode()
         hour = _hour_key(post, start_ms)
         try:
-            columns = self._scan(post, start_ms, start_ms + _HOUR_MS, head.size, _SUMMARY_INTERVALS)
+            columns = self._scan(post, start_ms, start_ms + HOUR_MS, head.size, _SUMMARY_INTERVALS)
             rows: Any = [[*series, *each] for series, each in columns.items()]
-            summary = cbor.encode([int.from_bytes(self._store.get(_CHANGED + hour) or b"", "big"), rows])
+            summary = cbor.encode([int.from_bytes(self._store.get(CHANGED + hour) or b"", "big"), rows])
         except TooManyIntervals:
             summary = None
         except Exception as error:
@@ -109,7 +109,7 @@ class DwellTimes:
             structlog.get_logger().error("hour_not_summarised", error=contained.name, traceback=contained.traceback)
             summary = None
         # Not synced: if the write is lost, the mark is still there.
-        self._store.write({_SUMMARY + hour: summary, found[0]: None}, sync=False)
+        self._store.write({SUMMARY + hour: summary, found[0]: None}, sync=False)
         return True
 
     def figures(self, post: str, span: DwellRange) -> list[DwellStatistic]:
@@ -157,13 +157,13 @@ class DwellTimes:
 
     def _days(self, post: str, span: DwellRange) -> Iterator[_Day]:
         """Yield each day that has intervals, by post and then by day."""
-        for name in [post] if post else [each.decode() for each in _posts(self._store)]:
+        for name in [post] if post else [each.decode() for each in indexed_posts(self._store)]:
             for number in range(span.first_day, span.last_day + 1):
                 start_ms = day_start_ms(number, span.utc_offset_min)
-                first, stop = (_hour_key(name, each) for each in (start_ms - start_ms % _HOUR_MS, start_ms + DAY_MS))
+                first, stop = (_hour_key(name, each) for each in (start_ms - start_ms % HOUR_MS, start_ms + DAY_MS))
                 hours = {
                     int.from_bytes(key[-8:], "big"): int.from_bytes(value, "big")
-                    for key, value in self._store.iterate(_CHANGED + first, _CHANGED + stop)
+                    for key, value in self._store.iterate(CHANGED + first, CHANGED + stop)
                 }
                 if hours:
                     yield _Day(name, number, start_ms, hours, span.size)
@@ -191,9 +191,9 @@ class DwellTimes:
 
     def _hours(self, day: _Day) -> Iterator[dict[_Series, _Columns]]:
         for hour_ms, changed_by in day.hours.items():
-            start_ms, stop_ms = max(hour_ms, day.start_ms), min(hour_ms + _HOUR_MS, day.start_ms + DAY_MS)
-            is_whole = stop_ms - start_ms == _HOUR_MS and changed_by < day.size
-            stored = self._store.get(_SUMMARY + _hour_key(day.post, hour_ms)) if is_whole else None
+            start_ms, stop_ms = max(hour_ms, day.start_ms), min(hour_ms + HOUR_MS, day.start_ms + DAY_MS)
+            is_whole = stop_ms - start_ms == HOUR_MS and changed_by < day.size
+            stored = self._store.get(SUMMARY + _hour_key(day.post, hour_ms)) if is_whole else None
             summary: Any = None if stored is None else cbor.decode(stored, max_bytes=_SUMMARY_BYTES)
             if summary is not None and summary[0] == changed_by:
                 yield {(side, interval): _Columns(*columns) for side, interval, *columns in summary[1]}
@@ -202,7 +202,7 @@ class DwellTimes:
 
     def _scan(self, post: str, start_ms: int, stop_ms: int, size: int, most: int) -> dict[_Series, _Columns]:
         rows: dict[_Series, list[tuple[int, int, int, str]]] = {}
-        for each, entry in _passages_between(self._store, post, start_ms, stop_ms, size, most):
+        for each, entry in passages_between(self._store, post, start_ms, stop_ms, size, most):
             rows.setdefault((each.side, each.interval), []).append((each.took_ms, each.ended_ms, entry, each.mrn))
         columns = {}
         for series, found in rows.items():

@@ -55,9 +55,9 @@ from comity._contracts.queries.lists import (
     NUMBERED,
     WORK,
     Row,
-    _work_rows,
     row_inputs,
     rows_of,
+    work_rows,
 )
 from comity._contracts.queries.trade import TradeTotal
 from comity._contracts.queries.work import LISTINGS, TrackedState
@@ -358,7 +358,7 @@ class StateLists:
         """Return a record's rows with only those of the work list renewed, and update the totals that this needs."""
         known = self._rows.get(key)
         carried = totals.carried_totals(record)
-        rows = () if record is None else _work_rows(_family(key), record, WorkingSet(state), posts)
+        rows = () if record is None else work_rows(_family(key), record, WorkingSet(state), posts)
         current = row_keys(rows, key)
         if key.startswith(_MOVEMENT) and (known is None or known.carried != carried):
             self._add_up(writes, key, carried, _CARRIED)

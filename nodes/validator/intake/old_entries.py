@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import grpc
 
-from comity._api.gateway.upstream.submit_results import _OLD_ENTRIES_MISSING
+from comity._api.gateway.upstream.submit_results import OLD_ENTRIES_MISSING
 from comity._ledger.chain.gap import OldEntriesMissing
 
 _Service = TypeVar("_Service", bound=type)
@@ -30,7 +30,7 @@ def _guarded(handler: _Handler) -> _Handler:
         try:
             return await handler(self, request, context)
         except OldEntriesMissing as error:
-            await context.abort(grpc.StatusCode.UNAVAILABLE, f"{_OLD_ENTRIES_MISSING}{error}")
+            await context.abort(grpc.StatusCode.UNAVAILABLE, f"{OLD_ENTRIES_MISSING}{error}")
             raise
 
     return call

@@ -10,7 +10,7 @@ from contextlib import suppress
 from datetime import timedelta
 from pathlib import Path
 
-from comity._api.gateway.expiry import _expiry_observations
+from comity._api.gateway.expiry import expiry_observations
 from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
 from comity._contracts.catalogue import CONTRACT_NAMES
 from comity._contracts.governance.changes import contract_version
@@ -42,7 +42,7 @@ def observe(sources: StatusSources, final_lag_ms: int) -> Iterator[Observation]:
     yield from _leaps(sources)
     yield from _contained_errors(sources)
     yield from pending_work(sources)
-    yield from _expiry_observations(sources.expiry.endings(), sources.clock.now_ms())
+    yield from expiry_observations(sources.expiry.endings(), sources.clock.now_ms())
     if sources.participation.role is not None:  # the members refuse a newcomer until its admission
         yield from _peers(sources)
         yield from _outdated_peers(sources)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import asdict
 from typing import Any
 
-from comity._api.gateway.expiry import _without_names, warning
+from comity._api.gateway.expiry import warning, without_names
 from comity._api.proto import validator_pb2
 from comity._api.protocol.conditions import Condition, ConditionTracker
 from comity._api.runtime.logs import dropped_lines
@@ -118,7 +118,7 @@ class StatusReport:
         ahead = list(observations.rebuilding(self._sources)) if ready else []
         ahead += [each.cause for each in observations.pending_work(self._sources)]
         if near:
-            ahead.append(_without_names(warning(near, self._sources.clock.now_ms())))
+            ahead.append(without_names(warning(near, self._sources.clock.now_ms())))
         return ready, "; ".join([state, *ahead])
 
     def _readiness(self) -> tuple[bool, str, str]:

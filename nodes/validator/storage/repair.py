@@ -28,7 +28,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from comity._ledger.errors import LedgerError, Misuse, UnknownDurableState
-from comity._ledger.store.checksummed import _LaterFormat, has_valid_checksum
+from comity._ledger.store.checksummed import LaterFormat, has_valid_checksum
 from comity._ledger.store.interface import Store, StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.store.leveldb_files import read_file
@@ -153,7 +153,7 @@ def _copy(path: Path) -> Iterator[Store]:
         try:
             # The copy is discarded, so it needs no disk reserve.
             store = open_checksummed(copy, name=path, disk_reserve_bytes=0)
-        except _LaterFormat:
+        except LaterFormat:
             _verify_checksums(copy, path)
             raise
         except UnknownDurableState as error:
@@ -220,7 +220,7 @@ def _check_part(
             read_obsolete_records(store)
     except StoreUnavailable:
         raise
-    except _LaterFormat:
+    except LaterFormat:
         part.is_later_format = True
     except LedgerError as error:
         part.fault = str(error).removesuffix(_CHECK_ADVICE)

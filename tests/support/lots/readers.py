@@ -2,7 +2,7 @@
 
 from contextlib import closing, contextmanager
 
-from comity._api.documents.certificates.builder import _certificate_of_index
+from comity._api.documents.certificates.builder import certificate_of_index
 from comity._api.tables.builder import update_tables
 from comity._api.tables.database import TablesDatabase
 from comity._contracts.queries.archive_index.index import ArchiveIndex
@@ -26,7 +26,7 @@ class Readers:
         self.index.extend(ArchiveFolder(self.archive), self.checkpoint, self.checkpoint.size, lambda *_: None)
 
     def certificate(self, mrn):
-        return _certificate_of_index(self.archive, POLICY, self.note, self.index, mrn)
+        return certificate_of_index(self.archive, POLICY, self.note, self.index, mrn)
 
     def tabled_verdicts(self):
         update_tables(self.tables, ArchiveFolder(self.archive), self.checkpoint)

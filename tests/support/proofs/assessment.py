@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
 
-from comity._api.documents.certificates.builder import _certificate_of_index
+from comity._api.documents.certificates.builder import certificate_of_index
 from comity._contracts.proofs.certificate import Abridgement, make_certificate, parse_certificate
 from comity._contracts.queries.archive_index.index import ArchiveIndex
 from comity._ledger.archive.checked_store import CheckedStore
@@ -416,7 +416,7 @@ def _on_one_ledger(scripts):
         with closing(CheckedStore(Path(folder) / "index", bytes(32))) as store:
             index = ArchiveIndex(store)
             index.extend(ArchiveFolder(archive), checkpoint, checkpoint.size, lambda *_: None)
-            certificate = partial(_certificate_of_index, archive, POLICY, note, index)
+            certificate = partial(certificate_of_index, archive, POLICY, note, index)
             return tuple(replace(x, certificate=certificate(x.mrn)) for x in found)
 
 

@@ -198,7 +198,7 @@ class Search:
         items = [item for item in session.items if not item.get_closest_marker("processes")]
         items = sorted((item for item in items if item.nodeid not in self.finished), key=self._order)
         if catalogue := sys.modules.get("comity._contracts.catalogue"):
-            catalogue._load_all_contracts()  # otherwise some test would build their tables
+            catalogue.load_all_contracts()  # otherwise some test would build their tables
         names = [mutant.name for mutant in self.switches.mutants]
         self.journal.add("started", search=self.id, mutants=names, reached_on_import=sorted(self.switches.reached))
         gc.freeze()  # otherwise each child copies every object at its first collection

@@ -44,7 +44,7 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_containe
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.proofs.crossing_pass import parse_pass
-from comity._contracts.proofs.pass_code import _decode_base45, decode_pass_code, encode_pass_code
+from comity._contracts.proofs.pass_code import decode_base45, decode_pass_code, encode_pass_code
 from comity._ledger.errors import Malformed
 from comity._ledger.parsing.codes import LOOK_ALIKES
 from comity._ledger.statement import STATEMENT_START, parse_statement
@@ -267,7 +267,7 @@ def _photo(photo: bytes) -> DeviceReading:
 
 def _pass(scanned: bytes) -> DeviceReading:
     if (code := _code(scanned)).startswith(_OFFER_START):
-        return DeviceReading(LaneReadings(), offer=parse_statement(_decode_base45(code)).raw)
+        return DeviceReading(LaneReadings(), offer=parse_statement(decode_base45(code)).raw)
     crossing_pass = decode_pass_code(scanned)
     parse_pass(crossing_pass)
     return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)

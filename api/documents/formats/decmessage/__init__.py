@@ -21,7 +21,7 @@ from comity._api.documents.formats.decmessage.profile import PROFILE
 from comity._api.documents.formats.decmessage.reader import read
 from comity._api.documents.formats.decmessage.receipts import is_receipt, message_references, read_receipts
 from comity._api.documents.formats.decmessage.writer import write
-from comity._api.documents.formats.interface import Format, _NumberForm, _ReceiptForm
+from comity._api.documents.formats.interface import Format, NumberForm, ReceiptForm
 from comity._api.messages import Message
 from comity._contracts.kernel.identify import KINDS
 
@@ -36,7 +36,7 @@ FORMAT = Format(
     profile=PROFILE,
     short_name="DecMessage",
     countries=(CHINA,),
-    numbers=(_NumberForm(CHINA, KINDS["cn_number"], "940520261000000123"),),
-    receipts=_ReceiptForm(is_receipt, read_receipts, message_references),
+    numbers=(NumberForm(CHINA, KINDS["cn_number"], "940520261000000123"),),
+    receipts=ReceiptForm(is_receipt, read_receipts, message_references),
     return_procedures=("4500",),
 )

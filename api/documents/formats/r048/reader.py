@@ -10,12 +10,12 @@ from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.model import Declaration, Document, Money, Office, Party, Vehicle, plain
 from comity._api.documents.formats.r055 import schema
 from comity._api.documents.formats.r055.reader import (
-    _country_code,
-    _explain_unread,
-    _money,
-    _party,
-    _party_or_declarant,
-    _Reader,
+    DeclarationReader,
+    country_code,
+    explain_unread,
+    party_or_declarant,
+    read_money,
+    read_party,
 )
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.xml import Element
@@ -49,14 +49,14 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     if root.namespace and version not in _VERSIONS:
         message = Message("import.format_version", versions=", ".join(_VERSIONS), got=f"{version:.80}")
         raise FormatError("unsupported_version", message, where=root.path)
-    _explain_unread(document, root)
+    explain_unread(document, root)
     for element in root.walk():
         if element.name in _NOT_SHARED:
             element.skip(_NOT_SHARED[element.name])
     return _TransitReader(root, options, report).read()
 
 
-class _TransitReader(_Reader):
+class _TransitReader(DeclarationReader):
     def read(self) -> Declaration:
         root, declaration = self._root, self._declaration
         root.find("EDocCode").derive("direction", "identifies the format")
@@ -81,11 +81,11 @@ class _TransitReader(_Reader):
     def _consignment(self, shipments: list[Element]) -> None:
         """Read the parties and the route. The shared declaration has one of each, so all shipments must agree."""
         declaration = self._declaration
-        declarant = _party(self._root.find("DeclarantDetails"), "other_parties.declarant")
+        declarant = read_party(self._root.find("DeclarantDetails"), "other_parties.declarant")
         carriers = self._root.find_all("CarrierDetails") or [self._root.find("CarrierDetails")]
         for other in carriers[1:]:
             other.skip("only the first carrier is shared")
-        others = {"declarant": declarant, "carrier": _party(carriers[0], "other_parties.carrier")}
+        others = {"declarant": declarant, "carrier": read_party(carriers[0], "other_parties.carrier")}
         declaration.other_parties = {role: each for role, each in others.items() if each != Party()}
         routes = [_route(each, declarant) for each in shipments or [self._root.find("TDGoodsShipmentDetails")]]
         for shipment, route in zip(shipments[1:], routes[1:], strict=True):
@@ -119,7 +119,7 @@ class _TransitReader(_Reader):
             to, plate = f"vehicles[{len(declaration.vehicles)}]", means.find("TransportMeansRegId")
             if plate.text:
                 places = (plate.attribute("countryCode"), means.find("RegistrationNationalityCode"))
-                country = next((_country_code(each, f"{to}.country") for each in places if each.text), "")
+                country = next((country_code(each, f"{to}.country") for each in places if each.text), "")
                 declaration.vehicles.append(Vehicle(plate.take(f"{to}.id"), country))
 
     def _goods(self, shipment: Element) -> None:
@@ -149,7 +149,7 @@ class _TransitReader(_Reader):
         holders = (root, *shipments)
         masses = [self._kilograms(each.find("TotalGrossMassMeasure"), "gross_mass_kg") for each in holders]
         counts = [each.find("CargoQuantity").integer("packages") for each in holders]
-        values = [_money(each.find("TotalAmount"), "value") for each in holders]
+        values = [read_money(each.find("TotalAmount"), "value") for each in holders]
         declaration.gross_mass_kg = self._total("TotalGrossMassMeasure", masses)
         packages = self._total("CargoQuantity", [None if each is None else Decimal(each) for each in counts])
         declaration.packages = None if packages is None else int(packages)
@@ -175,11 +175,11 @@ class _TransitReader(_Reader):
 
 def _route(shipment: Element, declarant: Party) -> tuple[Party, Party, str, str, Office]:
     office = shipment.find("TransitDestinationDetails/CustomsOfficeDetails")
-    country = _country_code(office.find("UnifiedCountryCode"), "offices[0].country")
+    country = country_code(office.find("UnifiedCountryCode"), "offices[0].country")
     return (
-        _party_or_declarant(shipment.find("ConsignorDetails"), "consignor", declarant),
-        _party_or_declarant(shipment.find("ConsigneeDetails"), "consignee", declarant),
-        _country_code(shipment.find("DepartureCountryCode"), "dispatch_country"),
-        _country_code(shipment.find("DestinationCountryCode"), "destination_country"),
+        party_or_declarant(shipment.find("ConsignorDetails"), "consignor", declarant),
+        party_or_declarant(shipment.find("ConsigneeDetails"), "consignee", declarant),
+        country_code(shipment.find("DepartureCountryCode"), "dispatch_country"),
+        country_code(shipment.find("DestinationCountryCode"), "destination_country"),
         Office("destination", country, office.find("CustomsOfficeCode").take("offices[0].code")),
     )

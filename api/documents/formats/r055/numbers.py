@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from comity._api.documents.formats.interface import _NumberForm
+from comity._api.documents.formats.interface import NumberForm
 from comity._contracts.kernel.identifiers import IdentifierError, KzNumber, parse_kz_number
 from comity._contracts.kernel.identify import KINDS, IdentifierKind
 
@@ -20,8 +20,8 @@ def _parse_russian_number(text: str) -> KzNumber:
 
 
 NUMBERS = (
-    _NumberForm("KZ", KINDS["kz_number"], "57608/201226/0000123"),
-    _NumberForm(
+    NumberForm("KZ", KINDS["kz_number"], "57608/201226/0000123"),
+    NumberForm(
         "RU",
         IdentifierKind("ru_number", _parse_russian_number, "declaration number of Russia", _RUSSIAN, certain=True),
         "10716120/201226/3000123",

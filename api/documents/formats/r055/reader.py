@@ -92,11 +92,11 @@ def read(file: InputFile, options: ReadOptions, report: Report) -> Declaration:
     if root.namespace and version not in schema.READ_VERSIONS:
         message = Message("import.format_version", versions=", ".join(schema.READ_VERSIONS), got=f"{version:.80}")
         raise FormatError("unsupported_version", message, where=root.path)
-    _explain_unread(document, root)
-    return _Reader(root, options, report).read()
+    explain_unread(document, root)
+    return DeclarationReader(root, options, report).read()
 
 
-def _explain_unread(document: Element, root: Element) -> None:
+def explain_unread(document: Element, root: Element) -> None:
     """Give the reason for values that are never carried. Reading a value afterwards overrides it."""
     for value in document.values() if document is not root else ():
         if not value.path.startswith(f"{root.path}/"):
@@ -109,7 +109,7 @@ def _explain_unread(document: Element, root: Element) -> None:
                 attribute.skip("names a code list")
 
 
-class _Reader:
+class DeclarationReader:
     def __init__(self, root: Element, options: ReadOptions, report: Report) -> None:
         self._root = root
         self._shipment = root.find("GDGoodsShipmentDetails")
@@ -135,8 +135,8 @@ class _Reader:
         declaration.packages = root.find("CargoQuantity").integer("packages")
         declaration.incoterm = shipment.find("DeliveryTermsDetails/DeliveryTermsCode").take("incoterm").upper()
         declaration.incoterm_place = shipment.find("DeliveryTermsDetails/PlaceName").take("incoterm_place")
-        declaration.value = _money(shipment.find("CAValueAmount"), "value")
-        declaration.valuation.customs_value = _money(shipment.find("CustomsValueAmount"), "valuation.customs_value")
+        declaration.value = read_money(shipment.find("CAValueAmount"), "value")
+        declaration.valuation.customs_value = read_money(shipment.find("CustomsValueAmount"), "valuation.customs_value")
         for name, path in _NATIONAL_FIELDS.items():
             self._national_field(name, root.find(path))
         self._transport(shipment.find("GDConsignmentDetails"))
@@ -183,10 +183,10 @@ class _Reader:
 
     def _parties(self) -> None:
         declaration = self._declaration
-        declarant = _party(self._root.find("DeclarantDetails"), "other_parties.declarant")
+        declarant = read_party(self._root.find("DeclarantDetails"), "other_parties.declarant")
 
         def party(name: str, to: str) -> Party:
-            return _party_or_declarant(self._shipment.find(name), to, declarant)
+            return party_or_declarant(self._shipment.find(name), to, declarant)
 
         declaration.consignor = party("ConsignorDetails", "consignor")
         declaration.consignee = party("ConsigneeDetails", "consignee")
@@ -215,13 +215,13 @@ class _Reader:
             to, plate = f"vehicles[{len(declaration.vehicles)}]", means.find("TransportMeansRegId")
             if plate.text:
                 places = (plate.attribute("countryCode"), means.find("RegistrationNationalityCode"), nationality)
-                country = next((_country_code(each, f"{to}.country") for each in places if each.text), "")
+                country = next((country_code(each, f"{to}.country") for each in places if each.text), "")
                 declaration.vehicles.append(Vehicle(plate.take(f"{to}.id"), country))
         role = "exit" if declaration.direction == "export" else "entry"
         for office in consignment.find_all("BorderCustomsOfficeDetails"):
             to = f"offices[{len(declaration.offices)}]"
             if code := office.find("CustomsOfficeCode").take(f"{to}.code"):
-                country = _country_code(office.find("UnifiedCountryCode"), f"{to}.country")
+                country = country_code(office.find("UnifiedCountryCode"), f"{to}.country")
                 declaration.offices.append(Office(role, country or declaration.country, code))
 
     def _items(self) -> None:
@@ -251,10 +251,10 @@ class _Reader:
             quantities=self._quantities(element, f"{to}.quantities"),
             packages=element.find("CargoPackagePalletDetails/CargoQuantity").integer(f"{to}.packages"),
             package_kind=_package_kind(element, f"{to}.package_kind"),
-            value=_money(element.find("CAValueAmount"), f"{to}.value"),
+            value=read_money(element.find("CAValueAmount"), f"{to}.value"),
             valuation=Valuation(
-                customs_value=_money(element.find("CustomsValueAmount"), f"{to}.valuation.customs_value"),
-                statistical_value=_money(element.find("StatisticValueAmount"), f"{to}.valuation.statistical_value"),
+                customs_value=read_money(element.find("CustomsValueAmount"), f"{to}.valuation.customs_value"),
+                statistical_value=read_money(element.find("StatisticValueAmount"), f"{to}.valuation.statistical_value"),
             ),
             producer=_producer(element, f"{to}.producer.name"),
         )
@@ -356,22 +356,22 @@ class _Reader:
         return quantities
 
 
-def _party_or_declarant(element: Element, to: str, declarant: Party) -> Party:
+def party_or_declarant(element: Element, to: str, declarant: Party) -> Party:
     same = element.find("EqualIndicator").derive(to, "says whether this party is the declarant")
     # Some programs set the flag and repeat the details too.
     if same.lower() in ("1", "true") and not element.find("SubjectName").text:
         return copy.deepcopy(declarant)
-    return _party(element, to)
+    return read_party(element, to)
 
 
-def _party(element: Element, to: str) -> Party:
+def read_party(element: Element, to: str) -> Party:
     register = element.find("RegisterDocumentIdDetails")
     return Party(
         name=_first(element, "SubjectName", "SubjectBriefName").take(f"{to}.name"),
         business_number=_first(element, "TaxpayerId", "PersonId", "BusinessEntityId").take(f"{to}.business_number"),
         customs_number=element.find("CAUniqueCustomsNumberId").take(f"{to}.customs_number"),
         aeo_number=(number := register.find("RegistrationNumberId").take(f"{to}.aeo_number")),
-        aeo_country=_country_code(register.find("UnifiedCountryCode"), f"{to}.aeo_country") if number else "",
+        aeo_country=country_code(register.find("UnifiedCountryCode"), f"{to}.aeo_country") if number else "",
         address=_address(element, f"{to}.address"),
     )
 
@@ -385,7 +385,7 @@ def _address(party: Element, to: str) -> Address:
     region = (address.find(name).take(f"{to}.region") for name in ("RegionName", "DistrictName"))
     city = (address.find(name).take(f"{to}.city") for name in ("CityName", "SettlementName"))
     return Address(
-        country=_country_code(address.find("UnifiedCountryCode") or party.find("UnifiedCountryCode"), f"{to}.country"),
+        country=country_code(address.find("UnifiedCountryCode") or party.find("UnifiedCountryCode"), f"{to}.country"),
         region=", ".join(filter(None, region)),
         city=", ".join(filter(None, city)),
         street=", ".join(filter(None, street)),
@@ -423,17 +423,17 @@ def _text(lines: list[Element], to: str) -> str:
 
 def _country(details: Element, to: str) -> str:
     details.find("ShortCountryName").derive(to, "repeats the country")
-    return _country_code(details.find("CACountryCode"), to)
+    return country_code(details.find("CACountryCode"), to)
 
 
-def _country_code(element: Element, to: str) -> str:
+def country_code(element: Element, to: str) -> str:
     if element.text.isdigit():
         element.skip("the code means an unknown country, or several")
         return ""
     return element.take(to).upper()
 
 
-def _money(element: Element, to: str) -> Money | None:
+def read_money(element: Element, to: str) -> Money | None:
     amount = element.decimal(to)
     if amount is None:
         return None

@@ -13,7 +13,7 @@ from errno import EIO
 from comity._api.documents.attachments.erasure import parse_erasure
 from comity._api.documents.attachments.holds import MAX_HOLDS, parse_hold
 from comity._api.gateway.files import truck_hold_backup
-from comity._api.gateway.files.notices import _LONGEST_TTL_S, LASTING_KINDS
+from comity._api.gateway.files.notices import LASTING_KINDS, LONGEST_TTL_S
 from comity._api.gateway.files.opening_log import LoggedOpening
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow, add_signed, open_ids, standing_legal_holds
 from comity._api.gateway.files.storage.interfaces import Database
@@ -112,7 +112,7 @@ def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: f
         marker = f"notices_moved {hashlib.sha256(repr(rows).encode()).hexdigest()}"
         with shared.database.transaction("notices") as db:
             if rows and shared.setting(marker) is None:
-                current = [row for row in rows if row[0] in LASTING_KINDS or abs(now_s - row[3]) < _LONGEST_TTL_S]
+                current = [row for row in rows if row[0] in LASTING_KINDS or abs(now_s - row[3]) < LONGEST_TTL_S]
                 added |= {row[:2] for row in current if db.execute(upsert, row).rowcount}
                 truck_hold_backup.drop_lifted(db)
                 shared.set_setting(marker, "yes")

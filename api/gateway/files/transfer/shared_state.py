@@ -9,9 +9,9 @@ from typing import Any
 from comity._api.gateway.files.storage.s3 import S3BlobStore
 
 # isort: split
-from comity._api.gateway.files.attachment_index import _TABLES, AttachmentIndex
+from comity._api.gateway.files.attachment_index import TABLES, AttachmentIndex
 from comity._api.gateway.files.journals import Journals
-from comity._api.gateway.files.notices import _TABLES as _NOTICE_TABLES
+from comity._api.gateway.files.notices import TABLES as _NOTICE_TABLES
 from comity._api.gateway.files.signed_records import SignedRecords
 from comity._api.gateway.files.signed_rows import ERASURES, HOLDS, SignedRow
 from comity._api.gateway.files.storage import settings
@@ -22,7 +22,7 @@ from comity._api.gateway.files.transfer.tables import StateTables
 from comity._api.gateway.shared_storage import SharedStorage
 
 # What a check finds in a schema that has not been set up.
-_EMPTY = _TABLES + "".join(
+_EMPTY = TABLES + "".join(
     f"CREATE TABLE {name} (number, {', '.join(SignedRow._fields)});" for name in (HOLDS, ERASURES)
 )
 

@@ -53,7 +53,7 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.ids import parse_document_id
 from comity._contracts.payloads import validate_signable
 from comity._ledger.errors import LedgerError
-from comity._ledger.parsing.json_text import _check_value_count
+from comity._ledger.parsing.json_text import check_value_count
 
 MAX_DRAFT_BYTES = 4 * 1024 * 1024
 _UPLOAD_TIMEOUT_S = 120.0
@@ -247,7 +247,7 @@ async def _present_record(gateway: Gateway, caller: Principal, draft: Draft) -> 
 
 def _parse_draft(body: bytes) -> SealingRequest:
     try:
-        _check_value_count(body)
+        check_value_count(body)
         draft = SealingRequest.model_validate_json(body)
         draft.payload = {name: payload_from_json(value, name) for name, value in draft.payload.items()}
         if "content" not in draft.payload and draft.kind == "declaration.control_result":

@@ -11,7 +11,7 @@ from typing import Any
 
 from comity._api.documents.assessment_text import answers, remark_text, whereabouts
 from comity._api.messages import render
-from comity._api.tables.files import _FORMULA_START
+from comity._api.tables.files import FORMULA_START
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.result import NOT_AUTHENTIC, Assessment
 
@@ -76,6 +76,6 @@ def index_csv(trips: Sequence[BundledTrip], corridor: Corridor, language: str) -
             in_order.text,
             "; ".join(remark_text(each, language) for each in trip.assessment.remarks if each.stands),
         )
-        writer.writerow(_FORMULA_START.sub("'", cell) for cell in cells)
+        writer.writerow(FORMULA_START.sub("'", cell) for cell in cells)
     # Without the byte order mark, Excel misreads Cyrillic and Chinese.
     return text.getvalue().encode("utf-8-sig")

@@ -22,7 +22,13 @@ from comity._api.gateway.records.trips import board_row, view_of
 from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity._api.gateway.routes.downloads import download_headers
 from comity._api.gateway.routes.proofs.bundle_index import BundledTrip, index_csv
-from comity._api.gateway.routes.proofs.certificates import Annex, Language, _certificate, _render_pdf, assessment_of
+from comity._api.gateway.routes.proofs.certificates import (
+    Annex,
+    Language,
+    assessment_of,
+    render_pdf,
+    requested_certificate,
+)
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
@@ -161,13 +167,13 @@ async def _files_of(
     try:
         with gateway.unreadable.skipping(movement_key(trip.mrn)):
             async with gateway.work.documents.slot(caller):
-                certificate = await _certificate(gateway, caller, trip.mrn, declarations=True)
+                certificate = await requested_certificate(gateway, caller, trip.mrn, declarations=True)
                 if is_indexed:
                     trip.assessment = await assessment_of(gateway, certificate)
             yield f"{trip.mrn}{SUFFIX}", certificate
             if pdf_options is not None:
                 async with gateway.work.documents.slot(caller):
-                    printed = await _render_pdf(gateway, certificate, *pdf_options)
+                    printed = await render_pdf(gateway, certificate, *pdf_options)
                 yield f"{trip.mrn}.pdf", printed
             return
         trip.problem = _SET_ASIDE

@@ -33,7 +33,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity._api.gateway.routes.records.blocked_steps import add_obstacles
 from comity._api.gateway.routes.records.unplanned_requests import add_why_not_planned
-from comity._api.gateway.routes.records.work import _DESCRIBED, ContractInPath, Cursor, _AllowedActions, queue_query
+from comity._api.gateway.routes.records.work import DESCRIBED, AllowedActions, ContractInPath, Cursor, queue_query
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
@@ -66,7 +66,7 @@ _STATEMENT = {
     "payload": {"reason": "seal check"},
 }
 _VIEW = {
-    **_DESCRIBED,
+    **DESCRIBED,
     "size": 4712,
     "contract_title": "The unmanned escort of goods and its handover at the border",
     "state_meaning": "stopped until an officer decides",
@@ -108,7 +108,7 @@ def _list_query(
     ),
     response_model=RecordPage,
     responses={
-        200: example({"records": [_DESCRIBED], "next": "M6hTTl1L5hplc2NvcnQv"}),
+        200: example({"records": [DESCRIBED], "next": "M6hTTl1L5hplc2NvcnQv"}),
         **_PROBLEMS,
         **problems("bad_cursor"),
     },
@@ -237,7 +237,7 @@ async def view_record(
             gateway, lambda working, parameters: expected_gross_g(working, parameters, time_ms, record)
         )
         described["listed_scales"] = await scales_behind_stop(gateway, record)
-    possible = (await _AllowedActions.of(gateway, caller)).possible(contract, record)
+    possible = (await AllowedActions.of(gateway, caller)).possible(contract, record)
     document = {
         **described,
         "size": reply.size,

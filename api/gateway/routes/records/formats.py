@@ -107,7 +107,7 @@ EXAMPLE_REPORT: dict[str, Any] = {
         {"path": "/MetaData/Declaration/FunctionCode", "line": 3, "value": "9", "fate": "check", "to": "lodges"}
     ],
 }
-_EXAMPLE_DRAFT = {
+EXAMPLE_DRAFT = {
     "subject": EXAMPLE_UCR,
     "version": 1,
     "format": "eaeu-r055",
@@ -310,7 +310,7 @@ async def get_goods_items(
     ),
     response_model=NationalDraft,
     responses={
-        200: example(_EXAMPLE_DRAFT),
+        200: example(EXAMPLE_DRAFT),
         **problems("bad_request", "bad_identifier", *AUTHENTICATION, *opening.PROBLEMS),
     },
 )
@@ -323,10 +323,10 @@ async def get_national_draft(
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
-    return await _national_draft(gateway, caller, ucr, name, options)
+    return await national_draft(gateway, caller, ucr, name, options)
 
 
-async def _national_draft(gateway: Gateway, caller: Principal, ucr: str, name: str, options: WriteOptions) -> Response:
+async def national_draft(gateway: Gateway, caller: Principal, ucr: str, name: str, options: WriteOptions) -> Response:
     try:
         exporting.check_choice(name, options.version)
         opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)

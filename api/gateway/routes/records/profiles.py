@@ -27,7 +27,7 @@ from comity._api.gateway.routes.common import (
     problems,
     read_body,
 )
-from comity._api.gateway.routes.records.formats import _EXAMPLE_DRAFT, _national_draft
+from comity._api.gateway.routes.records.formats import EXAMPLE_DRAFT, national_draft
 from comity._api.gateway.routes.subjects import UcrInPath, check_sees_declaration
 from comity._api.messages import located, message_json
 from comity._api.protocol.problems import Problem
@@ -68,7 +68,7 @@ def _refusal(error: FormatError) -> Problem:
     ),
     response_model=NationalDraft,
     openapi_extra=_body("application/toml", {"type": "string"}, _EXAMPLE_TEXT),
-    responses={200: example(_EXAMPLE_DRAFT), **_PROBLEMS},
+    responses={200: example(EXAMPLE_DRAFT), **_PROBLEMS},
 )
 async def post_national_draft(
     request: Request,
@@ -84,11 +84,11 @@ async def post_national_draft(
         raw = await read_body(request, MAX_PROFILE_BYTES)
         try:
             profiles = (await gateway.work.imports.run(caller, parse_profile, raw, file),)
-            exporting._check_profiles(name, profiles)
+            exporting.check_profiles(name, profiles)
         except FormatError as error:
             raise _refusal(error) from error
         options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC), profiles=profiles)
-        return await _national_draft(gateway, caller, ucr, name, options)
+        return await national_draft(gateway, caller, ucr, name, options)
 
 
 @router.post(

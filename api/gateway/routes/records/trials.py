@@ -23,7 +23,7 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DescribedRecord, Model, StepObstacle
-from comity._api.gateway.records.summaries import _list_row
+from comity._api.gateway.records.summaries import list_row
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -41,7 +41,7 @@ from comity._api.gateway.routes.records.predicted_verdicts import (
     is_decision_on_imports,
     predicted_verdicts,
 )
-from comity._api.gateway.routes.records.work import _DESCRIBED
+from comity._api.gateway.routes.records.work import DESCRIBED
 from comity._api.gateway.routes.remote_state import evaluate_on_snapshot, parameters_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
@@ -150,7 +150,7 @@ _SCHEMA["properties"]["statements"]["items"] = _SCHEMA.pop("$defs")[UnsignedStat
         "requestBody": {"required": True, "content": {"application/json": {"schema": _SCHEMA, "example": _EXAMPLE}}}
     },
     responses={
-        200: example({"results": [{"result": "accepted", "after": _DESCRIBED}]}),
+        200: example({"results": [{"result": "accepted", "after": DESCRIBED}]}),
         **problems("bad_request", *AUTHENTICATION, "too_large", "body_too_slow", "validators_unreachable"),
     },
 )
@@ -266,7 +266,7 @@ def _result(caller: Principal, statement: Statement, prediction: Prediction) -> 
         "warnings": list(prediction.warnings) if caller.sees_all else [],
         "stopped": newly_stopped(trucks_before, trucks_after),
         "more_trucks": len(trucks_after) > TRUCKS_COMPARED,
-        "after": _list_row((_key_of(statement), *read(prediction.record)), prediction.work, caller),
+        "after": list_row((_key_of(statement), *read(prediction.record)), prediction.work, caller),
         "before": None if prediction.before is None else read(prediction.before)[1],
         "once_agreed": read(prediction.agreed)[1] if prediction.agreed is not None and caller.sees_all else None,
         "assumes_free": prediction.before is None and not caller.sees_all,

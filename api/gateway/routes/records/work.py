@@ -105,7 +105,7 @@ _POSSIBLE = {
 _COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
 _TASK = {"event": "resume or abort", "by": "kz-kgd", "roles": ["customs.officer"], "reason": "", "urgent": False}
-_DESCRIBED = {
+DESCRIBED = {
     "key": f"escort/{EXAMPLE_MRN}",
     "contract": "escort",
     "subject": EXAMPLE_MRN,
@@ -123,7 +123,7 @@ _DESCRIBED = {
     "priority": "trusted trader",
     "record": _MOVEMENT,
 }
-_WORK = {**_DESCRIBED, "possible": [_POSSIBLE]}
+_WORK = {**DESCRIBED, "possible": [_POSSIBLE]}
 _LISTED = problems(
     "bad_request", "bad_identifier", "bad_cursor", *AUTHENTICATION, "validators_unreachable", "index_incomplete"
 )
@@ -287,7 +287,7 @@ async def get_work(
     after = position_of(cursor, filters, gateway.cursors)
     page, actions = await asyncio.gather(
         listed_records(gateway, *queue_query(caller, contract, post), after, limit, partial(concerns_post, post=post)),
-        _AllowedActions.of(gateway, caller),
+        AllowedActions.of(gateway, caller),
     )
     orphans: list[Found] = []
     if page.next is None and contract in (None, "", "escort"):
@@ -317,7 +317,7 @@ async def get_work(
 async def _queue_rows(
     gateway: Gateway,
     caller: Principal,
-    actions: _AllowedActions,
+    actions: AllowedActions,
     found: Sequence[Found],
     known: Mapping[str, bytes | None],
 ) -> list[dict[str, Any]]:
@@ -370,7 +370,7 @@ def queue_query(caller: Principal, contract: str | None, post: str) -> ListQuery
 async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     if contract_of(contract) is None:
         raise Problem("not_found")
-    actions = await _AllowedActions.of(gateway, caller)
+    actions = await AllowedActions.of(gateway, caller)
     return json_response({"possible": actions.possible(contract, None)}, 200, NO_STORE)
 
 
@@ -415,7 +415,7 @@ async def get_possible(
         "key": key,
         "size": reply.size,
         "record": record_type.view(record),
-        "possible": _AllowedActions(raws, caller).possible(contract, record),
+        "possible": AllowedActions(raws, caller).possible(contract, record),
     }
     return json_response(document, 200, NO_STORE)
 
@@ -454,7 +454,7 @@ async def get_counts(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
     return json_response({**counts, "movements": movements}, 200, NO_STORE)
 
 
-class _AllowedActions:
+class AllowedActions:
     """Lists the statements that a caller may sign. `raws` has the contracts in force and the caller's own record."""
 
     def __init__(self, raws: Mapping[str, bytes], caller: Principal) -> None:
@@ -466,7 +466,7 @@ class _AllowedActions:
                 self._versions[name] = row[0]
 
     @classmethod
-    async def of(cls, gateway: Gateway, caller: Principal) -> _AllowedActions:
+    async def of(cls, gateway: Gateway, caller: Principal) -> AllowedActions:
         keys = [f"registry/{caller.id}", *map(contract_key, CONTRACT_NAMES)]
         return cls(await gateway.pool.records(keys), caller)
 

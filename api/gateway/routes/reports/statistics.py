@@ -112,7 +112,7 @@ _DWELL_PROBLEMS = problems(
 )
 
 
-def _within(
+def requested_period(
     post: PostDep,
     first: Annotated[
         DayBound | None,
@@ -135,7 +135,7 @@ def _within(
     )
 
 
-WithinDep = Annotated[wire.DwellQuery, Depends(_within)]
+WithinDep = Annotated[wire.DwellQuery, Depends(requested_period)]
 Interval = Literal[
     "queue",
     "offer",
@@ -256,7 +256,7 @@ async def get_passages(
     },
 )
 async def _get_border_time(gateway: GatewayDep, within: WithinDep) -> Response:
-    side = dwell._border_side(within.post)
+    side = dwell.border_side(within.post)
     query = wire.PassagesQuery(within=within, side=side, interval="border", limit=1)
     reply = await gateway.pool.passages(query)
     # The passages come longest first. The same size and days give the same list again.

@@ -8,7 +8,7 @@ from pypdf import PdfReader
 
 from comity._api.documents.certificates.graphics import HEIGHT, WIDTH
 from comity._api.documents.certificates.pages import render
-from comity._api.documents.certificates.tables import _CELL_PADDING, _UnsplitRowTable
+from comity._api.documents.certificates.tables import CELL_PADDING, UnsplitRowTable
 from comity._api.documents.certificates.typography import make_paragraph, style_of
 
 LINES_A_PAGE = int(HEIGHT // style_of(8).leading)
@@ -20,7 +20,7 @@ def test_a_row_about_as_tall_as_a_page_is_printed_whole(lines):
     def flowables():
         rows = [[make_paragraph("heading", 8)], [make_paragraph("short", 8)]]
         rows.append([[make_paragraph(f"line-{number}.", 8) for number in range(lines)]])
-        return [_UnsplitRowTable(rows, colWidths=[WIDTH], repeatRows=1, style=_CELL_PADDING)]
+        return [UnsplitRowTable(rows, colWidths=[WIDTH], repeatRows=1, style=CELL_PADDING)]
 
     part = SimpleNamespace(footer="", texts=list, flowables=flowables)
     pdf = render([part], ["en"], title="", author="", sha256_hex="")

@@ -18,7 +18,7 @@ from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.formats.lodging import seal
-from comity._api.documents.formats.ucr import _secret_of
+from comity._api.documents.formats.ucr import secret_of
 from comity._contracts.declaration.record import content_of
 from comity._contracts.queries.mentions import search_terms
 from comity._ledger.algorithms import PrivateKey
@@ -54,7 +54,7 @@ class LodgedFile:
 def test_the_ucr_depends_on_the_key_and_on_nothing_random(data):
     key = PrivateKey.generate()
     keys = (key, PrivateKey.from_pem(key.to_pem()), PrivateKey.generate())
-    first, again, rival = (imported(data, ucr_secret=_secret_of(each)).subject for each in keys)
+    first, again, rival = (imported(data, ucr_secret=secret_of(each)).subject for each in keys)
     assert first == again
     assert first[:9] not in (rival[:9], imported(data).subject[:9])
 

@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 
 from comity._api.documents.formats import registry
-from comity._api.documents.formats.interface import InputFile, ReadOptions, _ReceiptForm
+from comity._api.documents.formats.interface import InputFile, ReadOptions, ReceiptForm
 from comity._api.documents.formats.receipts import NationalReceipt
 from comity._api.documents.inbound.inputs import group_inputs, read_input
 from comity._api.gateway.routes.records.formats import _format_entries
@@ -17,7 +17,7 @@ def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):
     def read(file, tables):
         return [NationalReceipt("R", "release", "released", number=file.data.split()[1].decode())]
 
-    form = _ReceiptForm(lambda file: file.data.startswith(b"RELEASED "), read, lambda file: frozenset())
+    form = ReceiptForm(lambda file: file.data.startswith(b"RELEASED "), read, lambda file: frozenset())
     new = replace(registry.formats()["eaeu-r055"], name="uz", countries=("UZ",), numbers=(), receipts=form)
     formats = {**registry.formats(), "uz": new}
     monkeypatch.setattr(registry, "formats", lambda: formats)
@@ -27,6 +27,6 @@ def test_the_receipts_of_a_new_format_are_read_and_it_is_listed(monkeypatch):
 
 
 def test_each_example_number_is_identified_as_its_countrys():
-    forms = registry._number_forms()
+    forms = registry.number_forms()
     found = json.loads(run_command("identify", "--json", *(each.example for each in forms)).stdout)
     assert [each["readings"][0]["kind"] for each in found] == ["cn_number", "kz_number", "ru_number"]

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._contracts.escort.summary.documents import _CHANGES_KEPT, _of_use, of_documents, of_used_document
+from comity._contracts.escort.summary.documents import CHANGES_KEPT, _of_use, of_documents, of_used_document
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
@@ -79,8 +79,8 @@ STOPPED_LATER = (AFTER, "suspended")
         ((GRANTED, STOPPED_LATER), None, "document:suspended"),
         ((GRANTED, (BEFORE, "suspended")), NOW, "document:suspended"),
         ((STOPPED_LATER,), NOW, "later_approval:suspended"),
-        ((STOPPED_LATER,) * _CHANGES_KEPT, NOW, "not_shown:approval"),
-        ((GRANTED, *(STOPPED_LATER,) * (_CHANGES_KEPT - 1)), NOW, "later_approval:suspended"),
+        ((STOPPED_LATER,) * CHANGES_KEPT, NOW, "not_shown:approval"),
+        ((GRANTED, *(STOPPED_LATER,) * (CHANGES_KEPT - 1)), NOW, "later_approval:suspended"),
     ],
 )
 def test_a_suspended_approval_counts_as_it_stood_at_the_crossing(issued, history, crossed_ms, expected):
@@ -91,7 +91,7 @@ def test_a_suspended_approval_counts_as_it_stood_at_the_crossing(issued, history
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [
-        ({"history": ((AFTER, "in_force"),) * _CHANGES_KEPT}, set()),
+        ({"history": ((AFTER, "in_force"),) * CHANGES_KEPT}, set()),
         ({"state": "suspended", "history": (GRANTED, STOPPED_LATER), **cleared_by(HOME)}, set()),
         ({"notes": (note("findings"),)}, {"approval_note:findings"}),
     ],

@@ -296,7 +296,7 @@ def test_a_rejected_consignment_is_lodged_again_but_only_once(ledger):
 def test_a_lodging_without_its_header_as_in_0_4_0_is_recognised_and_hides_no_other(ledger, monkeypatch, opens_files):
     with monkeypatch.context() as earlier:
         earlier.setattr(listing, "read_header", lambda _: [])
-        earlier.setattr(importing, "_invoice_ucrs", lambda _: ())
+        earlier.setattr(importing, "invoice_ucrs", lambda _: ())
         first = lodge_first("--set", "consignor.name=Ili Parts", "--set", "consignee.name=Sham")
     assert "documents" not in first.payload["content"]
     ledger.opens_files = opens_files

@@ -14,11 +14,11 @@ from comity._ledger.tlog import tiles
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.note import Note, NoteSigner, format_note
 from comity._nodes.demo.checks.archive import (
-    _run_together,
     archive_statements,
     check_exactly_once,
     flip_one_byte,
     run_comity,
+    run_together,
 )
 from comity._nodes.demo.steps import CheckFailed
 
@@ -99,5 +99,5 @@ def test_a_command_of_this_installation_is_run_with_its_status_and_output() -> N
 
 
 def test_commands_that_run_together_keep_their_order() -> None:
-    results = _run_together(("no-such-command",), ("--version",))
+    results = run_together(("no-such-command",), ("--version",))
     assert [(each.arguments[1], each.status) for each in results] == [("no-such-command", 2), ("--version", 0)]

@@ -3,7 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 from hashlib import sha256
 
-from comity._ledger.state.statestream import _records_in
+from comity._ledger.state.statestream import records_in
 from comity._nodes.validator.intake import state_pages
 from comity._nodes.validator.intake.state_pages import MAX_IDLE_S, StatePages
 from tests.support.harnesses.toy_chain import ToyChain
@@ -19,7 +19,7 @@ async def test_an_export_keeps_its_block_until_it_is_idle(clock, monkeypatch):
         size, chunk = await pages.page(0, b"")
         assert size == world.chain.size
         while chunk:
-            found += _records_in(chunk)
+            found += records_in(chunk)
             world.grow(1)
             clock.advance(MAX_IDLE_S / 2)
             await clock.rest()

@@ -14,7 +14,7 @@ from comity._contracts.escort.rules.tares import (
     tare_of_weighing,
     weighed_g,
 )
-from comity._contracts.escort.rules.vehicle_mass import _last_weighing
+from comity._contracts.escort.rules.vehicle_mass import last_weighing
 from comity._contracts.escort.timeline import BY_RULE
 from tests.contracts.escort.rules.drafts_support import SCALE, SIGNED_MS, draft_of, empty_truck, passage, with_plan
 from tests.contracts.escort.summary.records_support import BEFORE, HOME, NOW, UCR, finding, movement, reading, step
@@ -156,4 +156,4 @@ def test_from_version_6_a_confirmed_tare_applies_to_an_earlier_weighing(version,
 def test_a_reading_without_a_mass_is_not_the_last_weighing_of_an_empty_truck():
     weighing = reading(mass_g=15 * T, goods_g=0)
     record = empty_truck("started", readings=(weighing, reading(mass_g=None, goods_g=None)))
-    assert _last_weighing(draft_of(record)) == weighing
+    assert last_weighing(draft_of(record)) == weighing
