@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Mapping
+from functools import cache
 from typing import Any
 
 from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts
@@ -28,8 +29,6 @@ _AWAITS_OTHERS = frozenset(
         Outcome.DECLARATION_NOT_RECOGNISED,
     }
 )
-# With these outcomes a statement is early, whatever its record says.
-ALWAYS_EARLY = _AWAITS_OTHERS | {each.unknown for each in CONTRACTS.values()}
 # A movement's machine has only phases. These are the steps within them, and the step that each event follows.
 _MILESTONES = (
     escort.PLANNED,
@@ -55,13 +54,22 @@ _FOLLOWS = {
 }
 
 
+@cache
+def always_early() -> frozenset[Outcome]:
+    """Return the outcomes with which a statement is early, whatever its record says.
+
+    This imports every contract, which a client should not pay for until a statement is rejected.
+    """
+    return _AWAITS_OTHERS | {each.unknown for each in CONTRACTS.values()}
+
+
 def is_early(kind: str, payload: Mapping[str, Any], record: Any, outcome: Outcome) -> bool:
     """Return whether a statement that is rejected with this outcome should be tried again. `record` may be None."""
     name, event = kind_parts(kind)
     contract = contract_of(name)
     if contract is None:
         return False
-    if outcome in ALWAYS_EARLY:
+    if outcome in always_early():
         return True
     if record is None:
         return False

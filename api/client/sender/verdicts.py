@@ -31,7 +31,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from comity._api.client.errors import NON_GATEWAY_PROBLEM_TYPE, ProblemError, RejectedStatement
-from comity._api.protocol.early import ALWAYS_EARLY
+from comity._api.protocol.early import always_early
 from comity._api.protocol.problems import TYPE_PREFIX
 
 OTHER_LEDGER = "bound_to_other_ledger"
@@ -67,6 +67,6 @@ def classify(error: BaseException) -> Verdict:
         return Verdict.SIGN_AGAIN
     if error.document.get("too_early") is True or error.code in _MISSING_FILES:
         return Verdict.TOO_EARLY
-    if isinstance(error, RejectedStatement) and error.outcome_code in ALWAYS_EARLY:
+    if isinstance(error, RejectedStatement) and error.outcome_code in always_early():
         return Verdict.TOO_EARLY
     return Verdict.REFUSED

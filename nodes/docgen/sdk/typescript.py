@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from comity._api.client.typed_identifiers import identifier_fields
-from comity._api.protocol.early import ALWAYS_EARLY
+from comity._api.protocol.early import always_early
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.payloads import SCHEMAS
@@ -73,5 +73,5 @@ def payloads_module() -> str:
             table += f'  "{kind}": {json.dumps(identifiers)},\n'
     table += "};\n"
     table += "\n/** The outcomes with which any statement is too early. */\n"
-    table += f"export const ALWAYS_EARLY = {sorted(map(int, ALWAYS_EARLY))};\n"
+    table += f"export const ALWAYS_EARLY = {sorted(map(int, always_early()))};\n"
     return "\n".join((_HEADER.format("The statements of the newest contract versions."), *nested, *lines, table))
