@@ -8,11 +8,9 @@ not know which contract version is in force: it refuses only what no version acc
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, newest_first
-from comity._contracts.declaration.newest import MAX_DOCUMENTS, Fault, consistency_fault, figures_fault
-from comity._contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import require_canonical
 from comity._contracts.kernel.outcome import Outcome
@@ -20,6 +18,9 @@ from comity._contracts.kernel.schema import PayloadError, Schema
 from comity._ledger import cbor
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import MAX_PAYLOAD_ITEMS, max_payload_bytes
+
+if TYPE_CHECKING:
+    from comity._contracts.declaration.newest import Fault
 
 
 class _NewestSchemas(Mapping[str, Schema]):
@@ -118,6 +119,10 @@ def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
 
 
 def _declaration_fault(payload: Mapping[Any, Any]) -> Fault | None:
+    # These import several versions of the contract, which a truck or a lane never needs.
+    from comity._contracts.declaration.newest import MAX_DOCUMENTS, consistency_fault, figures_fault
+    from comity._contracts.declaration.sealed_field_rules import sealed_fields_fault
+
     if "content" in payload:
         content = payload["content"]
         return consistency_fault(content) or sealed_fields_fault(content, max_documents=MAX_DOCUMENTS)

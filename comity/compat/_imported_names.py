@@ -125,6 +125,9 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "validate_subject": "_contracts.payloads:validate_subject",
         "verify_proof": "_ledger.tlog.proof:verify_proof",
     },
+    "_api.documents.attachments.sealing": {
+        "IMPORT_FIGURES": "_contracts.declaration.newest:IMPORT_FIGURES",
+    },
     "_api.documents.certificates.builder": {
         "CourseSelector": "_contracts.proofs.certificate_selection:CourseSelector",
         "ENTRIES": "_ledger.tlog.tiles:ENTRIES",
@@ -409,6 +412,13 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.official_documents.record": {
         "decode": "_ledger.cbor:decode",
+    },
+    "_contracts.payloads": {
+        "Fault": "_contracts.declaration.newest:Fault",
+        "MAX_DOCUMENTS": "_contracts.declaration.newest:MAX_DOCUMENTS",
+        "consistency_fault": "_contracts.declaration.newest:consistency_fault",
+        "figures_fault": "_contracts.declaration.newest:figures_fault",
+        "sealed_fields_fault": "_contracts.declaration.sealed_field_rules:sealed_fields_fault",
     },
     "_contracts.proofs.certificate_check": {
         "CourseHistory": "_contracts.proofs.recorded_history:RecordedHistory",

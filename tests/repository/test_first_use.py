@@ -1,5 +1,6 @@
 """A program imports a contract version or a format only when it needs it."""
 
+import re
 import subprocess
 import sys
 
@@ -24,6 +25,11 @@ def test_naming_the_versions_imports_no_contract():
     )
     assert "contracts.catalogue" in found
     assert not [name for name in found if name.startswith(tuple(f"contracts.{n}" for n in catalogue.CONTRACT_NAMES))]
+
+
+def test_the_client_imports_no_contract_version():
+    found = modules_after("import comity.client")
+    assert [name for name in found if re.search(r"\.v\d\w*\.contract$|escort\.rules\.", name)] == []
 
 
 def test_a_payload_is_checked_without_the_earlier_versions():

@@ -53,6 +53,7 @@ from comity._api.client.sdk.results import (
     Result,
     after_recording,
     attached_certificate,
+    certified_size,
     record_in,
     verified,
 )
@@ -64,13 +65,10 @@ from comity._api.client.sender.sender import PATIENCE_S, is_signed_by
 from comity._api.client.sender.verdicts import is_from_gateway
 from comity._api.client.typed_identifiers import canonical_filters, has_short_posts
 from comity._contracts.escort.closed_readings import closed_reading_warning
-from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.verifier_types import Verification
 from comity._contracts.queries.endings import parse_ending_id
 from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, parse_statement
-from comity._ledger.tlog.checkpoint import parse_checkpoint
-from comity._ledger.tlog.note import parse_note
 
 T = TypeVar("T")
 Day = datetime.date | str | None
@@ -415,8 +413,7 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
             raw = client.certificate(mrn) if printing is None else client._certificate_pdf(mrn, printing)
             found = self._verified(client, raw)
             proof = raw if printing is None else attached_certificate(raw, mrn)
-            checkpoint = parse_checkpoint(parse_note(parse_certificate(proof).checkpoint_note).text)
-            queue.saw(_at_least(needed, checkpoint.size))
+            queue.saw(_at_least(needed, certified_size(proof)))
             return Certificate(raw, found.assessment, found.summary)
 
         certificate: Certificate = self._ask(fetch)

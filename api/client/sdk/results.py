@@ -18,6 +18,8 @@ from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context, Verification
 from comity._contracts.reference.advice import ADVICE
 from comity._ledger.statement import Statement
+from comity._ledger.tlog.checkpoint import parse_checkpoint
+from comity._ledger.tlog.note import parse_note
 from comity._ledger.tlog.proof_check import Verdict
 
 T = TypeVar("T", covariant=True)
@@ -143,3 +145,11 @@ def record_in(found: Verification, contract: str) -> Any:
     """Return the record of a verified status proof, or None if it proves that there is none."""
     view = found.facts["record"]
     return None if view is None else PROVABLE[contract].type(view, found.facts["block_time_ms"])
+
+
+def certified_size(certificate: bytes) -> int:
+    """Return the size of the ledger that a certificate proves."""
+    # This imports most contract versions, which a client that fetches no certificate does not need.
+    from comity._contracts.proofs.certificate import parse_certificate
+
+    return parse_checkpoint(parse_note(parse_certificate(certificate).checkpoint_note).text).size

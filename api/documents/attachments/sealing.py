@@ -30,7 +30,6 @@ from typing import Any, Protocol
 from comity._api.documents.attachments.envelope import Envelope, seal_envelope
 from comity._contracts.declaration.commitments import Opening, Salts
 from comity._contracts.declaration.goods_list import GoodsList, check_full_content, fold_if_large, unfold
-from comity._contracts.declaration.newest import IMPORT_FIGURES
 from comity._contracts.declaration.private_fields import ENVELOPE, conceal, private_fields_refusal, reveal
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.registry.envelope_keys import X25519_KEY_BYTES
@@ -105,6 +104,9 @@ def unseal_content(
 
 def unseal_figures(figures: Mapping[str, Any], openings: Collection[Opening]) -> dict[str, Any]:
     """Return the figures of an import declaration with their sealed values in place. Raises Untrue."""
+    # Every client imports this module, and few need the versions of the contract.
+    from comity._contracts.declaration.newest import IMPORT_FIGURES
+
     try:
         revealed = reveal(figures, openings)
         IMPORT_FIGURES.check("figures", revealed)
