@@ -429,3 +429,13 @@ def test_an_invalid_argument_is_named_before_the_key_is_used(changes: dict[str, 
 
 def test_a_participant_id_has_no_space() -> None:
     assert (is_participant_id("kz/truck/t-001"), is_participant_id("kz/truck t-001")) == (True, False)
+
+
+def test_a_header_that_ends_before_its_issuer_is_refused_however_long_its_kind_is():
+    good = cbor2.dumps(header())
+    content_type = cbor2.loads(good)[3]
+    kind = statement._parse_header(good)[1]
+    longer = good.replace(cbor2.dumps(content_type), cbor2.dumps(content_type.replace(kind, "a" * 24 + "." + "b" * 24)))
+    assert statement._parse_header_fast(longer) is not None
+    for end in range(len(longer)):
+        assert statement._parse_header_fast(longer[:end]) is None

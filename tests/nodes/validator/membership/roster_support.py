@@ -8,13 +8,14 @@ from comity._consensus import (
     ConfigurationChange,
     Entry,
     EntryType,
+    Membership,
     encode_change,
 )
 from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.membership import MembershipChange, MembershipRegister, Step, add_step
 from comity._ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.signed_changes import sign_change
-from comity._nodes.validator.membership.roster import Roster, change_of
+from comity._nodes.validator.membership.roster import Roster, change_of, configuration_of
 from tests.support.harnesses.memory_validators import MemoryValidators
 
 
@@ -51,3 +52,15 @@ def after(log: Log, change: ConfigurationChange) -> MembershipRegister:
     roster = Roster(log.genesis, MemoryStore())
     roster.appended([log.entry(1, change)])
     return roster.register
+
+
+def append_change(log: Log, roster: Roster, index: int, *steps: Step) -> ConfigurationChange:
+    """Sign a change to the membership in force, and append it without committing it."""
+    change = log.change(*steps, on=roster.register)
+    roster.appended([log.entry(index, change)])
+    return change
+
+
+def make_joint(roster: Roster) -> None:
+    """Tell a roster that the previous members still vote."""
+    roster.in_force(Membership(configuration_of(roster.register), configuration_of(roster.at(0))))

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, cast
+from unittest.mock import Mock
 
 import pytest
 
@@ -18,7 +19,7 @@ from comity._ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity._ledger.tlog.policy import Log, Policy
 from comity._nodes.config import AuthorityEntry, ValidatorConfig
 from comity._nodes.validator.finality.cosigning import Cosigner, FinalityTracker
-from comity._nodes.validator.membership.active_keys import ActiveKeys
+from comity._nodes.validator.membership.active_keys import ActiveKeys, read_active_keys
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.transport import certificates
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_sha256
@@ -340,3 +341,37 @@ def test_a_ledger_without_authorities_leaves_nothing_to_do() -> None:
     nothing = AuthorityKeys({KZ: (), CN: ()}, {KZ: (), CN: ()}, (), ())
     certificate, _ = certificates.issue(FIRST, "kz-kgd-1", NOW)
     assert Site(certificate=certificate).at(nothing, 5, CHANGED_MS).to_do() == []
+
+
+def test_a_neutral_party_has_the_cas_of_its_file():
+    without_china = AuthorityKeys({}, {KZ: TENURES})
+    assert Site().at(without_china, 1, 1).cas()[CN] == CHINESE.certificate_pem
+
+
+def test_a_validator_without_a_log_key_is_not_told_to_replace_it():
+    assert Site(log_keys=()).at(ALONE, 1, 1).to_do() == []
+
+
+@pytest.mark.parametrize("pending", [PendingKey(KZ, NEW.public_key, HEIGHT, "p"), PendingKey(CN, ROOT, HEIGHT, "p")])
+def test_a_coming_log_key_needs_no_action_if_we_have_it_or_it_is_not_ours(pending):
+    assert Site().at(replace(ALONE, log_keys_waiting=(pending,)), 1, 1).to_do() == []
+
+
+def test_a_coming_ca_that_is_in_the_file_needs_no_action():
+    assert Site().at(APPROVED, 1, 1).to_do() == []
+
+
+def test_the_ca_of_an_authority_that_is_not_configured_needs_no_action():
+    assert Site().at(AuthorityKeys({}, {"other": TENURES}), 1, 1).to_do() == []
+
+
+@pytest.mark.parametrize(("after_ms", "warning"), [(0, "only during the overlap"), (2 * OVERLAP_MS, "is refused")])
+def test_a_certificate_of_the_replaced_ca_is_reported_with_its_consequence(after_ms, warning):
+    *_, action = Site(certificate=FIRST.certificate_pem).at(CHANGED, HEIGHT, CHANGED_MS + after_ms).to_do()
+    assert warning in action
+
+
+def test_an_empty_ledger_has_the_keys_of_its_genesis_record():
+    config = _Config(KZ, (), Path("policy"), Path("certificate"))
+    identity = _Identity(WORLD.genesis, WORLD.policy(), (OLD,), {})
+    assert read_active_keys(config, identity, WORLD.node().chain, Mock()).to_do() == []

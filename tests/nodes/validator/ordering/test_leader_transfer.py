@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -80,3 +81,43 @@ def test_the_preferred_side_is_offered_the_lead_only_if_it_agrees_and_not_too_of
     for _ in range(2):
         handing_over.transfer_to_preferred_side("kz-kgd")
     assert asked == ["cn-gacc-1"]
+
+
+@pytest.mark.parametrize(
+    ("ordering", "targets"),
+    [({"leading": False}, []), ({"electors": set()}, []), ({"refusers": lambda _: ["absent"]}, OTHERS[:1])],
+)
+def test_only_a_leader_hands_over_and_only_to_a_connected_voter(ordering, targets):
+    asked = []
+    _made(asked, **ordering).now()
+    assert asked == targets
+
+
+def test_a_near_voter_is_asked_first():
+    asked = []
+    handing_over = _made(asked)
+    handing_over._transport.links = lambda: {name: Mock(distant=name != "cn-gacc-1") for name in OTHERS}
+    handing_over.now()
+    assert asked == ["cn-gacc-1"]
+
+
+def test_a_follower_does_not_ask_whether_its_disk_is_fit_to_lead():
+    health = Mock()
+    _made([], leading=False, disk_health=health).transfer_if_unhealthy()
+    health.shall_hand_over.assert_not_called()
+
+
+@pytest.mark.parametrize(("is_leading", "targets"), [(True, OTHERS[1:]), (False, [])])
+def test_a_leader_tries_the_willing_voters_of_the_preferred_side_in_turn(is_leading, targets):
+    asked = []
+    clock = Mock()
+    roster = Mock(voters=lambda: dict.fromkeys(OTHERS[1:], Mock(party="cn-gacc")))
+    handing_over = LeadershipTransfer(
+        Mock(leading=is_leading, transfer_leadership=asked.append), None, roster, clock, "cn-gacc"
+    )
+    for now_s in (0, 100):
+        clock.monotonic_s.return_value = now_s
+        for name in OTHERS:
+            handing_over.heard(name, "cn-gacc")
+        handing_over.transfer_to_preferred_side("kz-kgd")
+    assert asked == targets

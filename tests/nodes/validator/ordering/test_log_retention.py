@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -169,3 +170,12 @@ def test_retention_always_meets_the_limits_with_little_excess(
         begin = max(0, position - BUCKET)
         if position > max(0, applied - max_entries):
             assert sum(world.sizes[begin:applied]) > max_bytes
+
+
+def test_the_newest_entries_are_kept_whatever_their_size_and_are_read_once():
+    order = Mock(first_index=lambda: 1, last_index=lambda: 1)
+    order.entries.return_value = [Entry(1, 1, EntryType.NORMAL, bytes(100))]
+    retention = LogRetention(order, max_entries=10, max_bytes=1)
+    assert retention.compactable_index(1) == 0
+    retention.compactable_index(1)
+    order.entries.assert_called_once()
