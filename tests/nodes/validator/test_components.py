@@ -224,3 +224,8 @@ def test_a_new_membership_activates_only_a_sound_validator_that_may_order(valida
 def test_an_authority_without_a_connected_validator_is_missing(validator):
     assert validator.reachable() == {"kz-kgd-1"}
     assert validator.missing_authorities() == ("cn-gacc",)
+
+
+def test_a_validator_lacks_entries_until_it_has_indexed_them(validator):
+    validator.stores = Mock(log_index=Mock(is_rebuilding=True))
+    assert validator.changes.lacks_entries()

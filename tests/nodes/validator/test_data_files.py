@@ -25,3 +25,13 @@ def test_the_size_of_a_store_can_be_read_while_it_removes_files(
 
     monkeypatch.setattr(Path, "iterdir", iterdir)
     assert DataFiles().size_bytes(tmp_path) == 75
+
+
+def test_a_move_syncs_both_folders_and_a_folder_is_not_listed_as_a_file(tmp_path, monkeypatch):
+    synced = []
+    monkeypatch.setattr("comity._nodes.validator.machine.data_files.sync_directory", synced.append)
+    (tmp_path / "from").mkdir()
+    (tmp_path / "from" / "file").touch()
+    DataFiles().rename(tmp_path / "from" / "file", tmp_path / "file")
+    assert synced == [tmp_path, tmp_path / "from"]
+    assert DataFiles().names(tmp_path) == ["file"]

@@ -5,10 +5,12 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from comity._contracts.execute import BlockExecution
+from comity._contracts.governance.authority_keys import INVALIDATION_KEY
 from comity._contracts.kernel import working_set
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger import cbor
@@ -457,3 +459,12 @@ def test_a_validator_has_the_results_of_exactly_the_blocks_that_it_executed():
     run(node, block(WORLD.enrol(), WORLD.enrol()))
     assert len(read_results(node.store, 1)) == 2
     assert read_results(node.store, 2) == []
+
+
+def test_the_keys_in_force_are_read_again_after_a_decision_about_them():
+    execution = WORLD.node().execution
+    in_force = execution.keys
+    execution.keys = None
+    execution._indexes = Mock()
+    execution._update_memory({INVALIDATION_KEY: None}, [])
+    assert execution.keys == in_force

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
 
 from comity._contracts.governance.authority_keys import read_authority_keys
 from comity._ledger.errors import Untrue
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.validator.statesync.log_key_check import check_log_key_valid
+from comity._nodes.validator.statesync.log_key_check import _valid_keys, check_log_key_valid
 from tests.support.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
 
 
@@ -44,3 +46,9 @@ def test_the_signature_that_the_policy_accepts_must_be_by_a_currently_valid_key(
         return
     with pytest.raises(Untrue, match="comity governance policy"):
         check_log_key_valid(note, named, keys, last.height, last.time_ms)
+
+
+def test_a_coming_key_counts_only_for_its_own_authority():
+    keys = Mock(log_keys_at=lambda *_: (), log_keys_waiting=[Mock(authority="kz-kgd", value=b"key")])
+    assert _valid_keys(keys, "kz-kgd", 1, 1, later=True) == (b"key",)
+    assert _valid_keys(keys, "cn-gacc", 1, 1, later=True) == ()

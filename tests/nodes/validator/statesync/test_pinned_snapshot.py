@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from comity._ledger.chain.chain import Chain
 from comity._ledger.errors import Untrue
+from comity._ledger.store.interface import MemoryStore
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.statesync.pinned_snapshot import PinnedSnapshot
 from comity._nodes.validator.statesync.serve import SnapshotServer
@@ -135,3 +137,26 @@ async def test_after_an_authority_is_lost_non_final_entries_are_re_executed_befo
     else:
         assert "another root comes out" in await trouble_of(catching_up)
     assert set(executed) == {world.chain.size}
+
+
+def test_an_empty_ledger_pins_nothing():
+    pinned = PinnedSnapshot(MemoryStore(), Chain.open(MemoryStore()))
+    assert pinned.refresh() == 0
+    assert not pinned._has_final
+
+
+def test_every_view_is_closed_except_the_one_that_is_pinned(monkeypatch):
+    coming, pinned_view, second, late = (Mock(applied=0) for _ in range(4))
+    outdated = Mock(applied=5)
+    monkeypatch.setattr("comity._nodes.validator.statesync.pinned_snapshot.SnapshotSource", lambda _: coming)
+    pinned = PinnedSnapshot(None, Mock())
+    pinned.refresh()
+    for view in (outdated, pinned_view, second):
+        pinned.give_back(view)
+    pinned_view.close.assert_not_called()
+    pinned.close()
+    closed = PinnedSnapshot(None, Mock())
+    closed.close()
+    closed.give_back(late)
+    for view in (coming, outdated, pinned_view, second, late):
+        view.close.assert_called_once()

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -390,3 +391,12 @@ async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_p
         await until(adopted, what="a snapshot")
         await operators.change("kz-kgd-1", promote("kz-kgd-2"))
         await all_final(processes.network, "kz-kgd-2", [statement.id for statement in (*before, *since)])
+
+
+def test_a_restore_does_not_build_on_the_remains_of_an_earlier_one(corridor: ArchivedNetwork, tmp_path: Path) -> None:
+    config = newcomer(corridor, tmp_path / "new")
+    remains = config.data / "restored" / "ledger" / "remains"
+    remains.mkdir(parents=True)
+    with pytest.raises(InterruptedError):
+        restore_into(config, corridor.archive, corridor.policy, progress=Mock(side_effect=InterruptedError))
+    assert not remains.exists()

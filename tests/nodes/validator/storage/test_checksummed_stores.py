@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import shutil
+import zlib
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from structlog.testing import capture_logs
 
 from comity._ledger.chain import store_keys
 from comity._ledger.chain.chain import Chain
@@ -15,8 +19,10 @@ from comity._ledger.store.interface import Store
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._nodes.validator.finality.cosigning import INTENT_KEY
 from comity._nodes.validator.ordering.blocks import encode_block
+from comity._nodes.validator.storage import checksummed_stores as on_disk
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.record_names import describe_ledger_record, describe_raft_record
+from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER
 from tests.support.harnesses.memory_validators import MemoryValidators
 
 
@@ -105,3 +111,36 @@ def test_a_store_that_cannot_be_opened_is_not_kept_open(tmp_path: Path) -> None:
         with pytest.raises(DamagedRecord, match="format is missing"):
             open_checksummed(tmp_path / "ledger")
     shutil.rmtree(tmp_path / "ledger")
+
+
+@pytest.mark.parametrize(("number", "padding", "error"), [(7, b"\x00", 0), (7, b"", 1), (0, b"", 0)])
+def test_a_damaged_count_of_writes_is_not_believed(tmp_path, number, padding, error):
+    data = number.to_bytes(8, "big")
+    (tmp_path / "count").write_bytes(data + padding + (zlib.crc32(data) ^ error).to_bytes(4, "big"))
+    assert on_disk.WriteSequenceFile(tmp_path / "count").read() is None
+
+
+def test_the_count_of_writes_frees_its_descriptor(tmp_path):
+    count = on_disk.WriteSequenceFile(tmp_path / "count")
+    descriptor = os.open(tmp_path, os.O_RDONLY)
+    count._file = descriptor
+    count.close()
+    with pytest.raises(OSError, match="Bad file descriptor"):
+        os.fstat(descriptor)
+
+
+def test_a_raft_log_alone_is_converted_back_and_forth_with_progress(tmp_path, monkeypatch):
+    monkeypatch.setattr(on_disk, "PROGRESS_S", 0)
+    with closing(on_disk.open_checksummed(tmp_path / "order")) as store:
+        store.write({b"key": b"value"})
+    on_disk.downgrade_stores(tmp_path)
+    with capture_logs() as events:
+        on_disk.open_checksummed(tmp_path / "order").close()
+    assert events[-1]["records"] == 1
+
+
+def test_an_older_copy_is_not_converted_for_a_release_that_would_start_on_it(tmp_path):
+    (tmp_path / "ledger").mkdir()
+    (tmp_path / ROLLBACK_MARKER).write_text("an older copy")
+    with pytest.raises(UnknownDurableState, match="an older copy"):
+        on_disk.downgrade_stores(tmp_path)

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
@@ -13,10 +14,14 @@ from comity._ledger.chain import store_keys
 from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.interface import MemoryStore, Store
+from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
+from comity._ledger.tlog.note import Note, format_note
+from comity._nodes.validator.storage import scrub as scrub_steps
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
 from tests.nodes.stored import Stored
 from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
+from tests.support.harnesses.toy_chain import ToyChain
 from tests.support.ledger.leveldb import make_unreadable
 from tests.support.waiting import PATIENCE_S, until
 
@@ -230,3 +235,51 @@ async def test_a_table_that_would_end_the_process_with_sigbus_is_named(tmp_path,
         scrub = await scrubbing({})
         with closing(scrub), pytest.raises(UnknownDurableState, match=f"{table.name} {cause}"):
             await scrub._pass("ledger", store, walk_ledger)
+
+
+@pytest.fixture
+def toy():
+    toy = ToyChain()
+    toy.grow(2)
+    return toy
+
+
+@pytest.mark.parametrize("damage", [{"root": bytes(32)}, {"tails": ()}, {"last_block": None}])
+def test_the_entries_must_add_up_to_the_head(toy, damage):
+    toy.chain._head = replace(toy.chain.head, **damage)
+    with pytest.raises(UnknownDurableState, match="expected"):
+        list(scrub_steps._entries(toy.store, toy.chain))
+
+
+def test_a_block_record_out_of_sequence_is_named(toy):
+    record = toy.chain.block(1)
+    toy.store.write(
+        {store_keys.numbered_key(store_keys.ENTRY, record.first + record.count): replace(record, height=2).encode()}
+    )
+    with pytest.raises(UnknownDurableState, match="record of block 2, expected 1"):
+        list(walk_ledger(toy.store))
+
+
+@pytest.mark.parametrize(("stored_at", "size"), [(1, 2), (2, 2), (99, 99)])
+def test_a_final_note_must_state_its_own_size_and_root(toy, stored_at, size):
+    checkpoint = Checkpoint(toy.genesis.origin, size, toy.chain.root_at(1))
+    note = format_note(Note(checkpoint_body(checkpoint), (log_signature(toy.log_signers["kz-kgd"], checkpoint),)))
+    toy.store.write({store_keys.numbered_key(store_keys.NOTE, stored_at): note})
+    with pytest.raises(UnknownDurableState, match="does not match this ledger"):
+        list(walk_ledger(toy.store))
+
+
+def test_a_state_that_has_lost_all_records_and_pages_is_found(toy):
+    toy.store.write(
+        {key: None for key in records(toy.store) if key.startswith((store_keys.STATE + b"v", store_keys.STATE + b"p"))}
+    )
+    with pytest.raises(UnknownDurableState, match="the state hashes to"):
+        list(scrub_steps._state(toy.store, toy.chain))
+
+
+def test_every_long_walk_pauses_between_its_steps(toy, monkeypatch):
+    monkeypatch.setattr(scrub_steps, "_STEP_RECORDS", 1)
+    size = toy.chain.size
+    assert len(list(scrub_steps._entries(toy.store, toy.chain))) > size
+    assert len(list(scrub_steps._count(toy.store, store_keys.ENTRY, "entries", size))) > size
+    assert len(list(scrub_steps._checksums(toy.store, b"", b"\xff", "records"))) > size
