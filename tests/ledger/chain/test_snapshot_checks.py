@@ -162,7 +162,7 @@ def test_an_oversized_chunk_of_the_state_is_refused(builder, pieces, monkeypatch
 def test_the_genesis_record_is_the_first_entry_and_no_other(toy, indexes, reason):
     entries = [toy.chain.entry(index) for index in indexes]
     with pytest.raises(Untrue, match=reason):
-        snapshot_builder._index_entries(BuildProgress(0, 0, 1, b""), entries, [b"", b""], toy.genesis.encode())
+        snapshot_builder.index_entries(BuildProgress(0, 0, 1, b""), entries, [b"", b""], toy.genesis.encode())
 
 
 @pytest.mark.parametrize(

@@ -56,9 +56,9 @@ def test_a_receiver_refuses_an_oversized_key(make):
     "chunk", [b"x", record(b"a")[:-1], record(LONG_KEY), record(b"a", LONG_VALUE)], ids=["head", "cut", "key", "value"]
 )
 def test_a_chunk_is_read_only_if_its_records_are_whole_and_within_limits(chunk):
-    assert list(statestream._records_in(record(b"a"))) == [(b"a", b"value")]
+    assert list(statestream.records_in(record(b"a"))) == [(b"a", b"value")]
     with pytest.raises(Malformed):
-        list(statestream._records_in(chunk))
+        list(statestream.records_in(chunk))
 
 
 @pytest.mark.parametrize(("key", "value"), [(LONG_KEY, b""), (b"a", LONG_VALUE)], ids=["key", "value"])

@@ -33,7 +33,7 @@ def test_a_damaged_record_of_the_format_is_not_believed(mark, use):
 def test_a_later_format_is_recognised_and_not_converted():
     inner = MemoryStore()
     inner.write({checksummed.FORMAT_KEY: checksummed.with_checksum(checksummed.FORMAT_KEY, b"comity store 3")})
-    with pytest.raises(checksummed._LaterFormat):
+    with pytest.raises(checksummed.LaterFormat):
         checksummed.remove_checksums(inner)
 
 

@@ -68,10 +68,10 @@ def test_a_snapshot_extends_only_a_ledger_of_its_genesis_that_is_no_longer(tmp_p
 
 def test_a_snapshot_with_a_gap_replaces_a_ledger_that_has_only_its_genesis(tmp_path):
     toy = ToyChain()
-    new = toy.store.view()
+    present = toy.store.view()
     toy.grow(1)
     toy.store.write({ORDER_BASE: b"base", GAP: Gap(0, 0).encode()})
-    assert install(tmp_path, new, "ledger", toy.store)
+    assert install(tmp_path, present, "ledger", toy.store)
 
 
 def test_final_notes_are_carried_over_in_limited_batches(tmp_path, monkeypatch):
