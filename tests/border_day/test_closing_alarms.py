@@ -3,6 +3,7 @@
 import errno
 import os
 import re
+from contextlib import suppress
 from unittest import mock
 
 import pytest
@@ -17,7 +18,8 @@ from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.trucks import truck_holds
 from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
 from comity._api.gateway.trucks.truck_holds import TruckHolds
-from comity._api.protocol.lanes import alarm_hold_id
+from comity._api.protocol.lanes import MAX_HOLDS, alarm_hold_id
+from comity._api.protocol.problems import Problem
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.support.contracts import customs
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, WHY, box
@@ -483,6 +485,20 @@ def test_a_lane_cannot_choose_the_id_or_the_author_of_a_hold_or_use_up_the_offic
     status = status_of(site.sister) | {"other_holds": holds}
     answer = site.gateway.ask("lanes/status", site.first.who, "PUT", json=status)
     assert [(hold["id"], hold["by"]) for hold in answer["holds"]] == [(alarm_hold_id("1", NEAR), site.first.who)]
+
+
+def test_a_recall_that_holds_all_it_can_leaves_room_for_alarms(site):
+    holds = site.gateway.gateway.lane_board.holds
+    with mock.patch.object(holds, "all"), suppress(Problem):  # reading all after each would be slow
+        for number in range(MAX_HOLDS):
+            holds.place(str(number), [f"fleet/R-{number}"], KZ, reason="recall")
+    assert len(holds.all()) == 900
+    closed_at_lane = [reported_hold(f"fleet/A-{n}", closure={"id": "1", "since_ms": 1}) for n in range(100)]
+    status = status_of(site.sister) | {"other_holds": closed_at_lane}
+    site.gateway.ask("lanes/status", site.first.who, "PUT", json=status)
+    site.command(*raise_alarm(site), "--truck", SPARE, "--unexpected", status=0)
+    assert SPARE in site.held_names()
+    assert "fleet/A-0" in site.held_names()
 
 
 def test_a_card_of_another_truck_lifts_no_hold_of_an_alarm(site):

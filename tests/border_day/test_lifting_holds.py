@@ -429,3 +429,15 @@ def test_the_list_of_trips_names_an_open_alarm_beside_another_finding(site):
     site.ledger.do("read", GATE, mrn, {"found": ["alarm of portal"]})
     (row,) = site.gateway.ask("trips")["trips"]
     assert stopped_text(row) == "alarm"
+
+
+def test_a_repeated_release_of_a_plate_leaves_the_hold_of_a_newer_alarm(site):
+    order = {"order": "release", "truck": STRANGER, "reason": "Mistyped"}
+    hold_for_alarm(site, STRANGER)
+    first = site.gateway.ask("lanes/orders", method="POST", idempotency_key="1", json=order)
+    site.wait(60)
+    hold_for_alarm(site, STRANGER)
+    assert site.gateway.ask("lanes/orders", method="POST", idempotency_key="1", json=order) == first
+    assert len(listed(site)["trucks"]) == 1
+    site.gateway.ask("lanes/orders", method="POST", idempotency_key="2", json=order)
+    assert listed(site)["trucks"] == []

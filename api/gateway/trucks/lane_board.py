@@ -14,7 +14,6 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 - For a year, it remembers when each lane's data began, so that it notices [a replaced lane](#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
 - For ten minutes, an order that is repeated with the same `Idempotency-Key` gets its first receipt, and does nothing.
-  The exception is `release` with a `truck`, which would also lift a newer alarm's hold. Name the `holds` instead.
 """
 
 from __future__ import annotations
@@ -45,7 +44,7 @@ _STATES: Final = NoticeRules("lane", 86_400.0, MAX_LANES, MAX_LANES_PER_TERMINAL
 _PHOTOS: Final = NoticeRules("lane_photo", 3600.0, MAX_PHOTOS, MAX_PHOTOS_PER_LANE, "too many photos of stopped trucks")
 _ORIGINS: Final = NoticeRules("lane_origin", 366 * 86_400.0, 10 * MAX_LANES, MAX_LANES, "too many lanes were named")
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
-_RECEIPTS: Final = NoticeRules("lane_receipt", 600.0, 100_000, 2_000, "too many orders were given to this lane")
+_RECEIPTS: Final = NoticeRules("lane_receipt", 600.0, 100_000, 2_000, "too many orders within ten minutes")
 
 log = structlog.get_logger("comity.api.gateway.trucks.lane_board")
 
@@ -251,6 +250,15 @@ class LaneBoard:
                 order = {field: value for field, value in order.items() if field != "reason"}
             self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
         return name
+
+    def lift_once(
+        self, order_id: str, receipt: dict[str, Any], holds: Sequence[TruckHold], officer: str, reason: str
+    ) -> None:
+        """Lift holds by an order that needs no lane. A repetition must not lift those of a newer alarm."""
+        with self._notices._transaction("notices"):
+            if not self.receipt(order_id):
+                self._notices.put(_RECEIPTS, Notice(order_id, officer, self._clock_s(), receipt))
+                self.holds.lift([hold.lift_id for hold in holds], officer, reason, holds)
 
     def _change_holds(
         self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any], on_record: Sequence[str] = ()

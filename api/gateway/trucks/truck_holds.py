@@ -14,7 +14,7 @@ A held truck gets no pass. Only this side's customs lanes still fetch it, becaus
 A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
 the trip ends, any gateway stores a repeated hold, unless it was lifted there.
 
-A side has room for 1,000 holds. A large recall can fill it, and an alarm can then hold no truck until some are lifted.
+A side has room for 1,000 holds. The last 100 places are only for alarms, so that a large recall cannot take them.
 
 The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
 A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
@@ -43,6 +43,8 @@ from comity._contracts.kernel.typed_plates import without_chinese
 
 _HELD_KIND, _LIFTED_KIND, _UNRECORDED_KIND = LASTING_KINDS
 _HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
+_ROOM_FOR_ALARMS: Final = 100
+_HELD_WITHOUT_ALARM: Final = _HELD._replace(max_notices=MAX_HOLDS - _ROOM_FOR_ALARMS)
 # A lift is stored, because a hold may also be unknown here after the storage was lost.
 _LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFT_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
 _UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too many lifts await their notes")
@@ -173,7 +175,8 @@ class TruckHolds:
         content = {"names": [name for name in names if name], "entry": entry, "reason": reason}
         with self._notices._transaction("notices"):
             if content["names"] and not any(self._notices.one(rules, hold_id, now_s) for rules in (_HELD, _LIFTED)):
-                self._notices.put(_HELD, Notice(hold_id, by, now_s, content))
+                limits = _HELD if is_alarm_hold(hold_id) else _HELD_WITHOUT_ALARM
+                self._notices.put(limits, Notice(hold_id, by, now_s, content))
             self.all()  # for `known`
 
     def place_for_alarm(self, closure_id: str, names: Iterable[str], by: str, reason: str = "") -> None:

@@ -22,7 +22,7 @@ from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.trucks.truck_holds import identifiers_of, plates_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id
+from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, load_movement
@@ -34,7 +34,7 @@ from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS, Standing, s
 
 # A lane must get its answer even if the validators give none.
 _TAKE_OVER_TIMEOUT_S: Final = 3.0
-# Lanes must not use up the room that officers need.
+# Lanes must not use up the room that officers need. They get half of what the holds without an alarm leave.
 _ROOM_FOR_LANES: Final = MAX_HOLDS // 2
 
 log = structlog.get_logger("comity.api.gateway.alarm_holds")
@@ -202,9 +202,12 @@ async def _may_place(gateway: Gateway, lane: Principal, closure_id: str, name: s
     stored = {hold.id for hold in await gateway.lane_board.holds.known()}
     if alarm_hold_id(closure_id, name) in stored:
         return False
-    if len(stored) >= _ROOM_FOR_LANES:
+    alarms = sum(map(is_alarm_hold, stored))
+    others = len(stored) - alarms
+    has_room = alarms < _ROOM_FOR_LANES - others // 2
+    if not has_room:
         log.error("alarm_hold_refused", terminal=lane.id, error="too many trucks are held: lift some holds")
-    return len(stored) < _ROOM_FOR_LANES
+    return has_room
 
 
 async def _names_to_take_over(gateway: Gateway, name: str, since_ms: int) -> list[str]:

@@ -37,7 +37,7 @@ from comity._api.gateway.routes.records.truck_hold_list import remember_freed_tr
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
-from comity._api.gateway.trucks.truck_holds import identifiers_of, names_of
+from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
@@ -180,8 +180,10 @@ async def _give(gateway: Gateway, given: models.OrderRequest, order: dict[str, A
         await _hold_plate(gateway, order["by"], given, order_id)
         return {"id": order_id}
     if given.truck or not given.terminal:
-        await _lift_without_lane(gateway, order["by"], given)
-        return {"id": ""}
+        receipt = {"id": ""}
+        holds = await _holds_to_lift(gateway, given)
+        await write_for_lanes(gateway.lane_board.lift_once, order_id, receipt, holds, order["by"], given.reason)
+        return receipt
     names = await _names_on_record(gateway, given.movement) if given.order == "release" and given.movement else []
     receipt = {"id": order_id}
     await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names, receipt)
@@ -196,8 +198,8 @@ async def _hold_plate(gateway: Gateway, officer: str, given: models.OrderRequest
     await write_for_lanes(gateway.lane_board.holds.place, hold_id, [plate], officer, reason=given.reason)
 
 
-async def _lift_without_lane(gateway: Gateway, officer: str, given: models.OrderRequest) -> None:
-    """Lift the holds that an officer has reviewed, or those of alarms on one name, such as a mistyped plate."""
+async def _holds_to_lift(gateway: Gateway, given: models.OrderRequest) -> list[TruckHold]:
+    """Return the holds that an officer has reviewed, or those of alarms on one name, such as a mistyped plate."""
     store = gateway.lane_board.holds
     holds = (await read_for_lanes(gateway.lane_board.hold_overview)).holds
     if given.holds:
@@ -208,7 +210,7 @@ async def _lift_without_lane(gateway: Gateway, officer: str, given: models.Order
         holds = [hold for hold in holds if is_alarm_hold(hold.id) and given.truck in hold.names]
         if not holds:
             raise Problem("not_found", f"no alarm holds {given.truck!r:.60}")
-    await write_for_lanes(store.lift, [hold.lift_id for hold in holds], officer, given.reason, holds)
+    return holds
 
 
 async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
