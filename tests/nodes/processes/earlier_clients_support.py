@@ -2,14 +2,14 @@
 
 import asyncio
 from contextlib import AsyncExitStack, asynccontextmanager
-from pathlib import Path
 from types import SimpleNamespace
 
 from comity._nodes.demo.lanes.devices import running_lane
 from comity._nodes.demo.participants import Participants
+from tests.nodes.processes.half_shipped_lot_support import fields_of
 from tests.nodes.processes.open_alarm_support import lanes_of
 from tests.support.contracts.notes import FINDINGS, MISTAKE
-from tests.support.harnesses.memory_post import CN, FAR, KZ, TripScript, bolt, present
+from tests.support.harnesses.memory_post import CN, FAR, KZ, TripScript, bolt
 from tests.support.releases.readers import READER, released_reader
 from tests.support.waiting import PATIENCE_S
 
@@ -21,26 +21,16 @@ COLLEAGUE = "kz-kgd/colleague"
 class EarlierClients(TripScript):
     """Sends with the earlier SDK. `current` is the same post with today's, for the events that are new."""
 
-    def __init__(self, current, submit, lane, folder):
+    def __init__(self, current, submit, lane):
         super().__init__(current.numbers)
         self._current = current
         self._submit = submit
         self._lane = lane
-        self._folder = folder
-
-    def _key_file(self, who):
-        key = self._current.keys[who]
-        if isinstance(key, Path):
-            return key
-        file = self._folder / f"{who.replace('/', '-')}.key"
-        file.touch(0o600)
-        file.write_bytes(key.to_pem())
-        return file
 
     def say(self, event, who, subject, payload=None):
-        key = self._key_file(who)
+        key = self._current.key_file(who)
         kind = event if "." in event else f"escort.{event}"
-        fields = {**present(payload or {}), "in_the_open": True}
+        fields = fields_of(kind, payload)
         return self._submit(self._current._url, self._current._trust, who, key, kind, subject, fields)
 
     do = say
@@ -85,4 +75,4 @@ async def earlier_clients(program, network, entry_url, current, folder):
         with lanes_of(program):
             lane = await stack.enter_async_context(running_lane(cast, FAR, ["accept"], folder / "entry"))
         submit = stack.enter_context(released_reader(program, READER.with_name("sdk.py")))
-        yield EarlierClients(current, submit, lane, folder)
+        yield EarlierClients(current, submit, lane)

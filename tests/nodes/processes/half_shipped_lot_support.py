@@ -1,6 +1,7 @@
 """A lot that is half shipped before an upgrade, with a permit, a refused import and a truck that both sides hold."""
 
 import itertools
+from pathlib import Path
 
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity.client import connect
@@ -14,12 +15,20 @@ AGENCY = "kz/agency/plants"
 CERTIFICATE = "phytosanitary/KZ/1"
 
 
+def fields_of(kind, payload):
+    """A network in production takes a release only if it names its version."""
+    version = {"version": 1} if kind == "declaration.release" else {}
+    return {**version, **present(payload or {}), "in_the_open": True}
+
+
 class PostOnNetwork(TripScript):
     """Sends the statements of `TripScript` to a gateway, which raises if it rejects one."""
 
     def __init__(self, network, url):
         super().__init__(itertools.count(700_001))
+        self.acknowledged = []
         self._url = url
+        self._folder = network.directory
         self._trust = network.authorities[0].policy.with_suffix(".trust")
         self.keys = {
             f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
@@ -34,13 +43,25 @@ class PostOnNetwork(TripScript):
         self.keys[name] = PrivateKey.generate(EDDSA)
         self.do("registry.enrol", registrar_of(name), name, {"key": self.keys[name].public.cose_key, **enrolment})
 
+    def key_file(self, who):
+        key = self.keys[who]
+        if isinstance(key, Path):
+            return key
+        file = self._folder / f"{who.replace('/', '-')}.key"
+        file.touch(0o600)
+        file.write_bytes(key.to_pem())
+        return file
+
+    def options_of(self, who):
+        return "--gateway", self._url, "--ledger", str(self._trust), "--as", who, "--key", str(self.key_file(who))
+
     def _connect(self, who):
         return connect(self._url, participant=who, key=self.keys[who], trust=self._trust)
 
     def say(self, event, who, subject, payload=None):
         kind = event if "." in event else f"escort.{event}"
         with self._connect(who) as connection:
-            connection.submit(kind, subject, {**present(payload or {}), "in_the_open": True})
+            self.acknowledged.append(connection.submit(kind, subject, fields_of(kind, payload)).statement.raw)
         if "." in event:
             return "accepted"
         with self._connect(KZ) as connection:

@@ -1,4 +1,7 @@
-"""The real previous release is upgraded under traffic, one side first, by doing only what the plan prints."""
+"""The real previous release is upgraded under traffic, one side first, by doing only what the plan prints.
+
+The network has the settings for production, and three validators a side.
+"""
 
 import asyncio
 import json
@@ -7,6 +10,7 @@ import shlex
 import subprocess
 import sys
 import threading
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
@@ -15,9 +19,11 @@ import pytest
 
 from comity._contracts.catalogue import default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, has_version, release_number
+from comity._ledger.audit.archive_tree import ArchiveTree
 from tests.nodes.processes.earlier_clients_support import earlier_clients
 from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
 from tests.nodes.processes.open_alarm_support import AlarmLane
+from tests.nodes.processes.open_decisions_support import OpenDecisions
 from tests.support.commands import run_command
 from tests.support.harnesses.validator_processes import sources_in
 from tests.support.load.workload import STEPS_PER_PASS, Workload
@@ -38,11 +44,14 @@ class PlannedUpgrade:
         (self.earlier / "sitecustomize.py").write_text("import comity")
         (metadata := self.earlier / f"comity-{PREVIOUS}.dist-info").mkdir()
         (metadata / "METADATA").write_text(f"Name: comity\nVersion: {PREVIOUS}\n")
-        self.network = network = network_made_by(self.earlier, folder / "net")
+        network = network_made_by(self.earlier, folder / "net", production=True, validators_per_authority=3)
+        self.network = network
         self.configs = {each.name: each.config for each in (*network.validators, *network.gateways)}
         self.urls = {each.authority: f"http://{each.http_address}" for each in network.gateways}
         self.keys = {each.name: str(each.key("registrar")) for each in network.authorities}
-        self.running, self.final, self.stopping = {}, 0, threading.Event()
+        self.running = {}
+        self.final = []
+        self.stopping = threading.Event()
 
     def start(self, name, program=None):
         if name in self.running:
@@ -71,12 +80,12 @@ class PlannedUpgrade:
                         response = http.post(f"{url}/v1/statements?wait=final", content=waiting[0])
                         assert response.status_code in (200, 202, 503), response.text
                         if response.status_code == 200:
-                            waiting, self.final = waiting[1:], self.final + 1
+                            self.final.append(waiting.pop(0))
                             break
 
     def goes_on(self, blocks):
-        goal = self.final + blocks
-        wait_until(lambda: (self.traffic.done() and self.traffic.result()) or self.final >= goal, "traffic")
+        goal = len(self.final) + blocks
+        wait_until(lambda: (self.traffic.done() and self.traffic.result()) or len(self.final) >= goal, "traffic")
 
     def registrar(self, side):
         return "--gateway", self.urls[side], "--as", f"{side}/registrar", "--key", self.keys[side]
@@ -140,11 +149,11 @@ def try_too_early(border):
 
 
 def follow_both_plans(border):
-    assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-gateway-1"]
-    assert f"release {PREVIOUS}: {CN}-1, {CN}-2" in run_command("status", "--gateway", border.urls[KZ]).stdout
+    assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-3", f"{KZ}-gateway-1"]
+    assert f"release {PREVIOUS}: {CN}-1, {CN}-2, {CN}-3" in run_command("status", "--gateway", border.urls[KZ]).stdout
     if NEW_VERSIONS:
         try_too_early(border)
-        assert border.follow_plan(CN, "Wait until the other side has approved")[2:] == [f"{CN}-gateway-1", "propose"]
+        assert border.follow_plan(CN, "Wait until the other side has approved")[3:] == [f"{CN}-gateway-1", "propose"]
         border.goes_on(2)
         assert border.follow_plan(KZ, "Nothing") == ["approve"]
     border.follow_plan(CN, "Nothing")
@@ -153,17 +162,32 @@ def follow_both_plans(border):
     assert {each["name"]: each["version"] for each in listed["contracts"]} == default_versions()
 
 
+def audit_archive(border, post, archive):
+    border.stopping.set()
+    border.traffic.result()
+    trust = ("--trust", str(post._trust))
+    run_command("export", str(archive), *trust, *post.options_of("kz/auditor"), status=0)
+    run_command("audit", str(archive), *trust, status=0)
+    tree = ArchiveTree(archive)
+    entries = Counter(map(tree.entry, range(tree.checkpoint.size)))
+    assert {entries[raw] for raw in (*border.final, *post.acknowledged)} == {1}
+
+
 @pytest.mark.processes
 async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp_path):
     await asyncio.to_thread(border.goes_on, STEPS_PER_PASS)
     lot = await asyncio.to_thread(ship_half, border.network, border.urls[KZ])
+    decisions = await asyncio.to_thread(OpenDecisions, lot.post, lot.trucks[-1])
     lane = AlarmLane(border.network, border.urls[KZ], lot.post.keys, tmp_path)
     async with earlier_clients(border.earlier, border.network, border.urls[CN], lot.post, tmp_path) as clients:
         await asyncio.to_thread(clients.begin_trip)
         async with lane.alarming_under(border.earlier):
             await asyncio.to_thread(follow_both_plans, border)
         await clients.finish_trip()
+    await asyncio.to_thread(decisions.finish)
     await asyncio.to_thread(ship_the_rest, lot)
+    assert await asyncio.to_thread(decisions.held_trips) == set()
     source = await asyncio.to_thread(lot.post.further_trip)
     assert (await lane.upgrade_and_close(source))["hold"]["alarm"]
+    await asyncio.to_thread(audit_archive, border, lot.post, tmp_path / "archive")
     assert not any('"event": "halted"' in each.with_name("log.jsonl").read_text() for each in border.configs.values())
