@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
+from unittest.mock import patch
 
 import pypdfium2
 from playwright.sync_api import Page, expect
 
+from comity._nodes.demo import practice_lot
 from comity._nodes.demo.authoring.story import positions_along
-from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import DIFFERS, Trip
+from comity.client import connect
 from tests.browser import scenes
 from tests.browser.lanes_support import at_the_border, bakhty_lane, drive_in, entered
 from tests.browser.lots_support import crossed_lot, import_number
 from tests.support.browser.console import Computers, browsing, give_reason, go, settled
-from tests.support.harnesses.demo_network import CN, RunningDemo
+from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
 from tests.support.manual.tutorial import DOCS, steps, terminals
 
 PICTURE = DOCS / "pictures/console.png"
@@ -28,10 +30,19 @@ DECLARATION_PICTURE = DOCS / "pictures/tutorial-console.png"
 DECISION_PICTURE = DOCS / "pictures/console-decision.png"
 REFUSAL_PICTURE = DOCS / "pictures/console-refusal.png"
 CERTIFICATE_PICTURE = DOCS / "pictures/certificate.png"
+CARRIER = "kz/zhetysu-trans"
 HISTORY_DAYS = 14
 POINTS = 40
-# How far each truck has come, in points of its route, and what happens to it there.
-SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (17, ""), (27, ""), (7, ""), (12, ""))
+# How far each truck has come, in points of its route, and what happens to it there. None is handed over: this scene
+# plays in seconds, so its wait at the border would pull the day's median to zero.
+SCENE = ((0, ""), (4, ""), (9, "seal"), (14, ""), (20, "dispute"), (17, ""), (2, ""), (7, ""), (12, ""))
+
+
+class _TripPastCameras(Trip):
+    """A trip whose gates also read its plate and container, as real lanes do."""
+
+    async def _weighing(self) -> dict[str, Any]:
+        return {**await super()._weighing(), "vehicle": self.truck.vehicle, "containers": [self.container]}
 
 
 async def _advance(trip: Trip, reached: int, trouble: str) -> None:
@@ -40,23 +51,21 @@ async def _advance(trip: Trip, reached: int, trouble: str) -> None:
     if not reached:
         return
     await trip.start()
-    point = positions_along(trip.route.points, POINTS)[min(reached, POINTS - 1)]
-    if reached <= POINTS // 2:
-        await trip.drive(trip.home, point)
+    point = positions_along(trip.route.points, POINTS)[reached]
+    await trip.drive(trip.home, point)
     if trouble == "seal":
         await trip.break_seal()
-    if reached >= POINTS // 2:
+    if trouble == "dispute":
         for step in (trip.reach_border, trip.offer, trip.answer):
             await step()
-    if reached > POINTS // 2:
-        await trip.drive(trip.partner, point)
 
 
 @contextmanager
 def lively_border() -> Iterator[tuple[RunningDemo, list[Trip]]]:
-    """A network with the history of `comity up`, and a truck in each phase."""
+    """A network with the history of `comity up`, and trucks on their way to the border."""
     with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
-        corridor = RunningDemo(Path(folder) / "network", history_days=HISTORY_DAYS)
+        with patch.object(practice_lot, "Trip", _TripPastCameras):
+            corridor = RunningDemo(Path(folder) / "network", history_days=HISTORY_DAYS)
         try:
             traffic, trips = corridor.running.traffic, []
             for truck, (reached, trouble) in zip(traffic.scenario.trucks.values(), SCENE, strict=False):
@@ -68,8 +77,8 @@ def lively_border() -> Iterator[tuple[RunningDemo, list[Trip]]]:
 
 
 def take_picture(corridor: RunningDemo, computers: Computers) -> None:
-    link = {"to": "overview", "name": "Head of post"}
-    page = computers.enter(corridor, link=link, viewport={"width": 1440, "height": 1040})
+    link = {"to": "overview", "name": "Начальник поста"}
+    page = computers.enter(corridor, link=link, language="ru", viewport={"width": 1440, "height": 1040})
     expect(page.locator(".chart canvas")).to_have_count(2)
     expect(page.locator(".map-truck.trouble")).to_have_count(2)
     expect(page.locator(".stat-value", has_text="—")).to_have_count(0)
@@ -143,8 +152,15 @@ def take_tutorial_picture(folder: Path, computers: Computers) -> None:
             reader.run(step.commands)
 
 
-def take_certificate_picture(demo_folder: Path) -> None:
-    (certificate,) = demo_folder.glob("papers/*.pdf")
+def take_certificate_picture(corridor: RunningDemo) -> None:
+    """Show a truck of the history's lot, because its steps are minutes apart. Those of a live trip take seconds."""
+    network = corridor.running
+    lot = next(practice_lot.lots_of(network.scenario))
+    trust = next(corridor.folder.rglob(f"{KZ}.trust"))
+    certificate = corridor.folder / "certificate.pdf"
+    with connect(network.running.url(KZ), participant=CARRIER, key=network.keys[CARRIER], trust=trust) as carrier:
+        trip = next(carrier.trips(ucr=lot.ucr))
+        carrier.movement(trip.mrn).certificate_pdf().save(certificate)
     first_page = pypdfium2.PdfDocument(certificate)[0]
     first_page.render(scale=1.4, crop=(20, 0, 20, 20)).to_pil().save(CERTIFICATE_PICTURE)
 
@@ -153,15 +169,13 @@ def main() -> int:
     with browsing() as browser:
         with lively_border() as (corridor, _):
             take_picture(corridor, Computers(browser))
+            take_certificate_picture(corridor)
             take_decision_picture(corridor, Computers(browser))
             with busy_lanes(corridor, Computers(browser)) as page:
                 page.screenshot(path=LANES_PICTURE)
             take_refusal_picture(corridor, Computers(browser))
         with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
             take_tutorial_picture(Path(folder), Computers(browser))
-    with tempfile.TemporaryDirectory(prefix="comity-picture-") as folder:
-        subprocess.run(comity_command("demo", "--out", folder), check=True)
-        take_certificate_picture(Path(folder))
     sys.stdout.write(f"written to {PICTURE.parent}\n")
     return 0
 
