@@ -1,6 +1,6 @@
 """Bytes on disk per crossing: ``python -m tests.benchmarks.sizing``.
 
-Real validators take one statement at a time, as at a post with 900 trucks a day, so each gets a block and cosignatures
+Real validators take one statement at a time, as at a real post, so each gets a block and cosignatures
 of its own. Every crossing has its own declaration. The figures are the growth of a validator's compacted ledger, with
 its indexes, and of an archive, between the end of a first and of a second batch of crossings.
 """

@@ -166,6 +166,12 @@ DECLARATIONS = {
     "released by mistake": [*RELEASED, (KZ, f"reopen {WHY}", "accepted")],
     "renumbered": [*ACCEPTED, (KZ, f"correct-number --wrong {NUMBER} --number {OTHER_NUMBER} {WHY}", "accepted")],
     "another carrier": [(KZ, f"name-carrier --carrier {SILK} {WHY}", "lodged")],
+    "the declarant's carrier": [*RELEASED, (AGRO, f"name-carrier --carrier {SILK} --reason cheaper", "released")],
+    "unsold after the release": [
+        *RELEASED,
+        (AGRO, "request-invalidation --reason unsold", "released"),
+        (KZ, f"invalidate {WHY}", "invalidated"),
+    ],
     "recognition": [
         *RELEASED,
         (CN, f"refuse-recognition {BASIS}", "released, recognition: refused"),
