@@ -1,11 +1,12 @@
 """What execution checks and records besides a statement's own rules."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.execute import BlockExecution, contract_key, genesis_state
+from comity._contracts.execute import BlockExecution, contract_key, execute_block, genesis_state
 from comity._contracts.kernel.deadlines import set_deadline
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.working_set import WorkingSet
@@ -72,3 +73,47 @@ def test_a_deadline_that_leads_to_another_state_than_its_table_says_stops_execut
     ledger.propose("kz-kgd/open", parameter("offer_lapse_s", 3_600))
     with pytest.raises(ContractBug, match="ends in 'lapsed': the table has rejected"):
         ledger.pass_time(ledger.in_force("proposal_lapse_s"))
+
+
+@pytest.mark.parametrize(("each_fits", "error"), [(False, ValueError), (True, MemoryError)])
+def test_an_error_is_a_rejection_only_if_it_is_the_contracts_and_can_be_undone(each_fits, error):
+    execution = BlockExecution(genesis_state(c.genesis()), 0, 1, each_fits=each_fits)
+    with pytest.raises(error):
+        execution._reject_or_raise(None, error())
+
+
+def test_a_block_is_not_executed_again_after_an_error_of_the_machine():
+    take = Mock(side_effect=MemoryError)
+    with pytest.raises(MemoryError):
+        execute_block(genesis_state(c.genesis()), 0, 1, take)
+    take.assert_called_once()
+
+
+def test_a_block_that_only_its_deadlines_have_overfilled_is_still_executed(monkeypatch):
+    monkeypatch.setattr(BlockExecution, "fits", lambda *_: False)
+    assert execute_block(genesis_state(c.genesis()), 0, 1, lambda _: "result")[1] == "result"
+
+
+def test_deadlines_fire_only_at_the_start_of_a_block():
+    execution = BlockExecution(genesis_state(c.genesis()), 100_000, 1)
+    execution.begin()
+    set_deadline(execution._working, 100, "escort/A")
+    execution.begin()
+    assert execution.fired == 0
+
+
+def test_a_deadline_is_judged_by_its_own_machine_and_needs_a_rule():
+    other, own = Mock(), Mock(state_of=lambda *_: "a state without a rule")
+    own.name = "own"
+    contract = Mock(machines=[other, own], deadlines=Mock(machine="own", rules={}, due_s=lambda _: 100))
+    execution = BlockExecution(genesis_state(c.genesis()), 0, 1)
+    execution._rules = Mock(contracts={"escort": contract})
+    with pytest.raises(ContractBug, match="does not match the record"):
+        execution._fire("escort/A", 100)
+    other.state_of.assert_not_called()
+
+
+def test_a_late_statement_about_its_own_signer_is_not_counted_twice():
+    execution = BlockExecution(genesis_state(c.genesis()), 0, 1)
+    execution._flag_signer("kz-kgd/registrar", participant_key("kz-kgd/registrar"))
+    assert execution.changes == {}

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from comity._contracts.kernel import identify as identification
 from comity._contracts.kernel.identifiers import IdentifierError, parse_cn_number, parse_container, parse_hs, parse_seal
 from comity._contracts.kernel.identify import (
     KINDS,
@@ -151,3 +153,65 @@ def test_a_text_is_of_exactly_the_kinds_that_parse_it(text: str) -> None:
     assert {kind.name for kind, _ in found.errors} == set(KINDS) - expected
     for kind, spelled in found.meant:
         assert str(kind.parse(spelled)) == spelled
+
+
+@pytest.mark.parametrize(
+    ("kind", "parts"), [("country", {}), ("date", {"year": 2025, "month": 7, "day": 1}), ("mass", {})]
+)
+def test_the_parts_of_an_identifier_do_not_repeat_it(kind, parts):
+    assert identify(EXAMPLES[kind][0], (kind,)).readings[0].parts == parts
+
+
+def test_a_part_that_an_identifier_lacks_is_left_out():
+    assert "None" not in identify("fleet/V-1", ("vehicle",)).readings[0].parts.values()
+
+
+def test_a_national_kind_does_not_move_a_known_one_of_its_name():
+    assert identify("KZ", more=[KINDS["country"]]).readings == identify("KZ").readings
+
+
+def test_a_spelling_is_suggested_for_a_kind_that_is_certain_or_was_asked_for():
+    assert [text for _, text in identify("csqu3054383").meant] == ["CSQU3054383"]
+    assert [text for _, text in identify("kz", ("country",)).meant] == ["KZ"]
+
+
+def test_a_number_that_a_spreadsheet_has_rounded_is_recognised():
+    ((_, error),) = identify("9.4302E+17", ("cn_number",)).errors
+    assert "a spreadsheet" in str(error)
+
+
+def test_a_canonical_identifier_needs_no_other_spelling():
+    assert identification.canonical(KINDS["country"], "KZ") is None
+
+
+def test_a_valid_identifier_is_never_respelt(monkeypatch):
+    monkeypatch.setattr(identification, "canonical", lambda *_: "OTHER")
+    assert identification.normalise_identifier(KINDS["country"].parse, "KZ") == "KZ"
+    assert identification.normalise_identifier(str, "any") == "any"
+
+
+@pytest.mark.parametrize(
+    ("parse", "text"),
+    [
+        (str, "any"),
+        (KINDS["country"].parse, "kz" + " " * identification.MAX_TEXT_CHARS),
+        (KINDS["hs"].parse, "x"),
+        (KINDS["ucr"].parse, ""),
+    ],
+    ids=["unknown", "long", "letter", "empty"],
+)
+def test_no_hint_is_made_up(parse, text):
+    error = IdentifierError("kind", 1, "this", "that")
+    assert identification.with_hint(parse, text, error) is error
+
+
+def test_a_chinese_plate_is_not_taken_for_a_slip_of_the_russian_keyboard():
+    assert identification.in_latin_letters(KINDS["vehicle"], "CN/新П12345") is None
+
+
+def test_only_a_plate_may_keep_other_characters_beside_lookalike_letters():
+    assert identification.in_latin_letters(replace(KINDS["seal"], parse=str), "新\N{CYRILLIC CAPITAL LETTER A}") is None
+
+
+def test_only_a_container_loses_a_painted_type_code():
+    assert identification.canonical(replace(KINDS["container"], name="other"), "CSQU305438322G1") is None

@@ -2,11 +2,14 @@
 
 import pytest
 
+from comity._contracts.escort.rules.wrong_declarations import _may_be_adverse
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.record import load_participant
 from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, remarks
-from tests.support.contracts.notes import FINDINGS, MISTAKE, NotedTruck
+from tests.support.contracts.notes import FINDINGS, MISTAKE, NotedTruck, stored_note
 from tests.support.contracts.today import NEWEST_ESCORT
-from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, MemoryPost
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, MemoryPost
 
 CONTRACTS = ["escort", "declaration"]
 AWAITED = {"kind": "laboratory", "pending": True}
@@ -149,3 +152,48 @@ def test_findings_that_fill_the_list_do_not_push_out_the_note_that_they_settle(p
         truck.note({"kind": "remark"})
     truck.retract(truck.note(FINDINGS | {"settles": awaited}))
     assert in_order(post, truck.mrn) == "not_yet"
+
+
+def test_a_reason_code_suffices_for_a_retraction(truck):
+    assert truck.sign(KZ, reason=None) == "accepted"
+
+
+def test_a_retraction_reopens_no_note_that_another_result_has_settled(truck):
+    awaited = truck.note(AWAITED)
+    truck.note({"kind": "laboratory", "result": "satisfactory", "settles": awaited})
+    truck.retract()
+    assert [each for each in truck.notes() if each.status == "pending"] == []
+
+
+def test_a_retraction_does_not_revive_a_signature_that_the_note_had_declined(truck):
+    truck.sign(KZ)
+    truck.retract(truck.note(FINDINGS | {"settles": truck.notes()[-1].statement}))
+    assert [each for each in truck.notes() if each.status == "pending"] == []
+
+
+def test_a_retracted_note_is_not_reopened_by_the_retraction_of_its_result(truck):
+    first = truck.note(FINDINGS | {"pending": True})
+    second = truck.note(FINDINGS | {"settles": first})
+    truck.retract(first).retract(second)
+    assert [each for each in truck.notes() if each.status == "pending"] == []
+
+
+def test_a_resumed_officer_completes_the_colleagues_signature_and_not_their_own(post, truck):
+    key = {"kid": load_participant(WorkingSet(post.state), KZ).keys[0].kid, "reason": "an inquiry"}
+    truck.sign(KZ)
+    post.do("registry.suspend", KZ_REGISTRAR, KZ, key)
+    truck.sign(colleague(post))
+    post.do("registry.resume", KZ_REGISTRAR, KZ, key)
+    assert truck.sign(KZ) == "accepted"
+    assert truck.notes()[-1].settles == truck.notes()[-2].statement
+
+
+def test_a_signature_counts_even_if_its_reason_imitates_the_contracts_note(post):
+    truck = NotedTruck(post, "declaration")
+    assert truck.sign(KZ, reason=EXCESS, reason_code=None) == "accepted"
+    assert truck.sign(KZ).endswith("retraction_already_signed")
+
+
+def test_a_retracted_note_does_not_keep_a_wrong_declaration_on_a_truck():
+    assert _may_be_adverse([stored_note(result="findings")])
+    assert not _may_be_adverse([stored_note(result="findings", status="retracted")])

@@ -3,15 +3,25 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
+from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
-from comity._contracts.payloads import SCHEMAS, validate_payload, validate_subject
+from comity._contracts.payloads import (
+    SCHEMAS,
+    _identifier_detail,
+    _NewestSchemas,
+    validate_payload,
+    validate_signable,
+    validate_subject,
+)
 from tests.contracts.payloads_support import GOOD
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s
+from tests.support.contracts.corridor import make_ucr
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)
@@ -112,3 +122,37 @@ def test_every_schema_field_is_described() -> None:
         return all(field.type.description for field in schema.fields)
 
     assert all(described(schema) for schema in SCHEMAS.values())
+
+
+@pytest.mark.parametrize(
+    ("kind", "payload", "reason"),
+    [
+        ("unknown.event", {}, "a kind that a contract knows"),
+        ("declaration.retract_note", {}, "retracts"),
+        ("declaration.assign_import", {"number": "1", "movements": ["19gbckkcqsxv2fgva8"]}, "would be one"),
+        (
+            "declaration.declare_import",
+            {"number": "1", "figures": {"goods": [{"hs": "100199"}], "envelope_sha256": bytes(32)}},
+            "commitments",
+        ),
+    ],
+)
+def test_what_no_version_accepts_is_not_signed(kind, payload, reason):
+    with pytest.raises(PayloadError, match=reason):
+        validate_signable(kind, make_ucr(1), payload)
+
+
+@pytest.mark.parametrize(
+    ("kind", "text", "is_advised"), [("vehicle", "123", True), ("vehicle", "KZ/?", False), ("seal", "?", False)]
+)
+def test_a_country_is_advised_only_for_a_plate_without_one(kind, text, is_advised):
+    assert (
+        "with its country" in _identifier_detail(IdentifierError(kind, 1, "this", "that"), "field", text)
+    ) == is_advised
+
+
+def test_a_kind_that_was_dropped_keeps_the_schema_of_its_last_version(monkeypatch):
+    monkeypatch.setattr(
+        "comity._contracts.payloads.newest_first", lambda _: [Mock(schemas={}), Mock(schemas={"old": "schema"})]
+    )
+    assert _NewestSchemas()["escort.old"] == "schema"

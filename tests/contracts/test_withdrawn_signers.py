@@ -1,5 +1,6 @@
 """Every rule of `escort` and `equipment` that needs two signers, against all that can befall the first."""
 
+import itertools
 import re
 from collections.abc import Callable
 from dataclasses import asdict
@@ -10,10 +11,11 @@ import pytest
 from comity._api.messages import catalogue
 from comity._contracts.catalogue import read_record
 from comity._contracts.equipment.record import attested_entry
+from comity._contracts.equipment.v3 import withdrawn_signers
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
-from comity._contracts.registry.withdrawn_signers import Withdrawal
+from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
 from comity._nodes.cli.record_text import fact_lines, retraction_lines
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, lane
@@ -326,3 +328,50 @@ def test_the_command_says_why_two_signatures_have_not_retracted_a_note(post):
     reason, signed, _ = retraction_lines(post.view(pair.second[2]))
     assert f"{FIRST} was not counted, because a key was revoked" in reason
     assert signed.startswith(f"{KZ} has signed")
+
+
+@pytest.mark.parametrize(
+    ("rule", "relying"), [(attestation, ("attest", "kz-kgd")), (adoption_from_the_proposer, ("adopt", "cn-gacc"))]
+)
+def test_a_withdrawn_signer_concerns_only_the_statement_that_would_rely_on_the_entry(post, rule, relying):
+    rule(post)
+    befall(post, "revoked")
+    _, record = read_record("equipment", post.state.get(f"equipment/{PLATE}"))
+    for event, side in itertools.product(("attest", "adopt"), ("kz-kgd", "cn-gacc")):
+        withdrawn = dict(withdrawn_signers(WorkingSet(post.state), record, f"equipment.{event}", side))
+        assert (FIRST in withdrawn) == ((event, side) == relying)
+
+
+def test_a_proposed_tare_is_a_task_until_it_is_attested(post):
+    pair = attestation(post)
+    assert [task.event for task in tasks_of(post, pair)] == ["attest or withdraw"]
+    post.do(*pair.second)
+    assert not tasks_of(post, pair)
+
+
+def test_the_signature_of_a_suspended_officer_is_not_called_void():
+    assert "that signature waits" in Withdrawal.SUSPENDED.explain(is_enforced=True)
+
+
+def test_a_signer_without_any_key_left_is_withdrawn_whenever_the_keys_were_revoked(post):
+    befall(post, "revoked")
+    assert withdrawal_of(WorkingSet(post.state), FIRST, post.now_ms + 1) is Withdrawal.REVOKED
+
+
+def test_a_finding_that_had_two_sources_stays_settled_when_one_is_withdrawn(post):
+    pair = second_answer(post)
+    post.do(*pair.second)
+    befall(post, "revoked")
+    mrn = pair.second[2]
+    post.do("read", GATE, mrn, post.weighed(mrn, 45))
+    assert pair.is_complete()
+
+
+def test_an_answer_to_another_finding_does_not_restore_a_withdrawn_source(post):
+    pair = second_answer(post)
+    mrn = pair.second[2]
+    befall(post, "revoked")
+    post.say(*pair.second)
+    post.do("read", GATE, mrn, post.weighed(mrn, 30))
+    post.do("answer", KZ, mrn, {"findings": [2], "verdict": "confirmed", **WHY})
+    assert not pair.is_complete()

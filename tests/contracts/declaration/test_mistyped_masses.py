@@ -57,3 +57,9 @@ def test_an_import_may_have_at_most_a_million_tonnes(amount, is_refused):
 @pytest.mark.parametrize("payload", [{"content": 7}, {"content": {}}, {"figures": {"goods": [7]}}, {}])
 def test_a_payload_that_does_not_fit_its_schema_is_left_to_the_contract(payload):
     assert mistyped_mass("declaration.lodge", payload) is None
+
+
+def test_an_impossible_mass_is_quoted_to_the_gram_and_only_for_a_declaration():
+    payload = {"figures": {"goods": [{"hs": "843351", "quantities": [{"amount": "1000000000.5", "unit": "KGM"}]}]}}
+    assert "1,000,000,000.500 kg" in str(mistyped_mass("declaration.declare_import", payload))
+    assert mistyped_mass("document.issue", payload) is None

@@ -1,9 +1,13 @@
 """Nothing sealed is published without its declarant's express request."""
 
+from unittest.mock import Mock
+
 import pytest
 
+from comity._contracts.declaration.citations import CITATION_KIND
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.newest import SEALED_GROUPS
+from comity._contracts.declaration.v6 import sealed_groups
 from tests.contracts.declaration.sealing_support import PARTIES, PRICE, content_with, sealed_export
 from tests.support.harnesses.memory_post import AGRO, CN, KZ_SYSTEM, MACHINES, MemoryPost
 from tests.support.lots.lot import number
@@ -135,3 +139,46 @@ def test_the_values_of_an_import_stay_sealed_under_both_numbers_of_a_correction(
     assert export.say("correct_number", CN, wrong=number(1), number=number(2), reason="mistyped") == "accepted"
     assert export.say("amend_import", CN, number=number(2), figures=priced) == OPENED
     assert export.say("declare_import", CN, number=number(1), figures=priced) == OPENED
+
+
+def test_an_import_that_never_sealed_its_values_may_state_them_under_any_number():
+    goods = {"goods": [{"hs": MACHINES}]}
+    export = Export(PARTIES)
+    assert export.say("declare_import", CN, number=number(1), figures=goods) == "accepted"
+    assert export.say("amend_import", CN, number=number(1), figures=goods | {"value": PRICE}) == "accepted"
+    assert export.say("correct_number", CN, wrong=number(1), number=number(2), reason="mistyped") == "accepted"
+    assert export.say("declare_import", CN, number=number(1), figures=goods | {"value": PRICE}) == "accepted"
+
+
+def test_an_import_that_still_shows_its_commitments_needs_no_row():
+    sealed = {"commitments": [{"name": "value", "sha256": bytes(32)}], "envelope_sha256": bytes(32)}
+    export = Export(PARTIES)
+    for event, hs in (("declare_import", MACHINES), ("amend_import", "843352")):
+        assert export.say(event, CN, number=number(1), figures=sealed | {"goods": [{"hs": hs}]}) == "accepted"
+    assert f"sealed/{export.ucr} {number(1)}" not in export.post.state.records
+
+
+def test_a_control_without_new_content_opens_and_stores_nothing():
+    export = Export()
+    record = export.post.declaration(export.ucr)
+    working = Mock(row=lambda _: ("value",))
+    context = Mock(record=record, payload={}, working=working)
+    assert sealed_groups.sealed_groups_stay_sealed(context) is None
+    sealed_groups.remember_sealed_kinds(context, record)
+    working.put.assert_not_called()
+
+
+def test_a_declarant_may_cite_a_certificate_although_its_documents_are_sealed():
+    export = Export((*PARTIES, "documents/0"))
+    assert export.amend(export.content() | {"documents": [{"kind": CITATION_KIND, "number": "1"}]}) == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("listed", "opened"), [(None, set()), ("present list", set()), ("new list", {"goods/value", "value"})]
+)
+def test_only_a_new_goods_list_may_hide_an_opened_field(monkeypatch, listed, opened):
+    monkeypatch.setattr(sealed_groups, "open_fields", lambda _: {})
+    monkeypatch.setattr(sealed_groups, "sealed_field_kinds", lambda _: set())
+    context = Mock(record=Mock(content=Mock(listed="present list")))
+    new = Mock(listed=listed, payload=lambda: {"goods_list": {"value": PRICE}})
+    assert sealed_groups._newly_open_kinds(context, new, {"goods/value", "value", "consignee"}) == opened

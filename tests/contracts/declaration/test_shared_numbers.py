@@ -66,3 +66,13 @@ def test_only_an_export_of_the_import_is_recognised_under_its_number():
     first.post.do("declaration.declare_import", CN, ucr, {"number": number(1), "shared": True})
     first.post.do("declaration.recognise", CN, ucr, decision)
     assert holders(first) == (first.ucr, ucr)
+
+
+def test_a_recognition_is_corrected_to_a_shared_number_only_by_an_export_of_that_import():
+    (first,) = sharing(1)
+    second = Lot(0, 30, first.post)
+    wrong = first.post.declaration(second.ucr).recognition.number
+    correction = {"wrong": wrong, "number": number(1), "shared": True, "reason": "mistyped"}
+    assert first.post.say("declaration.correct_number", CN, second.ucr, correction) == TAKEN
+    second.do("declare", 1, shared=True)
+    assert first.post.say("declaration.correct_number", CN, second.ucr, correction) == "accepted"

@@ -1,5 +1,7 @@
 """The fields by which a program states an import's procedure, a refusal, and the end of one."""
 
+from dataclasses import replace
+
 import pytest
 
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS
@@ -195,3 +197,78 @@ def test_a_systems_empty_list_settles_a_cancellation_that_refused_nothing():
     lot.declare(1)
     lot.do("cancel", 1, reason_code="data_error")
     assert lot.say("assign", 1, CN_SYSTEM, movements=[]) == "accepted"
+
+
+def stored_import(lot):
+    return lot.post.declaration(lot.ucr).all_imports[-1]
+
+
+def kept_receipts(lot):
+    return [key for key in lot.post.state.records if key.startswith("replaced_receipt/")]
+
+
+def test_a_refusal_that_names_its_truck_keeps_its_own_receipt():
+    lot = lot_of()
+    lot.declare(1, "cancel")
+    assert stored_import(lot).movements == tuple(lot.trucks)
+    assert stored_import(lot).receipt is None
+    assert kept_receipts(lot) == []
+
+
+def test_a_refusal_keeps_the_list_that_the_import_had():
+    lot = lot_of(0, 30)
+    lot.trucks = [lot.post.trip(lot.ucr, "discharged")]
+    lot.declare(1)
+    listed = replace(stored_import(lot), movements=("an earlier truck",))
+    record = lot.post.declaration(lot.ucr).with_additions(imports=(listed,))
+    lot.post.state.records[f"declaration/{lot.ucr}"] = record.encode()
+    lot.do("cancel", 1)
+    assert stored_import(lot).movements == listed.movements
+
+
+def test_a_refusal_in_a_lot_is_not_called_a_return():
+    lot = lot_of(2)
+    lot.declare(1, "cancel")
+    assert stored_import(lot).receipt is None
+
+
+def test_a_destruction_that_is_cancelled_as_no_refusal_leaves_no_mark():
+    lot = lot_of(0, 30)
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    lot.do("cancel", 1, refused=False)
+    assert stored_import(lot).receipt is None
+
+
+def test_a_cancelled_destruction_keeps_its_mark_after_it_gets_a_list():
+    lot = lot_of(0, 30)
+    lot.declare(1, "release", "cancel", tonnes=30, mark="RFSL")
+    lot.assign(1)
+    assert stored_import(lot).receipt == ("return", 0)
+
+
+def test_a_system_may_repeat_the_empty_list_of_an_ended_refusal():
+    lot = lot_of(0, 30)
+    lot.declare(1, "release", "cancel", tonnes=30, mark="RFSL")
+    lot.assign(1)
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[]) != "freed_trucks_differ"
+
+
+def test_an_import_follows_the_last_cancellation_of_its_number_that_has_a_list():
+    lot = lot_of()
+    lot.declare(1, "cancel")
+    lot.declare(1)
+    lot.do("cancel", 1, reason_code="data_error")
+    lot.declare(1)
+    assert stored_import(lot).follows_refusal
+    lot.do("cancel", 1, refused=False)
+    lot.declare(1)
+    assert not stored_import(lot).follows_refusal
+
+
+def test_an_import_no_longer_follows_a_refusal_that_has_ended():
+    lot = lot_of()
+    lot.declare(2, "cancel")
+    lot.declare(1, "cancel")
+    lot.declare(1)
+    lot.assign(1, cancellation=lot.cancellations()[1])
+    assert not stored_import(lot).follows_refusal

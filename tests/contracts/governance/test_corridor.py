@@ -77,3 +77,16 @@ def test_a_genesis_record_cannot_contradict_its_corridor():
     assert genesis_parameters({"corridor": PILOT, "posts": "KZ/BAKHTY CNBKT"})["posts"] == "CNBKT KZ/BAKHTY"
     with pytest.raises(Misuse, match="parameter zones: the corridor file decides it"):
         genesis_parameters({"corridor": PILOT, "zones": "CN+0800 KZ+0600"})
+
+
+def test_a_corridor_waits_for_a_pending_change_of_its_zones():
+    ledger = governed()
+    ledger.agree("kz-kgd/1", parameter("zones", "CN+0800 KZ+0600"))
+    assert ledger.propose("kz-kgd/2", parameter("corridor", TWO_CROSSINGS)) is Outcome.CHANGE_PENDING
+
+
+def test_a_contradiction_with_a_route_names_the_limits(monkeypatch):
+    monkeypatch.setattr("comity._contracts.governance.v5.contradiction", lambda *_: Outcome.PARAMETERS_CONTRADICT)
+    ledger = governed()
+    ledger.propose("kz-kgd/1", parameter("corridor", TWO_CROSSINGS))
+    assert "wider than corridor_m" in ledger.detail

@@ -39,3 +39,7 @@ def test_canonicalisation_is_idempotent(text: str) -> None:
 def test_canonicalisation_is_idempotent_for_every_single_character() -> None:
     found = (canonical_text(chr(code)) for code in range(sys.maxunicode + 1))
     assert all(canonical_text(usual) == usual for usual in set(found))
+
+
+def test_a_line_break_separates_words():
+    assert canonical_text("one\ntwo") == canonical_text("one two")

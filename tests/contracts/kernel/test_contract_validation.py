@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from comity._contracts import catalogue
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.contract_validation import RESERVED_NAMES, InvalidContract, check_contract, find_problems
 from comity._contracts.kernel.machine import (
@@ -210,3 +211,34 @@ def test_every_state_key_prefix_that_is_not_a_contract_is_reserved() -> None:
 @pytest.mark.parametrize("contract", CONTRACTS.values(), ids=lambda contract: f"{contract.name}-{contract.version}")
 def test_every_contract_of_the_catalogue_is_valid(contract: Contract) -> None:
     assert list(find_problems(contract)) == []
+
+
+@pytest.mark.parametrize("name", ["a/b", "a.b", ""])
+def test_a_name_must_fit_into_keys_and_kinds(name):
+    assert next(find_problems(replace(ESCORT, name=name))).startswith("name: expected a word")
+
+
+def test_a_record_must_count_late_statements():
+    contract = replace(ESCORT, record=replace(ESCORT.record, type=Transition))
+    assert "expected a field flagged" in next(find_problems(contract))
+
+
+def test_a_deadline_must_have_a_reason():
+    rules = {state: replace(rule, reason="") for state, rule in ESCORT.deadlines.rules.items()}
+    assert "expected a reason" in next(find_problems(replace(ESCORT, deadlines=replace(ESCORT.deadlines, rules=rules))))
+
+
+def test_a_state_that_only_leads_to_itself_is_unreachable():
+    contract = _with_rows(ESCORT, {("lost", "start"): replace(START, to=("lost",))}, states=LOST)
+    assert "state lost: unreachable" in next(find_problems(contract))
+
+
+def test_the_deadlines_of_another_machine_reach_no_state():
+    contract = replace(ESCORT, deadlines=replace(ESCORT.deadlines, machine="other"))
+    assert any("unreachable" in problem for problem in find_problems(contract))
+
+
+def test_the_catalogue_refuses_a_contract_under_another_version(monkeypatch):
+    monkeypatch.setitem(catalogue._DEFINITIONS, ("escort", 99), "equipment.v3:EQUIPMENT_3")
+    with pytest.raises(InvalidContract, match="got equipment 3"):
+        catalogue._load("escort", 99)

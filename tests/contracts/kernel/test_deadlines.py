@@ -6,6 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.kernel import deadlines
+from comity._contracts.kernel.deadlines import cancel_deadline, first_due_s, set_deadline
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.cbor import encode
 from comity._ledger.state.statemap import check_sizes
@@ -72,3 +73,11 @@ def test_too_many_deadlines_in_one_second_spill_into_the_next() -> None:
     assert set(set_for) == {due_s, due_s + 1}
     assert deadlines.due_at(working, due_s)[: len(filled)] == filled
     assert deadlines.due_at(working, due_s + 1)[-1] == f"escort/26CN{199:014}"
+
+
+def test_cancelling_one_deadline_keeps_another_of_the_same_second():
+    working = WorkingSet(DictState({}))
+    for key in ("escort/A", "escort/B"):
+        set_deadline(working, 100, key)
+    cancel_deadline(working, 100, "escort/A")
+    assert first_due_s(working, 100_000) == 100

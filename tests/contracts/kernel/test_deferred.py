@@ -5,7 +5,7 @@ from dataclasses import fields, replace
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.kernel.deferred import deferred_listing, deferred_view
+from comity._contracts.kernel.deferred import _DeferredListing, deferred_listing, deferred_view
 from comity._contracts.kernel.listing import Listing
 from comity._contracts.registry.listing import LISTING
 
@@ -34,3 +34,7 @@ def test_a_name_is_imported_only_on_first_use():
 def test_only_the_versions_in_which_scales_outvote_each_other_add_tasks_to_the_registry():
     listings = {version: contract.listing for (name, version), contract in CONTRACTS.items() if name == "escort"}
     assert [version for version, listing in listings.items() if listing and listing.adds_tasks] == [5, 6, 7, 8, 9, 10]
+
+
+def test_asking_for_another_attribute_loads_nothing():
+    assert not hasattr(_DeferredListing("no_such_module:LISTING"), "__deepcopy__")

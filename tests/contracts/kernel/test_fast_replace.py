@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import FrozenInstanceError, dataclass, field, fields, replace
+import dataclasses
+from dataclasses import FrozenInstanceError, dataclass, field, fields, make_dataclass, replace
 from typing import Any
 
 import pytest
@@ -66,3 +67,10 @@ class _Plain:
 )
 def test_amended_works_with_and_without_a_method_of_the_class(record: Any) -> None:
     assert amended(record, flagged=3) == replace(record, flagged=3)
+
+
+@pytest.mark.parametrize(("init", "methods"), [(False, {}), (True, {"__post_init__": id})])
+def test_a_record_that_computes_a_field_is_not_copied_past_its_constructor(init, methods):
+    record = make_dataclass("Record", [("value", int, dataclasses.field(init=init))], namespace=methods, slots=True)
+    with pytest.raises(TypeError, match="is not supported"):
+        make_replacer(record)

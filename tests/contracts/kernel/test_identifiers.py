@@ -10,6 +10,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.kernel import identifiers as i
+from comity._contracts.kernel.container_types import parse_container_type, typical_tare_g
+from comity._contracts.kernel.dangerous_goods import parse_danger_class, parse_un_number
+from comity._contracts.kernel.identifiers import (
+    IdentifierError,
+    _iso6346_values,
+    parse_date,
+    parse_place,
+    parse_vehicle,
+)
+from comity._contracts.kernel.plates import parse_any_vehicle
+from comity._contracts.kernel.typed_plates import typed_vehicle
 from tests.support.plugins.policy import REFERENCE_DATA
 
 VALID: list[tuple[Callable[[str], object], str]] = [
@@ -276,3 +287,33 @@ def test_every_published_locode_of_the_corridor_parses() -> None:
                     i.parse_place(code)
                     seen.add(code)
     assert "CNBKT" in seen
+
+
+@pytest.mark.parametrize(
+    ("parse", "text", "reason"),
+    [
+        (parse_container_type, "big", "a size and type code"),
+        (parse_un_number, "UN1203", "four digits"),
+        (parse_danger_class, "10", "a class as"),
+        (parse_place, "KZ/BAKHTY@,1", "1 to 9 digits"),
+        (parse_place, "KZ/BAKHTY@1234567890,1", "1 to 9 digits"),
+        (parse_date, "2027.01.01", "expected -"),
+        (typed_vehicle, "X1", "its country first"),
+    ],
+)
+def test_a_malformed_code_is_refused_with_its_own_reason(parse, text, reason):
+    with pytest.raises(IdentifierError, match=reason):
+        parse(text)
+
+
+def test_no_letter_of_a_container_number_counts_as_a_multiple_of_eleven():
+    assert [_iso6346_values()[letter] for letter in "ABLV"] == [10, 12, 23, 34]
+
+
+def test_a_typical_tare_grows_with_length_height_and_equipment():
+    assert typical_tare_g("25G1") < typical_tare_g("42G1") < typical_tare_g("45G1") < typical_tare_g("L5G1")
+    assert typical_tare_g("22G1") < typical_tare_g("22R1")
+
+
+def test_a_fleet_number_is_not_read_as_a_plate():
+    assert parse_any_vehicle("fleet/V-1") == parse_vehicle("fleet/V-1")

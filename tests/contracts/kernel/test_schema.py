@@ -10,8 +10,11 @@ from hypothesis import strategies as st
 
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.schema import (
+    Field,
     PayloadError,
     Schema,
+    list_of,
+    octets,
 )
 from tests.contracts.kernel.schema_support import EITHER, EVERYTHING
 from tests.contracts.payloads_support import GOOD
@@ -87,3 +90,24 @@ def test_the_fast_test_accepts_no_invalid_payload_of_any_kind(data: st.DataObjec
     name, _, event = kind.partition(".")
     schema = CONTRACTS[(name, 1)].schemas[event]
     assert schema.fits(changed) is not _refused(schema, changed)
+
+
+def test_the_json_schema_states_every_rule_of_a_field():
+    hashes = list_of(octets(32, 32), 1, 2, unique=True)
+    fields = (
+        Field("new", hashes, meaning="the files", required=False),
+        Field("old", hashes, superseded_by="new", required=False),
+    )
+    described = Schema(fields, exactly_one=("new", "old")).json_schema()
+    assert hashes.description == "array of 1 to 2, all different: 32 bytes"
+    assert described["required"] == []
+    assert described["oneOf"] == [{"required": ["new"]}, {"required": ["old"]}]
+    assert described["properties"]["new"]["description"] == "the files"
+    assert described["properties"]["new"]["uniqueItems"]
+    assert described["properties"]["old"]["deprecated"]
+
+
+def test_rounding_is_advised_only_for_an_integer():
+    with pytest.raises(PayloadError) as refused:
+        octets(1, 1).check("hash", 1.5)
+    assert "round" not in str(refused.value)

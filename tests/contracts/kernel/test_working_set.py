@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from comity._contracts.declaration.record import decode_declaration
 from comity._contracts.escort.base.records import MAX_INCIDENTS_KEPT
 from comity._contracts.escort.record import Movement, decode_movement
+from comity._contracts.kernel import working_set
 from comity._contracts.kernel.working_set import Record, RecordCache, UnreadableRecord, WorkingSet
 from comity._contracts.registry.record import AuthorityRecord, decode_authority, decode_participant, load_participant
 from comity._ledger import cbor
@@ -124,3 +127,43 @@ def test_replaced_bytes_are_evicted_and_decode_to_the_same_record_again() -> Non
     assert memory.get(old) is None
     assert memory.get(new) is not None
     assert load_participant(WorkingSet(state, memory), "kz/truck/t-001") == before
+
+
+@pytest.mark.parametrize(
+    ("key_excess", "value_excess", "fits"), [(0, None, True), (1, None, False), (0, 0, True), (0, 1, False)]
+)
+def test_a_row_may_fill_the_states_limits_to_the_byte(key_excess, value_excess, fits):
+    key = "k" * (working_set.MAX_STATE_KEY_BYTES + key_excess)
+    working = WorkingSet({key: b"before"})
+    headers_bytes = 6
+    working.put(
+        key,
+        None if value_excess is None else ("v" * (working_set.MAX_STATE_VALUE_BYTES - headers_bytes + value_excess),),
+    )
+    assert working.fits(working.changes()) == fits
+
+
+def test_a_record_must_leave_room_for_its_deadlines():
+    raw = cbor.encode(bytes(working_set.MAX_STATE_VALUE_BYTES - 10))
+    working = WorkingSet({}, working_set.RecordCache())
+    working.put("key", Mock(encode=lambda: raw))
+    assert not working.fits(working.changes())
+
+
+@pytest.mark.parametrize("stored", ["text", [b"bytes"]])
+def test_a_row_is_an_array_of_integers_and_texts(stored):
+    with pytest.raises(UnreadableRecord):
+        working_set.row_of("key", cbor.encode(stored))
+
+
+@pytest.mark.parametrize(("stored", "shown"), [("tx", "'tx'"), ([], "[]"), (["other", "secret"], "['other']")])
+def test_a_record_begins_with_its_tag(stored, shown):
+    with pytest.raises(UnreadableRecord, match=re.escape(f"got {shown}")):
+        working_set.record_fields("t", cbor.encode(stored), 1)
+
+
+def test_a_forgotten_record_frees_its_share_of_the_cache():
+    cache = working_set.RecordCache()
+    cache.put(b"raw", Mock())
+    cache.forget(b"raw")
+    assert cache._young_bytes == 0

@@ -1,5 +1,6 @@
 """A truck against which a note of findings stands, on its movement or on its declaration."""
 
+from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import work_of
 from tests.support.contracts.customs import colleague
@@ -43,3 +44,8 @@ class NotedTruck:
         for officer in (KZ, colleague(self.post)):
             assert self.sign(officer, statement) == "accepted"
         return self
+
+
+def stored_note(statement=b"note", **fields):
+    """Return a Kazakh officer's remark as a record stores it, with these fields changed."""
+    return Note("remark", "", "", None, None, "", "", None, "", "kz-kgd", KZ, statement, 0)._replace(**fields)

@@ -141,3 +141,8 @@ def test_the_policy_of_extra_cosigners_follows_only_committed_changes(roster):
     policy = view.further_policy()
     assert {each.name for each in policy.witnesses} == {"kz-kgd-1", "cn-gacc-1", "cn-gacc-2"}
     assert view.further_policy() is policy
+
+
+def test_a_note_from_after_a_change_is_not_judged_by_the_founders_policy(roster):
+    policy = view_of("kz-kgd-1", roster).policy_of_note(note_by("kz-kgd-1", "cn-gacc-1"))
+    assert "kz-kgd-2" not in {each.name for each in policy.witnesses}

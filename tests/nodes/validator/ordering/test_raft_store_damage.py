@@ -123,3 +123,11 @@ def test_the_signing_watermark_counts_only_once_it_is_synced_with_entries(log):
     assert reopened(log.store).promise == b"synced"
     log.write(None, [Entry(2, 7)], sync=False, promise=b"unsynced")
     assert log.promise == b"synced"
+
+
+def test_a_compacted_change_is_forgotten_even_if_the_rest_cannot_be_read(log):
+    log._changes = [1, 4]
+    log._load_bounds = Mock(side_effect=StoreUnavailable("no file descriptor is left"))
+    with pytest.raises(StoreUnavailable):
+        log.install(SnapshotMetadata(2, 2, VOTERS))
+    assert list(log.configuration_indexes()) == [4]

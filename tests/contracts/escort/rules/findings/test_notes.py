@@ -1,15 +1,19 @@
 """A lane or a system cannot get rid of a note that is an officer's to end."""
 
+from types import SimpleNamespace
+from unittest.mock import Mock
+
 import pytest
 
 from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.escort.rules.notes import change_notes
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, notes_of
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, second_answers
-from tests.support.contracts.notes import FINDINGS, NotedTruck
-from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, MemoryPost
+from tests.support.contracts.notes import FINDINGS, NotedTruck, stored_note
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, MemoryPost
 
 CITING = {"sha256": bytes(32)}
 
@@ -122,3 +126,31 @@ def test_the_suspect_of_a_recall_clears_none_of_its_crossings(officer):
     clearance = citing_note(recall.statement.hex(), result="satisfactory", settles=pending.statement)
     assert post.say("escort.note", suspect, mrn, clearance) == "note_concerns_sender"
     assert post.say("escort.note", officer, mrn, clearance) == "accepted"
+
+
+@pytest.mark.parametrize("roles", [["auditor"], ["customs.officer", "customs.system"]])
+def test_a_note_stays_an_officers_whatever_roles_its_author_gets(roles):
+    post = MemoryPost(10)
+    mrn = post.trip(post.declare(), "planned")
+    post.do("note", KZ, mrn, {"kind": "inspection", "pending": True, **CITING})
+    result = {"kind": "inspection", "result": "satisfactory", "settles": post.last_statement.id}
+    post.do("registry.change_roles", KZ_REGISTRAR, KZ, {"roles": roles, "reason": "moved"})
+    assert post.say("escort.note", KZ_SYSTEM, mrn, result) == "officer_needed"
+
+
+def test_a_suspect_may_write_a_note_that_settles_nothing_about_them():
+    post = MemoryPost(10)
+    mrn = post.trip(post.declare(), "planned")
+    post.do("registry.note", CN, KZ, {"kind": "remark", "note": "an inquiry"})
+    post.do("note", CN, mrn, {"kind": "reference", "pending": True, "sha256": post.last_statement.id})
+    assert post.say("escort.note", KZ, mrn, {"kind": "remark", "note": "seen"}) == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_kept"), [({"kind": "reference", **CITING}, True), ({"kind": "reference"}, False), (CITING, False)]
+)
+def test_only_a_reference_with_a_hash_is_safe_from_being_pushed_out(fields, is_kept):
+    oldest = stored_note(b"oldest", **fields)
+    draft = Mock(timeline=SimpleNamespace(notes=(oldest, *(stored_note() for _ in range(MAX_NOTES_KEPT - 2)))))
+    change_notes(None, draft, lambda _, notes: (*notes, stored_note(b"newest")))
+    assert (oldest in draft.timeline.notes) == is_kept
