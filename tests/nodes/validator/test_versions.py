@@ -5,9 +5,11 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from structlog.testing import capture_logs
 
 from comity._ledger import cbor
 from comity._ledger.store.interface import Batch, MemoryStore, StoreUnavailable
+from comity._nodes.validator.transport import protocol_versions
 from comity._nodes.validator.transport.protocol_versions import (
     MAX_RELEASE_CHARS,
     MAX_TRACKED_PEERS,
@@ -199,3 +201,53 @@ def test_non_members_do_not_evict_members_from_the_cache() -> None:
 def test_this_release_still_supports_the_previous_version() -> None:
     """Two consecutive releases run together: raising the lowest version is a release of its own."""
     assert SUPPORTED_VERSIONS.highest - SUPPORTED_VERSIONS.lowest >= 1
+
+
+@pytest.mark.parametrize(
+    "stored",
+    [
+        {1: [1, 1, ""]},
+        {"peer": 7},
+        {"peer": [1, 1]},
+        {"peer": [True, 1, ""]},
+        {"peer": [1, True, ""]},
+        {"peer": [1, 1, 1]},
+    ],
+)
+def test_a_stored_announcement_with_one_wrong_field_is_skipped(stored):
+    assert protocol_versions._decode(cbor.encode(stored)) == {}
+
+
+def test_a_release_is_shown_in_printable_ascii():
+    assert protocol_versions.announcement_of(1, 1, "1.é\n0").release == "1.0"
+
+
+def test_each_change_of_a_peers_versions_is_logged_once():
+    with capture_logs() as events:
+        known = ProtocolVersions("own", lambda: ["peer"], MemoryStore())
+        for highest in (1, 1, 2):
+            known.hear("peer", protocol_versions.announcement_of(1, highest, ""))
+        with pytest.raises(IncompatibleVersions):
+            known.hear("peer", protocol_versions.announcement_of(99, 99, ""))
+    changed = ["peer_announced", "effective_protocol_version"]
+    assert [each["event"] for each in events] == [*changed, *changed, "protocol_versions_do_not_meet"]
+    assert not known.peer_speaks("peer", ProtocolFeature.SLOW_LINKS)
+
+
+def test_former_members_are_forgotten_only_to_make_room_for_a_new_name(monkeypatch):
+    monkeypatch.setattr(protocol_versions, "MAX_TRACKED_PEERS", 2)
+    known = ProtocolVersions("own", lambda: ["peer"], MemoryStore())
+    for highest, name in enumerate(("former", "peer", "peer"), 1):
+        known.hear(name, protocol_versions.announcement_of(1, highest, ""))
+    assert known.said("former") is not None
+    known.hear("new", known.own)
+    assert known.said("former") is None
+
+
+def test_a_peer_cannot_fill_the_log_with_unknown_kinds(monkeypatch):
+    monkeypatch.setattr(protocol_versions, "MAX_UNKNOWN_LOGGED", 2)
+    with capture_logs() as events:
+        known = ProtocolVersions("own", list, MemoryStore())
+        for kind in "aabc":
+            known.ignore("peer", kind)
+    assert [each["kind"] for each in events] == ["a", "b"]

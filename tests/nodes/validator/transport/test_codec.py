@@ -7,6 +7,7 @@ run during a rolling upgrade, so its messages must be understood, and messages t
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from google.protobuf.message import Message as ProtocolMessage
@@ -16,6 +17,7 @@ from hypothesis import strategies as st
 from comity._consensus import Entry, EntryType, Message, MessageRefused, MessageType
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.transport import codec as wire
+from comity._nodes.validator.transport.codec import to_envelope
 
 GOLDEN = Path(__file__).parents[2] / "wire_version_1"
 NETWORK = bytes(range(32))
@@ -157,3 +159,9 @@ def test_garbage_either_fails_to_parse_or_is_validated(data: bytes) -> None:
             wire.from_raft(envelope.raft, "a", "b")
     except Exception as error:
         assert type(error).__name__ in ("DecodeError", "MessageRefused")  # noqa: PT017
+
+
+def test_the_offer_of_a_snapshot_states_its_position():
+    raft = to_envelope(Message(MessageType.SNAPSHOT, "b", "a", 3, snapshot=Mock(metadata=Mock(index=9, term=2)))).raft
+    assert raft.index == 9
+    assert raft.log_term == 2

@@ -9,6 +9,7 @@ import pytest
 
 from comity._consensus import MessageType
 from comity._nodes.proto import peer_pb2
+from comity._nodes.validator.transport import link as framing
 from comity._nodes.validator.transport.link import MAX_MESSAGE_BYTES, Lane, Link, LinkBroken, lane_of
 from comity._nodes.validator.transport.window import INITIAL_WINDOW_BYTES, SMALLEST_WINDOW_BYTES, SendWindow
 
@@ -157,3 +158,31 @@ def test_a_link_is_idle_only_when_nothing_under_way_could_be_overtaken() -> None
     near.put(HEARTBEAT)
     carry(near, far, 1.2, 0.1)
     assert near.idle
+
+
+def test_neither_a_snapshot_nor_a_large_message_is_urgent():
+    assert framing.lane_of(peer_pb2.Envelope(fetch_reply={}), 1) is framing.Lane.SNAPSHOT
+    assert framing.lane_of(peer_pb2.Envelope(membership_notes={}), 2**20) is framing.Lane.LOG
+
+
+def test_a_short_message_is_not_compressed():
+    assert framing._compressed(bytes(framing._COMPRESS_FROM_BYTES - 1)) is None
+
+
+def test_a_peer_that_never_acknowledges_loses_its_stream(monkeypatch):
+    monkeypatch.setattr(framing, "_UNACKNOWLEDGED_MAX_FRAMES", 1)
+    sender = framing.Link(0)
+    sender.next_frame(0)
+    sender.keep_alive()
+    with pytest.raises(framing.LinkBroken):
+        sender.next_frame(0)
+
+
+def test_a_shrunken_window_doubles_with_a_round_trip_of_an_empty_link():
+    sender = framing.Link(0)
+    sender.window.size_bytes = SMALLEST_WINDOW_BYTES
+    sender.window.sample(2)
+    sender.next_frame(0)
+    sender.receive(peer_pb2.Frame(acknowledged=1), 1)
+    assert sender.window.base_s == 1
+    assert sender.window.size_bytes > 2 * SMALLEST_WINDOW_BYTES

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 from comity._nodes.validator.transport.misbehaviour import (
     BACKOFF_RESET_S,
     CUT_OFF_FIRST_S,
@@ -81,3 +83,12 @@ def test_the_back_off_resets_after_long_good_behaviour() -> None:
     while offences.why("cn-gacc-1") is None:
         offences.add("cn-gacc-1", "garbage")
     assert offences.why("cn-gacc-1") == "cn-gacc-1 is cut off for 1 s: it sent garbage"
+
+
+def test_offences_during_a_cut_off_do_not_prolong_it():
+    offences = MisbehaviourTracker(Mock(monotonic_s=float))
+    reasons = set()
+    for _ in range(3 * int(OFFENCES_MAX)):
+        offences.add("peer", "junk")
+        reasons.add(offences.why("peer"))
+    assert len(reasons - {None}) == 1
