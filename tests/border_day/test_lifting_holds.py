@@ -5,6 +5,8 @@ from unittest import mock
 
 import pytest
 
+from comity._api.bridge.lane.core.events import SideHolds
+from comity._api.bridge.lane.core.state import Hold
 from comity._api.client.http import Client
 from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
@@ -239,7 +241,8 @@ def test_a_lane_keeps_an_alarms_hold_whose_lifting_the_gateway_has_not_recorded(
     assert not site.opens(lane)
     (card,) = lane.reporter.status()["trucks"]
     visit = {"terminal": lane.who, "lane": lane.lane.rules.name, "visit": card["visit"]}
-    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release", "holds": []})
+    with mock.patch.object(site.gateway.gateway.lane_board.holds, "lift"):
+        site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release"})
     assert not site.opens(lane)
     site.press(lane, "release")
     assert site.opens(lane)
@@ -429,6 +432,25 @@ def test_the_list_of_trips_names_an_open_alarm_beside_another_finding(site):
     site.ledger.do("read", GATE, mrn, {"found": ["alarm of portal"]})
     (row,) = site.gateway.ask("trips")["trips"]
     assert stopped_text(row) == "alarm"
+
+
+def test_a_lane_lifts_only_the_holds_that_an_order_names(site):
+    mrn = trip(site.ledger, "started")
+    site.gateway.set_hold(mrn, True)
+    site.wait(1)
+    lane = site.first
+    (own,) = lane.lane.core.lane.state.holds
+    lane.lane.apply(SideHolds({"of-another-gateway": Hold((mrn, PLATE), KZ, 5, 0)}, ()))
+    site.drive_in(lane, mrn)
+    assert not site.opens(lane)
+    (truck,) = lane.reporter.status()["trucks"]
+    visit = {"terminal": lane.who, "lane": lane.lane.rules.name, "visit": truck["visit"]}
+
+    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release", "holds": [own]})
+    assert not site.opens(lane)
+
+    site.gateway.ask("lanes/orders", method="POST", json=visit | {"order": "release", "holds": ["of-another-gateway"]})
+    assert site.opens(lane)
 
 
 def test_a_repeated_release_of_a_plate_leaves_the_hold_of_a_newer_alarm(site):

@@ -183,6 +183,7 @@ class OfficersOrder(NamedTuple):
     is_decided: bool = False  # whether a gateway has placed the holds, or has found that none is wanted
     reason: str = ""
     lifted: tuple[str, ...] = ()  # with `release`: the ids of the holds whose lift the gateway has recorded
+    holds: tuple[str, ...] | None = None  # with `release`: the ids of the only holds to lift
 
 
 class SideHolds(NamedTuple):

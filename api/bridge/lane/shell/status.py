@@ -100,7 +100,8 @@ def _alarm_status(lane: LaneContext, alarm: Alarm) -> dict[str, Any]:
 def _order_of(sent: Mapping[str, Any], lifted: Sequence[str] = ()) -> OfficersOrder:
     about = (sent[name] for name in ("id", "order", "visit", "movement", "by"))
     closing = tuple(sent.get("other_movements", ())), sent.get("decided", False), sent.get("reason", "")
-    return OfficersOrder._make((*about, *closing, tuple(lifted)))
+    holds = None if sent.get("holds") is None else tuple(sent["holds"])
+    return OfficersOrder._make((*about, *closing, tuple(lifted), holds))
 
 
 def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
