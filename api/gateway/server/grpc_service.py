@@ -163,7 +163,7 @@ class SubmitSession:
         self._wake.set()
 
     def has_pending(self) -> bool:
-        return self._unanswered > 0 or bool(self._finals)
+        return self._unanswered > 0 or bool(self._finals) or bool(self._outbox)
 
     async def replies(self) -> AsyncIterator[wire.SubmitReply]:
         """Yield batches of responses until the input has ended and no response is pending."""

@@ -87,6 +87,15 @@ async def test_a_stream_fails_if_it_stops_waiting_for_a_statement_to_become_fina
         assert "not final yet" in await call.details()
 
 
+async def test_a_response_that_is_not_sent_yet_counts_as_pending():
+    session = SubmitSession(None, 10)
+    session.end_input()
+    session._push(wire.StatementStatus(id=b"late"))
+    assert session.has_pending()
+    assert len([reply async for reply in session.replies()]) == 1
+    assert not session.has_pending()
+
+
 async def test_a_stream_of_events_fails_when_the_gateway_stops(running, device):
     async with grpc.aio.insecure_channel(running.grpc_target) as channel:
         stub = service.GatewayStub(channel)
