@@ -1,7 +1,7 @@
 """Makes, resumes and settles a recall, for the command and the SDK. `contracts.kernel.recall_notes` has its notes.
 
 All progress is on the ledger and in the recall's file. Each step signs only what these still lack, so any officer of
-the side can repeat it after an interruption.
+the side can repeat it after an interruption. A crossing that is added later is on record only once it has its note.
 """
 
 from __future__ import annotations
@@ -60,12 +60,16 @@ def named_rows(rows: Sequence[Document], mrns: Collection[str], description: str
     return [by_mrn[mrn] for mrn in dict.fromkeys(mrns)]
 
 
+def settled_rows(status: Document, mrns: Collection[str]) -> list[Document]:
+    named = set(mrns)
+    return [row for row in status["crossings"] if row["mrn"] in named and row["state"] not in _UNSETTLED]
+
+
 def check_unsettled(status: Document, mrns: Collection[str]) -> None:
     """Raise Misuse if one of these crossings has its result, because the recall would give it no second note."""
-    named = set(mrns)
-    for row in status["crossings"]:
-        if row["mrn"] in named and row["state"] not in _UNSETTLED:
-            raise Misuse(f"{row['mrn']} is {row['state']} already: start a recall with another reason for it")
+    if settled := settled_rows(status, mrns):
+        row = settled[0]
+        raise Misuse(f"{row['mrn']} is {row['state']} already: start a recall with another reason for it")
 
 
 def _check_result_fits(rows: Sequence[Document], wanted_state: str) -> None:

@@ -636,7 +636,8 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
     ) -> dict[str, Any]:
         """Recall crossings from a result of `reliance`, and return what `recall` does. Repeating the call is safe.
 
-        Without `mrns`, it takes those that the other side has not confirmed. `hold` also holds the trucks under way.
+        Without `mrns`, it takes those that the other side has not confirmed. `hold` also holds the trucks under way,
+        even those that an officer has released since an earlier call. A crossing that is settled stays settled.
         A recall's notes bypass the outbox, and `timeout_s` applies to each request.
         """
         return await self._recalling(lambda procedure: procedure.start(reliance, reason, mrns, hold))

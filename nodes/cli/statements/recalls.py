@@ -154,7 +154,7 @@ def start(
 
     Without an MRN, it takes every crossing that the other side's own reading does not confirm.
     """
-    from comity._api.client.recalls import choose_crossings, fetch_reliance
+    from comity._api.client.recalls import choose_crossings, fetch_reliance, settled_rows
 
     if every and mrns:
         raise click.UsageError("expected MRNs or --all, got both")
@@ -164,7 +164,13 @@ def start(
         rows = reliance["crossings"] if every else choose_crossings(reliance, mrns or None)
         if rows:
             _confirm(_review(reliance, rows, hold), "Recall them?", yes)
-        _report(session, procedure.start(reliance, reason, [row["mrn"] for row in rows], hold))
+        chosen = [row["mrn"] for row in rows]
+        status = procedure.start(reliance, reason, chosen, hold)
+        _report(session, status)
+        # This is no error, because repeating the command must stay safe.
+        if settled := settled_rows(status, chosen):
+            problem = f"crossings that this recall has settled already: {len(settled)}, such as {settled[0]['mrn']}"
+            click.echo(f"warning: {problem}; to recall them again, give another reason", err=True)
 
 
 @recall.command()
@@ -188,6 +194,7 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
     """Finish an interrupted recall, and add crossings to it.
 
     Without an MRN, it adds the unconfirmed crossings that have come to rely on the signer since the review.
+    If adding a crossing that was left out is interrupted, name its MRN again.
     If the recall was started with --hold, it holds the trucks whose notes it signs.
     """
     from comity._api.client.recalls import check_unsettled, choose_crossings
@@ -201,11 +208,15 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
         due.difference_update(() if mrns else status["list"]["left_out"])
         due.update(status["unsigned"])
         rows = [row for row in reliance["crossings"] if row["mrn"] in due]
+        recalled = [row for row in status["crossings"] if hold and row["pending"] and row["under_way"]]
+        review = [*_review(reliance, rows, hold or status["list"]["hold"])] if due else []
+        review += [f"{row['mrn']} will be held, even if an officer has released it" for row in recalled]
+        if review:
+            _confirm(review, "Recall them?" if due else "Hold them?", yes)
         if due:
-            _confirm(_review(reliance, rows, hold or status["list"]["hold"]), "Recall them?", yes)
             status = procedure.resume(recall_id, [row["mrn"] for row in rows])
         if hold:
-            procedure.hold_trucks(recall_id, [row for row in status["crossings"] if row["pending"]])
+            procedure.hold_trucks(recall_id, [*recalled, *rows])
         _report(session, status)
 
 

@@ -2,6 +2,7 @@
 
 import hashlib
 import secrets
+from contextlib import nullcontext
 
 import pytest
 
@@ -16,9 +17,11 @@ from comity._contracts.queries.reliance import END_OF_TIME_MS, Ground, RegisterE
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import parse_statement, sign_statement
 from comity._nodes.cli.reliance_text import reliance_csv
+from comity._nodes.cli.session import Session
 from comity._nodes.cli.statements.recalls import _status_lines
 from comity._nodes.cli.subjects import mrn_of
 from comity._nodes.validator.indexes import log_index
+from tests.support.commands import assert_refused, run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.freight import AGV
@@ -507,3 +510,30 @@ def test_every_plate_of_a_truck_finds_its_trip(desk, plate):
 def test_a_file_that_is_no_reviewed_list_is_refused(data):
     with pytest.raises(Malformed):
         parse_recall_list(data)
+
+
+@pytest.fixture
+def recall_command(desk, monkeypatch):
+    session = Session(desk, KZ, None, as_json=False)
+    monkeypatch.setattr("comity._nodes.cli.statements.recalls._procedure", lambda _: nullcontext(desk.of()))
+    monkeypatch.setattr("comity._nodes.cli.session.open_session", lambda *_, **__: nullcontext(session))
+    return lambda *words, **options: run_command("recall", *words, "--gateway", "http://gateway.invalid", **options)
+
+
+def test_resuming_holds_a_recalled_truck_only_after_a_review(desk, recall_command):
+    mrn = desk.trip("started")
+    recall = desk.recall([mrn])
+    assert_refused(recall_command("resume", recall, "--hold"), f"{mrn} will be held", status=2)
+    assert not desk.post.is_held(mrn)
+    recall_command("resume", recall, "--hold", "--yes", status=0)
+    assert desk.post.is_held(mrn)
+
+
+def test_a_repeated_start_warns_of_the_crossings_that_stay_settled(desk, recall_command):
+    cleared = desk.trip()
+    desk.trip()
+    start = ("start", GATE, "--from", "2020-01-01", "--reason", "it read low", "--yes", "--json")
+    assert "settled already" not in recall_command(*start, status=0).stderr
+    (note,) = desk.participant(GATE)["record"]["notes"]
+    desk.of().settle(note["statement"], [cleared])
+    assert f"settled already: 1, such as {cleared}" in recall_command(*start, status=0).stderr
