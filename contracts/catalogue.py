@@ -51,7 +51,7 @@ def _declaration_6() -> Contract:
 
     base = declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow_and_carry)
     version_5 = declaration_5(base, movements.carries_declaration)
-    return with_retraction(declaration_6(version_5, movements.is_with_destination))
+    return with_retraction(declaration_6(version_5, movements.is_with_destination, movements.carries_declaration))
 
 
 # Where each version is defined, as `module:name` below `comity._contracts`.

@@ -708,8 +708,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Sign again once that key is resumed, or once another officer of that side has signed.",
     ),
     O.NOTE_CONCERNS_SENDER: Advice(
-        "The pending note belongs to a recall or an inquiry that concerns the sender.",
-        "Let another officer of the same side settle it.",
+        "The note belongs to a recall or an inquiry that concerns the sender.",
+        "Let another officer of the same side settle or retract it.",
     ),
     O.TOO_MANY_GOODS_LINES: Advice(
         "The truck's declarations have more than 2,000 goods lines together.",

@@ -16,6 +16,7 @@ from comity._contracts.declaration.sealed_field_rules import sealed_fields_stay_
 from comity._contracts.declaration.v3.imports import sealed_values_stay_sealed
 from comity._contracts.declaration.v3.representation import representative_opens_nothing
 from comity._contracts.declaration.v5.contract import corrected_number_is_valid, number_is_absent_or_valid
+from comity._contracts.declaration.v5.imports import Carries
 from comity._contracts.declaration.v6 import notes, procedures, refusals, sealed_groups, shared_numbers
 from comity._contracts.declaration.v6.payloads import extended_schemas
 from comity._contracts.kernel.machine import Context, Contract, Effect, Guard, Transition
@@ -38,7 +39,7 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
     **dict.fromkeys(("lodge", "request_amendment", "control_result", "correct"), (masses_are_possible,)),
     "declare_import": (masses_are_possible, procedures.procedure_fits_figures),
     "amend_import": (masses_are_possible, procedures.procedure_fits_figures, procedures.procedure_changes_expressly),
-    "assign_import": (refusals.freed_trucks_are_listed, refusals.system_ends_refusal_expressly),
+    "assign_import": (refusals.freed_trucks_are_listed,),
     "control_import": (procedures.refusal_is_not_approved,),
     "cancel_import": (refusals.system_keeps_approved_refusal,),
     "note": (notes.text_is_not_reserved, notes.only_officer_declines_retraction),
@@ -64,7 +65,7 @@ def _followed_by(effect: Effect, follow_up: FollowUp) -> Effect:
     return followed
 
 
-def _upgraded(event: str, row: Transition, has_crossed: refusals.HasCrossed) -> Transition:
+def _upgraded(event: str, row: Transition, has_crossed: refusals.HasCrossed, carries: Carries) -> Transition:
     guards = tuple(_REPLACED_GUARDS.get((event, each), each) for each in row.guards)
     effect = row.effect
     if event in ("declare_import", "amend_import"):
@@ -74,16 +75,20 @@ def _upgraded(event: str, row: Transition, has_crossed: refusals.HasCrossed) -> 
         effect = shared_numbers.keeping_other_exports(effect)
     if event == "cancel_import":
         effect = _followed_by(effect, partial(refusals.record_refusal, has_crossed))
+    guards = (*guards, *_ADDED_GUARDS.get(event, ()))
+    if event == "assign_import":
+        guards = (*guards, refusals.empty_list_guard(carries))
     for follow_up in _FOLLOW_UPS.get(event, ()):
         effect = _followed_by(effect, follow_up)
-    return replace(row, guards=(*guards, *_ADDED_GUARDS.get(event, ())), effect=effect)
+    return replace(row, guards=guards, effect=effect)
 
 
-def declaration_6(version_5: Contract, has_crossed: refusals.HasCrossed) -> Contract:
+def declaration_6(version_5: Contract, has_crossed: refusals.HasCrossed, carries: Carries) -> Contract:
     machines = []
     for machine in version_5.machines:
         rows = {
-            (state, event): _upgraded(event, row, has_crossed) for (state, event), row in machine.transitions.items()
+            (state, event): _upgraded(event, row, has_crossed, carries)
+            for (state, event), row in machine.transitions.items()
         }
         machines.append(replace(machine, transitions=rows))
     return replace(version_5, version=6, machines=tuple(machines), schemas=extended_schemas(version_5.schemas))

@@ -9,11 +9,13 @@
 | absent otherwise | those assigned |
 
 If that leaves the trucks open, [the queue may ask](docs/reference/border-rules.md#imports). Unless `refused` is false,
-the cancellation of an approved refusal is stored with the receipt code `return`. So is a refusal before the first
-truck has crossed, until its trucks are named. No release makes such a cancellation count as a typing error.
+the cancellation of an approved refusal is stored with the receipt code `return`. So is a refusal without a list, once
+its export has at most one truck, and until its trucks are named. No release makes such a cancellation count as a typing
+error.
 
 A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
-undo an officer's decision. If a refusal has no list yet, an empty one needs at least one truck in `frees`.
+undo an officer's decision. That also holds after the refusal has lost its list because one of those trips was given up.
+If a refusal has no list, an empty one needs at least one of the export's trucks in `frees`.
 `POST /v1/trials` tells an officer's program which trucks a list would free.
 """
 
@@ -21,27 +23,27 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from typing import cast
 
 from comity._contracts.declaration import procedure_marks as marks
-from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.export_trucks import only_truck, truck_count
+from comity._contracts.declaration.additions import ImportDeclaration
+from comity._contracts.declaration.export_trucks import only_truck
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.declaration.v5 import imports as v5
+from comity._contracts.declaration.v6 import open_refusals
 from comity._contracts.declaration.v6.procedures import refusal_is_not_approved
-from comity._contracts.kernel.machine import SYSTEM, Context, refuses
+from comity._contracts.kernel.machine import SYSTEM, Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 # Whether the importing side has custody of the movement with an MRN.
 HasCrossed = Callable[[Context, str], bool]
 
 REFUSING_REASON_CODES = ("health", "goods_differ")
-_NO_RECEIPT = ("", 0)
 
 
-def _receipt_key(cancellation: bytes) -> str:
-    """Return the key of a refusal's own receipt, which `return` may replace. It exists until the refusal has a list."""
-    return f"replaced_receipt/{cancellation.hex()}"
+def _with_import(record: Declaration, old: ImportDeclaration, new: ImportDeclaration) -> Declaration:
+    return record.with_additions(imports=tuple(new if each is old else each for each in record.all_imports))
 
 
 def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) -> Declaration:
@@ -54,29 +56,20 @@ def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) ->
     elif is_refused and not movements and (mrn := only_truck(after)) and has_crossed(ctx, mrn):
         # Before the crossing, the goods might turn back and come on another truck, which the list would spare.
         movements = (mrn,)
-    awaits_list = is_refused and not movements
-    # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
-    loses_its_mark = marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ()
-    awaits_its_truck = awaits_list and truck_count(after) <= 1
     cancelled = next(each for each in after.imports if each.number == before.number)
-    receipt = cancelled.receipt
-    if awaits_list and not loses_its_mark:
-        ctx.working.put(_receipt_key(cancelled.since_statement), receipt or _NO_RECEIPT)
-    if loses_its_mark or awaits_its_truck:
-        receipt = (marks.RETURN_CODE, 0 if receipt is None else receipt[1])
-    stored = replace(cancelled, movements=movements, receipt=receipt)
-    return after.with_additions(imports=tuple(stored if each is cancelled else each for each in after.all_imports))
+    stored = replace(cancelled, movements=movements)
+    # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
+    if marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ():
+        stored = open_refusals.marked_as_return(stored)
+    elif is_refused and not movements:
+        open_refusals.open_refusal(ctx.working, stored, open_refusals.OpenRefusal(stored.receipt))
+    return open_refusals.with_marked_refusals(ctx.working, _with_import(after, cancelled, stored))
 
 
 def restore_receipt(ctx: Context, after: Declaration) -> Declaration:
     """Give a refusal its own receipt back once it has a list, or certificates would call it a destruction or return."""
-    target = v5.assigned_import(after, ctx.payload)
-    if target is None or (row := ctx.working.row(_receipt_key(target.since_statement))) is None:
-        return after
-    ctx.working.put(_receipt_key(target.since_statement), None)
-    receipt = (str(row[0]), int(row[1]))
-    restored = replace(target, receipt=None if receipt == _NO_RECEIPT else receipt)
-    return after.with_additions(imports=tuple(restored if each is target else each for each in after.all_imports))
+    target = cast(ImportDeclaration, v5.assigned_import(after, ctx.payload))
+    return _with_import(after, target, open_refusals.close_refusal(ctx.working, target))
 
 
 @refuses(Outcome.REFUSAL_ALREADY_APPROVED)
@@ -88,10 +81,8 @@ def system_keeps_approved_refusal(ctx: Context) -> Outcome | None:
 
 def _dropped_trucks(ctx: Context) -> list[str]:
     """Return the trucks that leave a refusal's list, even if another refusal names them: that one may end first."""
-    target = v5.assigned_import(ctx.record, ctx.payload)
-    if target is None or not (target.state == CANCELLED or marks.is_approved(target, marks.REFUSING)):
-        return []
-    return sorted(set(target.movements or ()).difference(ctx.payload["movements"]))
+    target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+    return sorted(set(open_refusals.refused_trucks(ctx.working, target)).difference(ctx.payload["movements"]))
 
 
 @refuses(Outcome.FREED_TRUCKS_DIFFER)
@@ -110,14 +101,19 @@ def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
     return Outcome.FREED_TRUCKS_DIFFER
 
 
-@refuses(Outcome.FREED_TRUCKS_DIFFER)
-def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
-    """A system that gives an empty list to a refusal that has none yet names at least one truck in `frees`."""
-    names_trucks = ctx.payload["movements"] or ctx.payload.get("frees")
-    target = v5.assigned_import(ctx.record, ctx.payload)
-    if SYSTEM not in ctx.issuer.roles or names_trucks or target is None or target.movements is not None:
-        return None
-    if not marks.is_return(target) and ctx.working.row(_receipt_key(target.since_statement)) is None:
-        return None
-    ctx.detail = "frees: expected the refused trucks, because an empty list ends the refusal; an officer needs none"
-    return Outcome.FREED_TRUCKS_DIFFER
+def empty_list_guard(carries: v5.Carries) -> Guard:
+    @refuses(Outcome.FREED_TRUCKS_DIFFER)
+    def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
+        """A system that gives an empty list to a refusal without one names a truck of this export in `frees`."""
+        target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+        if SYSTEM not in ctx.issuer.roles or ctx.payload["movements"] or target.movements is not None:
+            return None
+        if not marks.is_return(target) and open_refusals.load_open_refusal(ctx.working, target) is None:
+            return None
+        # All are read, so that a gateway's dry run fetches them together.
+        if [mrn for mrn in ctx.payload.get("frees", ()) if carries(ctx, mrn)]:
+            return None
+        ctx.detail = "frees: expected the refused trucks, because an empty list ends the refusal; an officer needs none"
+        return Outcome.FREED_TRUCKS_DIFFER
+
+    return system_ends_refusal_expressly

@@ -9,8 +9,10 @@ from dataclasses import replace
 
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.record import declaration_key
+from comity._contracts.declaration.v6.open_refusals import keep_refusal_open, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.governance.changes import contract_version
 
 
 def release_assignments(draft: MovementDraft) -> None:
@@ -27,6 +29,25 @@ def release_assignments(draft: MovementDraft) -> None:
             _unassign(draft, ucr, keeps_refusals=keeps_refusals)
 
 
+def mark_open_refusals(draft: MovementDraft) -> None:
+    """Keep a release from ending a refusal without a list, now that its export may be down to one truck."""
+    if draft.timeline.lots is not draft.before.lots and _keeps_refusals_open(draft):
+        for ucr, _ in draft.record.plan.declarations:
+            _mark(draft, ucr)
+
+
+def _keeps_refusals_open(draft: MovementDraft) -> bool:
+    # Only version 6 of `declaration` closes an open refusal again.
+    return draft.rules.refusals_outlast_trips and contract_version(draft.working, "declaration") >= 6
+
+
+def _mark(draft: MovementDraft, ucr: str) -> None:
+    record = draft.declaration(ucr)
+    marked = with_marked_refusals(draft.working, record)
+    if marked is not record:
+        draft.working.put(declaration_key(ucr), marked)
+
+
 def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
     record = draft.declaration(ucr)
     imports = []
@@ -40,3 +61,8 @@ def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
             imports.append(declared)
     if tuple(imports) != record.all_imports:
         draft.working.put(declaration_key(ucr), record.with_additions(imports=tuple(imports)))
+    if _keeps_refusals_open(draft):
+        for before, after in zip(record.all_imports, imports, strict=True):
+            if after.movements is None:
+                keep_refusal_open(draft.working, before, draft.plan.mrn)
+        _mark(draft, ucr)

@@ -15,7 +15,7 @@ from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.record import Custody, Movement, movement_key
 from comity._contracts.escort.record_extension import EMPTY_EXTENSION
 from comity._contracts.escort.rules import superseded_version_4 as version_4
-from comity._contracts.escort.rules.assigned_imports import release_assignments
+from comity._contracts.escort.rules.assigned_imports import mark_open_refusals, release_assignments
 from comity._contracts.escort.rules.attested_tares import judge_tare
 from comity._contracts.escort.rules.claims import index_plates, update_claims
 from comity._contracts.escort.rules.draft import MovementDraft
@@ -91,6 +91,7 @@ def commit(draft: MovementDraft) -> Movement:
         forget_dropped_lots(draft)
     if rules.imports_follow_goods:
         release_assignments(draft)
+        mark_open_refusals(draft)
     update_claims(draft)
     if rules.forgives_poor_readings and draft.event in ("plan", "amend"):
         index_plates(draft)

@@ -461,7 +461,7 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
             name="retract_note",
             phases=_ALL,
             senders=by.OFFICER_OF_EITHER,
-            guards=(reason_is_given, guards.note_can_be_retracted),
+            guards=(reason_is_given, guards.note_can_be_retracted, sender_is_not_the_suspect),
             change=reports.retract_note,
         )
     if rules.health_return_keeps_documents:

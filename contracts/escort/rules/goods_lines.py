@@ -4,9 +4,9 @@
 
 A handover matches every goods line with the documents, and all other statements wait meanwhile. So the declarations on
 one truck have at most 2,000 lines together. Items of one declaration with the same tariff code and producer are one
-line. A plan or an amendment that adds lines beyond that is rejected, and a truck whose declarations have outgrown the
-limit cannot start. Where documents are required, they cannot outgrow it on the way to the border either. A trip that
-already has more lines can finish, and a joint ruling can record any load.
+line. A plan or an amendment that adds a declaration beyond that is rejected, and a truck whose declarations have
+outgrown the limit cannot start. Where documents are required, they cannot outgrow it on the way to the border either. A
+trip that already has more lines can finish, and a joint ruling can record any load.
 """
 
 from __future__ import annotations
@@ -40,10 +40,11 @@ def has_room_for(working: WorkingSet, ucrs: Iterable[str], added_lines: int) -> 
 # "Goods lines": one truck's handover must not delay every other statement for seconds.
 @refuses(Outcome.TOO_MANY_GOODS_LINES)
 def goods_lines_are_few_enough(ctx: Context) -> Outcome | None:
-    """The declarations have at most 2,000 goods lines together, or no more than the truck already has."""
-    count = line_count(ctx.working, ctx.payload.get("declarations", ()))
-    aboard = [] if ctx.record is None else [ucr for ucr, _ in ctx.record.plan.declarations]
-    if count <= MAX_TRUCK_LINES or count <= line_count(ctx.working, aboard):
+    """The declarations have at most 2,000 goods lines together, or the truck already has them all."""
+    ucrs = ctx.payload.get("declarations", ())
+    count = line_count(ctx.working, ucrs)
+    aboard = set() if ctx.record is None else {ucr for ucr, _ in ctx.record.plan.declarations}
+    if count <= MAX_TRUCK_LINES or aboard.issuperset(ucrs):
         return None
     ctx.detail = f"declarations: expected at most {MAX_TRUCK_LINES} goods lines, got {count}"
     return Outcome.TOO_MANY_GOODS_LINES

@@ -5,7 +5,8 @@
 Any officer, system or terminal of the side that wrote a pending note can settle it. But an officer may doubt that very
 system or terminal. So on a movement, **only an officer settles an officer's note that has a `sha256`**, or declines a
 retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way. Nobody
-settles a note whose `sha256` is the statement of a note about themselves, as in [a recall](#recalls).
+settles a note whose `sha256` is the statement of a note about themselves, as in [a recall](#recalls), or retracts its
+result.
 """
 
 from __future__ import annotations
@@ -52,8 +53,11 @@ def sender_may_settle_note(ctx: Context) -> Outcome | None:
 # "Settling a pending note": nor must a suspect officer.
 @refuses(Outcome.NOTE_CONCERNS_SENDER)
 def sender_is_not_the_suspect(ctx: Context) -> Outcome | None:
-    """The note that it settles does not cite a note about the sender in its `sha256`."""
-    cited = {each.sha256 for each in timeline_of(ctx.record).notes if each.statement == ctx.payload.get("settles")}
+    """The note that it settles or reopens, or that it retracts, does not cite a note about the sender in `sha256`."""
+    notes = timeline_of(ctx.record).notes
+    changed = {ctx.payload.get("settles"), ctx.payload.get("retracts")}
+    changed.update(each.settles for each in notes if each.statement == ctx.payload.get("retracts"))
+    cited = {each.sha256 for each in notes if each.statement in changed}
     sender = cast(Participant, load_participant(ctx.working, ctx.issuer.id))
     is_suspect = any(each.statement in cited for each in notes_of(sender.notes))
     return Outcome.NOTE_CONCERNS_SENDER if is_suspect else None

@@ -134,6 +134,8 @@ class Rules:
     drops_wrong_declarations: bool = False
     # An import no longer names a trip that was given up (`assigned_imports`).
     imports_follow_goods: bool = False
+    # A refusal that loses its list in that way does not become a typing error (`assigned_imports`).
+    refusals_outlast_trips: bool = False
     # Write-offs follow a second crossing, and leave out exactly the goods that were ruled to be undeclared.
     write_offs_follow_rulings: bool = False
     # A truck takes only as many goods lines as a handover can match with documents quickly (`goods_lines`).
@@ -249,6 +251,7 @@ VERSION_10 = replace(
     version=10,
     discounts_withdrawn_signers=True,
     limits_goods_lines=True,
+    refusals_outlast_trips=True,
     retracts_notes=True,
     protects_notes=True,
     releases_loaded_trucks=True,

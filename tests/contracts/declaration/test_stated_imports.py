@@ -204,7 +204,7 @@ def stored_import(lot):
 
 
 def kept_receipts(lot):
-    return [key for key in lot.post.state.records if key.startswith("replaced_receipt/")]
+    return [key for key in lot.post.state.records if key.startswith("open_refusal/")]
 
 
 def test_a_refusal_that_names_its_truck_keeps_its_own_receipt():

@@ -59,3 +59,12 @@ def test_a_truck_whose_declaration_has_outgrown_its_plan_cannot_start(post, coun
     mrn = post.trip(ucrs, "planned")
     post.correct(ucrs[-1], 10, **listed(count))
     assert post.say("start", KZ, post.on(mrn, "sealed")) == result
+
+
+def test_lines_that_have_outgrown_a_plan_cannot_be_exchanged_for_others(post):
+    planned = declarations(post, 1, 1, 1)
+    mrn = post.trip(planned, "planned")
+    for ucr in planned:
+        post.correct(ucr, 10, **listed(999))
+    others = declarations(post, 999, 999, 999)
+    assert post.say("amend", KZ, mrn, {"declarations": others, **WHY}) == "too_many_goods_lines"

@@ -12,7 +12,7 @@ from comity._contracts.kernel.recall_notes import citing_note, opening_note, rec
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 from tests.support.contracts.customs import colleague, dismissed_shortage, in_order, second_answers
-from tests.support.contracts.notes import FINDINGS, NotedTruck, stored_note
+from tests.support.contracts.notes import FINDINGS, MISTAKE, NotedTruck, stored_note
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, MemoryPost
 
 CITING = {"sha256": bytes(32)}
@@ -126,6 +126,21 @@ def test_the_suspect_of_a_recall_clears_none_of_its_crossings(officer):
     clearance = citing_note(recall.statement.hex(), result="satisfactory", settles=pending.statement)
     assert post.say("escort.note", suspect, mrn, clearance) == "note_concerns_sender"
     assert post.say("escort.note", officer, mrn, clearance) == "accepted"
+
+
+@pytest.mark.parametrize("cites_recall", [True, False])
+def test_the_suspect_of_a_recall_retracts_none_of_its_results(cites_recall):
+    post = MemoryPost(10)
+    suspect = colleague(post)
+    mrn = post.trip(post.declare(), "discharged")
+    post.do("registry.note", KZ, suspect, opening_note(suspect, "a bribe", bytes(32)))
+    recall = post.last_statement.id.hex()
+    post.do("note", KZ, mrn, recalling_note(recall, mrn))
+    result = citing_note(recall, result="findings") if cites_recall else FINDINGS
+    post.do("note", KZ, mrn, {**result, "settles": post.last_statement.id})
+    retraction = {"retracts": post.last_statement.id, **MISTAKE}
+    assert post.say("escort.retract_note", suspect, mrn, retraction) == "note_concerns_sender"
+    assert post.say("escort.retract_note", KZ, mrn, retraction) == "accepted"
 
 
 @pytest.mark.parametrize("roles", [["auditor"], ["customs.officer", "customs.system"]])
