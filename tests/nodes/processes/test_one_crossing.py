@@ -5,10 +5,10 @@ import json
 import pytest
 
 from comity._api.client.http import AsyncClient, TokenSigner
-from tests.nodes.cast_support import Cast
 from tests.support.commands import run_command
 from tests.support.contracts import corridor
 from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.nodes.cast import Cast
 
 pytestmark = pytest.mark.processes
 REGISTRAR = "cn-gacc/registrar"

@@ -13,9 +13,9 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.archive.reader import read_bundle
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import parse_statement
-from tests.nodes.processes.recall_support import LiveBorder, production_network
 from tests.support.commands import run_command
 from tests.support.harnesses.memory_post import AGRO, CN, GATE, KZ, KZ_REGISTRAR, STEPPE
+from tests.support.nodes.live_border import LiveBorder, production_network
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.processes

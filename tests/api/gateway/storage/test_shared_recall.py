@@ -7,9 +7,9 @@ import pytest
 
 from comity.client import connect
 from tests.api.gateway.storage.seaweed_support import configure_sharing
-from tests.nodes.processes.recall_support import LiveBorder
 from tests.support.harnesses.memory_post import CN, GATE, KZ
 from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.nodes.live_border import LiveBorder
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.processes

@@ -15,10 +15,10 @@ from comity._contracts.proofs.file_verifier import Context, Verification, verify
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.proof_check import Verdict
 from comity._ledger.tlog.receipt import parse_receipt
-from tests.nodes.cast_support import Cast
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.nodes.cast import Cast
 
 
 def checked(network: Any, data: bytes, name: str = "") -> Verification:

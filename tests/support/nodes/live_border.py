@@ -5,10 +5,10 @@ from contextlib import ExitStack, asynccontextmanager
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements
 from comity.client import connect
-from tests.nodes.cast_support import Cast
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import TripScript, present
 from tests.support.harnesses.validator_processes import gateway_of, running
+from tests.support.nodes.cast import Cast
 
 
 class LiveBorder(TripScript):
