@@ -1,6 +1,7 @@
 """A real lane on the real contracts, with the gateway's own rules for look-up and access.
 
-Its devices and its link are fake. `EXIT`, `ENTRY` and `YARD` are the steps that such lanes sign.
+Its devices and its link are fake. `EXIT`, `ENTRY` and `YARD` are the steps that such lanes sign. They stand
+where a Kazakh export meets them, so a truck from China needs the other `side`, "kz" or "cn".
 
     from tests.support.lanes.single_trucks import drives_in, trip
 
@@ -12,7 +13,7 @@ Its devices and its link are fake. `EXIT`, `ENTRY` and `YARD` are the steps that
         has_opened = await drives_in(lane, mrn, tonnes=35)
 
         assert not has_opened
-        assert post.open(mrn) == ["mass"]
+        assert lane.why() == "finding mass"
 """
 
 import asyncio
@@ -166,7 +167,7 @@ class PostLink:
 
 
 class LaneOnContracts:
-    """A lane with all four readers, a camera, a scale and a barrier. `cameras` is a key of `world.CAMERAS`."""
+    """A lane with all four readers, a camera, a scale and a barrier. `cameras` is a key of `CAMERAS`."""
 
     def __init__(self, ledger, folder, signs, name="", side="", cameras=None, **rules):
         self.ledger, self.barrier, self.alert, self._opened_before = ledger, Barrier(), None, 0

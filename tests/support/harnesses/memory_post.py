@@ -3,6 +3,8 @@
 Masses are in tonnes. A truck weighs 15, and 45 with its usual load. `do` sends a statement that must be accepted, and
 `say` also returns a rejection. An event without a contract's name is one of `escort`.
 
+Trips go from Kazakhstan's `GATE` to China's `FAR`. For the other direction, use `tests.support.lots.chinese_lot`.
+
     def test_a_light_truck_gets_a_finding():
         post = MemoryPost()
         mrn = post.trip(post.declare(30), until="offered")

@@ -41,7 +41,8 @@ class ChineseLot:
         for _ in range(trucks if is_shipped else 0):
             self.send_truck()
 
-    def send_truck(self):
+    def send_truck(self, last_event="unload"):
+        """Take the next truck as far as this event, and return its MRN."""
         plate = self.plates[len(self.trucks)]
         mrn = c.make_mrn(int(plate[2:]), "CN")
         ordinary = c.plan()
@@ -51,16 +52,23 @@ class ChineseLot:
             "route": ordinary["route"][::-1],
         }
         _, plan = self.post.plan(self.ucr, vehicle=f"CN/{plate}", carrier=SILK, receiver=STEPPE, **route)
-        self.post.do("plan", CN_SYSTEM, mrn, plan)
-        self.post.do("load", FAR, mrn, {"containers": [], "mass_g": grams(33), "tare_g": grams(15)})
-        self.post.do("seal", FAR, mrn, {"seals": [bolt(f"HS{mrn[8:16]}")], "photo_sha256": c.PHOTO})
-        self.post.do("start", CN_SYSTEM, mrn)
-        self.post.do("reach_border", FAR, mrn)
-        self.post.do("offer", FAR, mrn, self.post.weighed(mrn, 33, photo_sha256=c.PHOTO))
-        self.post.do("accept", GATE, mrn, self.post.weighed(mrn, 33))
-        self.post.do("arrive", GATE, mrn)
-        self.post.do("unload", KZ_SYSTEM, mrn, self.post.weighed(mrn, 33, as_declared=True))
+        for event, who, payload in self._steps(mrn, plan):
+            self.post.do(event, who, mrn, payload)
+            if event == last_event:
+                break
         self.trucks.append(mrn)
+        return mrn
+
+    def _steps(self, mrn, plan):
+        yield "plan", CN_SYSTEM, plan
+        yield "load", FAR, {"containers": [], "mass_g": grams(33), "tare_g": grams(15)}
+        yield "seal", FAR, {"seals": [bolt(f"HS{mrn[8:16]}")], "photo_sha256": c.PHOTO}
+        yield "start", CN_SYSTEM, None
+        yield "reach_border", FAR, None
+        yield "offer", FAR, self.post.weighed(mrn, 33, photo_sha256=c.PHOTO)
+        yield "accept", GATE, self.post.weighed(mrn, 33)
+        yield "arrive", GATE, None
+        yield "unload", KZ_SYSTEM, self.post.weighed(mrn, 33, as_declared=True)
 
     def file(self, serial=1, procedure=HOME_USE, mass_kg=LOAD_KG, **changes):
         link = {"cites": self.number, "plate": self.plates[0]}
