@@ -7,7 +7,6 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.audit.movement_review import MovementReviewer
-from tests.support.browser import modules
 from tests.support.browser.cases import Case
 from tests.support.browser.modules import assert_same_answers, run
 from tests.support.commands import run_command
@@ -92,7 +91,7 @@ def test_all_readers_agree_after_each_event_of_a_year(seed, readers, node, tmp_p
     comparison.finish(node, tmp_path)
 
 
-def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers, node, tmp_path, monkeypatch):
+def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers, node, tmp_path):
     release = Checkout(RELEASES["0.8.0"], tmp_path / "release")
     lot = Lot(post=readers.post)
     cases = []
@@ -110,8 +109,8 @@ def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers,
     keep_certificate()
     lot.declare(1)
     keep_certificate()
-    monkeypatch.setattr(modules, "HERE", release.folder / "tests/browser")
-    assert [each["assessment"]["in_order"] for each in run(node, cases, tmp_path)] == ["yes", "no", "no"]
+    reports = run(node, cases, tmp_path, release.folder / "tests/browser/run.mjs")
+    assert [each["assessment"]["in_order"] for each in reports] == ["yes", "no", "no"]
     (release.folder / "policy").write_bytes(POLICY)
     release.python("-c", VERIFY)
     assert json.loads((release.folder / "answers").read_text()) == ["yes", "fails", "fails"]

@@ -1,6 +1,7 @@
 """Released contracts share the allocation, so today's must give what that of 0.10.0 gave, errors included."""
 
 import random
+import re
 from types import ModuleType
 
 import pytest
@@ -16,6 +17,8 @@ MRN = "26KZ000000000001J9"
 LINES = ("10", "1001", "100199", "1002", "1205", "12")
 CODES = ("100199", "100119", "100290", "120510", "120600", "0808", "10")
 AMOUNTS = (1, T, 5 * T, 20 * T, 70 * T, 2**63, 10**21)
+# The private names that the released module imports from today's.
+RENAMED = {b"_OUTDATED": b"OUTDATED", b"_current": b"existing_document"}
 
 
 @pytest.fixture(scope="module")
@@ -23,6 +26,8 @@ def released():
     commit = RELEASES["0.10.0"]
     source = git_output("show", f"{commit}:contracts/official_documents/allocation.py", needs_commit=commit)
     module = ModuleType(__name__)
+    for old_name, name in RENAMED.items():
+        source = re.sub(rb"\b%b\b" % old_name, name, source)
     exec(source, vars(module))
     return module
 
