@@ -13,7 +13,7 @@ from comity._contracts.declaration.record import number_key
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._nodes.demo.farm_goods.brokers_file import DESTRUCTION, RE_EXPORT, brokers_file
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, run
-from tests.support.commands import run_command
+from tests.support.commands import assert_refused, run_command
 from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, MemoryPost
 from tests.support.lots.chinese_lot import TOMATOES, ChineseLot, kazakh_number
 
@@ -37,8 +37,8 @@ def lot_of(request, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")
 
-    def connected(trucks):
-        lot = ChineseLot(trucks, post=MemoryPost(request.param))
+    def connected(trucks, **options):
+        lot = ChineseLot(trucks, post=MemoryPost(request.param), **options)
         client = PostClient(lot.post)
         monkeypatch.setattr("comity._nodes.cli.declarations.inbound.open_client", lambda *_: nullcontext(client))
         return lot
@@ -300,3 +300,25 @@ def test_a_systems_script_ends_a_refusal_without_a_list_only_expressly(lot_of):
     assert run("assign", NUMBER, "--none", signer=KZ_SYSTEM).exit_code == 1
     assert run("assign", NUMBER, "--none", "--free", signer=KZ_SYSTEM).exit_code == 0
     assert lot.verdicts() == ["yes", "yes"]
+
+
+@under_version_6
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [((), "--refused"), ((), "--not-refused"), (("--not-refused",), "--refused"), (("--refused",), "--not-refused")],
+)
+def test_a_second_cancellation_that_says_something_else_is_not_dropped(lot_of, first, second):
+    record(lot_of(1).file())
+    inbound("cancel", NUMBER, "--reason", "a receipt", *first)
+    assert_refused(inbound("cancel", NUMBER, "--reason", "checked", second), "comity inbound assign")
+
+
+@under_version_6
+@pytest.mark.parametrize("trucks", [0, 1, 2])
+@pytest.mark.parametrize("option", ["--refused", "--not-refused"])
+def test_a_cancellation_can_be_repeated(lot_of, trucks, option):
+    lot = lot_of(max(trucks, 1), is_shipped=bool(trucks))
+    lot.post.do("declaration.declare_import", KZ, lot.ucr, {"number": NUMBER})
+    cancellation = ("cancel", NUMBER, "--ucr", lot.ucr, "--reason", "checked", option)
+    inbound(*cancellation)
+    assert "already recorded" in inbound(*cancellation).output
