@@ -286,7 +286,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Record a later examination in a `note`.",
     ),
     O.DECLARATION_OFFICER_NEEDED: Advice(
-        "A system cannot decline the retraction of a note.", "Let an officer of the same side decide."
+        "A system cannot decline the retraction of a note, or replace a list of trucks that a refusal has lost.",
+        "Let an officer of the same side decide.",
     ),
     O.NOTE_TEXT_RESERVED: Advice(
         "The note has the exact text by which the contract reports an excess, so verifiers would take it for that one.",

@@ -39,7 +39,7 @@ _ADDED_GUARDS: dict[str, tuple[Guard, ...]] = {
     **dict.fromkeys(("lodge", "request_amendment", "control_result", "correct"), (masses_are_possible,)),
     "declare_import": (masses_are_possible, procedures.procedure_fits_figures),
     "amend_import": (masses_are_possible, procedures.procedure_fits_figures, procedures.procedure_changes_expressly),
-    "assign_import": (refusals.freed_trucks_are_listed,),
+    "assign_import": (refusals.officer_replaces_lost_list, refusals.freed_trucks_are_listed),
     "control_import": (procedures.refusal_is_not_approved,),
     "cancel_import": (refusals.system_keeps_approved_refusal,),
     "note": (notes.text_is_not_reserved, notes.only_officer_declines_retraction),

@@ -1,9 +1,8 @@
-"""A refusal that waits for its list of trucks. The record has no field for that, so a row beside it has the rest."""
+"""A refusal that waits for its list of trucks. The record has no field for that, so rows beside it say so."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import NamedTuple
 
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
@@ -14,35 +13,49 @@ from comity._contracts.kernel.working_set import WorkingSet
 _NO_RECEIPT = ("", 0)
 
 
-class OpenRefusal(NamedTuple):
-    receipt: tuple[str, int] | None  # the import's own, which the code `return` may have replaced
-    trucks: tuple[str, ...] = ()  # those that it named before it lost its list
+def _receipt_key(cancelled: ImportDeclaration) -> str:
+    """Return the key of a cancellation's own receipt, which `return` may replace until the refusal has a list."""
+    return f"open_refusal/{cancelled.since_statement.hex()}"
 
 
-def _key(declared: ImportDeclaration) -> str:
-    return f"open_refusal/{declared.since_statement.hex()}"
+def _lost_list_key(ucr: str) -> str:
+    return f"lost_refusal_list/{ucr}"
 
 
-def load_open_refusal(working: WorkingSet, declared: ImportDeclaration) -> OpenRefusal | None:
-    row = working.row(_key(declared))
-    if row is None:
-        return None
-    code, time_ms, *trucks = row
-    receipt = (str(code), int(time_ms))
-    return OpenRefusal(None if receipt == _NO_RECEIPT else receipt, tuple(map(str, trucks)))
+def may_refuse(declared: ImportDeclaration) -> bool:
+    """Return whether the trucks on an import's list are refused."""
+    return declared.state == CANCELLED or marks.is_approved(declared, marks.REFUSING)
 
 
-def open_refusal(working: WorkingSet, declared: ImportDeclaration, refusal: OpenRefusal) -> None:
-    working.put(_key(declared), (*(refusal.receipt or _NO_RECEIPT), *refusal.trucks))
+def is_open_refusal(working: WorkingSet, declared: ImportDeclaration) -> bool:
+    return declared.state == CANCELLED and declared.movements is None and working.has(_receipt_key(declared))
+
+
+def open_refusal(working: WorkingSet, cancelled: ImportDeclaration) -> None:
+    working.put(_receipt_key(cancelled), cancelled.receipt or _NO_RECEIPT)
 
 
 def close_refusal(working: WorkingSet, declared: ImportDeclaration) -> ImportDeclaration:
     """Delete the row, and give the import its own receipt back."""
-    refusal = load_open_refusal(working, declared)
-    if refusal is None:
+    row = working.row(_receipt_key(declared))
+    if row is None:
         return declared
-    working.put(_key(declared), None)
-    return replace(declared, receipt=refusal.receipt)
+    working.put(_receipt_key(declared), None)
+    receipt = (str(row[0]), int(row[1]))
+    return replace(declared, receipt=None if receipt == _NO_RECEIPT else receipt)
+
+
+def record_lost_list(working: WorkingSet, ucr: str, declared: ImportDeclaration) -> None:
+    """Keep a refusal in force although it loses its list, because one of those trips was given up."""
+    if may_refuse(declared):
+        working.put(_lost_list_key(ucr), (1,))
+    if declared.state == CANCELLED:
+        open_refusal(working, declared)
+
+
+def has_lost_list(working: WorkingSet, ucr: str) -> bool:
+    """Return whether a refusal of this export has ever lost its list."""
+    return working.has(_lost_list_key(ucr))
 
 
 def marked_as_return(declared: ImportDeclaration) -> ImportDeclaration:
@@ -50,29 +63,12 @@ def marked_as_return(declared: ImportDeclaration) -> ImportDeclaration:
     return replace(declared, receipt=(marks.RETURN_CODE, time_ms))
 
 
-def refused_trucks(working: WorkingSet, declared: ImportDeclaration) -> tuple[str, ...]:
-    """Return the trucks that a refusal names, or named until it lost its list."""
-    if declared.state != CANCELLED and not marks.is_approved(declared, marks.REFUSING):
-        return ()
-    refusal = load_open_refusal(working, declared)
-    return (declared.movements or ()) if refusal is None else refusal.trucks
-
-
-def keep_refusal_open(working: WorkingSet, declared: ImportDeclaration, mrn: str) -> None:
-    """Store the other trucks of a refusal that loses its list, or has lost it, because the trip `mrn` is given up."""
-    trucks = refused_trucks(working, declared)
-    if mrn in trucks:
-        earlier = load_open_refusal(working, declared)
-        receipt = declared.receipt if earlier is None else earlier.receipt
-        open_refusal(working, declared, OpenRefusal(receipt, tuple(each for each in trucks if each != mrn)))
-
-
 def with_marked_refusals(working: WorkingSet, record: Declaration) -> Declaration:
-    """Mark the cancellations that are open refusals. Those of a lot need no mark, because no release can end them."""
+    """Mark the open refusals. Those of a lot need no mark, because no release can end them."""
     if truck_count(record) > 1:
         return record
     imports = []
     for declared in record.all_imports:
-        is_open = declared.state == CANCELLED and load_open_refusal(working, declared) is not None
-        imports.append(marked_as_return(declared) if is_open else declared)
+        needs_mark = not marks.is_return(declared) and is_open_refusal(working, declared)
+        imports.append(marked_as_return(declared) if needs_mark else declared)
     return record if tuple(imports) == record.all_imports else record.with_additions(imports=tuple(imports))

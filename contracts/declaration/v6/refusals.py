@@ -14,9 +14,11 @@ its export has at most one truck, and until its trucks are named. No release mak
 error.
 
 A system's `assign_import` must name in `frees` each truck that it takes off a refusal, so that an outdated list cannot
-undo an officer's decision. That also holds after the refusal has lost its list because one of those trips was given up.
-If a refusal has no list, an empty one needs at least one of the export's trucks in `frees`.
-`POST /v1/trials` tells an officer's program which trucks a list would free.
+undo an officer's decision. If a refusal has no list, an empty one needs at least one of the export's trucks in `frees`.
+`POST /v1/trials` tells an officer's program which trucks a list would take off the present one.
+
+A refusal loses its list if one of those trips is given up, and the record then cannot show whom a new list frees. From
+then on, only an officer gives a list to a cancellation or an approved refusal of that export that has none.
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ from comity._contracts.declaration.v3 import imports as v3
 from comity._contracts.declaration.v5 import imports as v5
 from comity._contracts.declaration.v6 import open_refusals
 from comity._contracts.declaration.v6.procedures import refusal_is_not_approved
-from comity._contracts.kernel.machine import SYSTEM, Context, Guard, refuses
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 # Whether the importing side has custody of the movement with an MRN.
@@ -62,7 +64,7 @@ def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) ->
     if marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ():
         stored = open_refusals.marked_as_return(stored)
     elif is_refused and not movements:
-        open_refusals.open_refusal(ctx.working, stored, open_refusals.OpenRefusal(stored.receipt))
+        open_refusals.open_refusal(ctx.working, stored)
     return open_refusals.with_marked_refusals(ctx.working, _with_import(after, cancelled, stored))
 
 
@@ -82,7 +84,20 @@ def system_keeps_approved_refusal(ctx: Context) -> Outcome | None:
 def _dropped_trucks(ctx: Context) -> list[str]:
     """Return the trucks that leave a refusal's list, even if another refusal names them: that one may end first."""
     target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
-    return sorted(set(open_refusals.refused_trucks(ctx.working, target)).difference(ctx.payload["movements"]))
+    if not open_refusals.may_refuse(target):
+        return []
+    return sorted(set(target.movements or ()).difference(ctx.payload["movements"]))
+
+
+@refuses(Outcome.DECLARATION_OFFICER_NEEDED)
+def officer_replaces_lost_list(ctx: Context) -> Outcome | None:
+    """If a refusal of the export has ever lost its list, only an officer gives a list to a refusal that has none."""
+    target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
+    awaits_list = target.movements is None and open_refusals.may_refuse(target)
+    if OFFICER in ctx.issuer.roles or not awaits_list or not open_refusals.has_lost_list(ctx.working, ctx.record.ucr):
+        return None
+    ctx.detail = "a refused truck's trip was given up, so an officer must say which trucks stay refused"
+    return Outcome.DECLARATION_OFFICER_NEEDED
 
 
 @refuses(Outcome.FREED_TRUCKS_DIFFER)
@@ -108,7 +123,7 @@ def empty_list_guard(carries: v5.Carries) -> Guard:
         target = cast(ImportDeclaration, v5.assigned_import(ctx.record, ctx.payload))
         if SYSTEM not in ctx.issuer.roles or ctx.payload["movements"] or target.movements is not None:
             return None
-        if not marks.is_return(target) and open_refusals.load_open_refusal(ctx.working, target) is None:
+        if not marks.is_return(target) and not open_refusals.is_open_refusal(ctx.working, target):
             return None
         # All are read, so that a gateway's dry run fetches them together.
         if [mrn for mrn in ctx.payload.get("frees", ()) if carries(ctx, mrn)]:

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.declaration.v6.open_refusals import keep_refusal_open, with_marked_refusals
+from comity._contracts.declaration.v6.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.governance.changes import contract_version
@@ -63,6 +63,6 @@ def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
         draft.working.put(declaration_key(ucr), record.with_additions(imports=tuple(imports)))
     if _keeps_refusals_open(draft):
         for before, after in zip(record.all_imports, imports, strict=True):
-            if after.movements is None:
-                keep_refusal_open(draft.working, before, draft.plan.mrn)
+            if after is not before:
+                record_lost_list(draft.working, ucr, before)
         _mark(draft, ucr)

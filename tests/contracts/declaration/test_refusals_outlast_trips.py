@@ -101,22 +101,30 @@ def test_a_typing_error_still_needs_no_officer(is_named, fields):
     assert lot.verdicts() == ["yes"]
 
 
-@pytest.mark.parametrize("is_cancelled", [True, False])
-def test_a_system_frees_no_truck_unnamed_after_a_refusal_has_lost_its_list(is_cancelled):
-    lot = lot_with("discharged", "discharged", "sealed", "sealed", tonnes=120)
-    refused, other, *planned = lot.trucks
+@pytest.mark.parametrize(("before", "after"), [("cancel", None), ("release", None), ("release", "cancel")])
+def test_only_an_officer_replaces_the_list_that_a_refusal_has_lost(before, after):
+    lot = lot_with("discharged", "discharged", "sealed", tonnes=90)
+    refused, other, planned = lot.trucks
     lot.do("amend", 1, figures={"goods": [{"hs": "843351"}]}, procedure="refusal")
-    lot.do("cancel" if is_cancelled else "release", 1)
-    lot.do("assign", 1, movements=[refused, *planned])
-    for mrn in planned:
-        give_up(lot, mrn)
-    assert "movements" not in first_import(lot)
+    lot.do(before, 1)
+    lot.do("assign", 1, movements=[refused, planned])
+    give_up(lot, planned)
+    if after:
+        lot.do(after, 1)
 
-    assert lot.say("assign", 1, CN_SYSTEM, movements=[other]) == "freed_trucks_differ"
-    assert refused in lot.post.detail
-    assert lot.say("assign", 1, CN_SYSTEM, movements=[other], frees=[refused]) == "accepted"
-    assert lot.verdicts()[0] == "yes"
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[other]) == "declaration_officer_needed"
+    assert lot.say("assign", 1, movements=[other], frees=[]) == "accepted"
     assert lot.say("assign", 1, CN_SYSTEM, movements=[other, refused]) == "accepted"
+    lot.declare(2)
+    assert lot.say("assign", 2, CN_SYSTEM, movements=[other]) == "accepted"
+
+
+def test_an_import_that_has_lost_its_list_and_refused_nothing_needs_no_officer_later():
+    lot = lot_with("discharged", "discharged", "sealed", tonnes=90)
+    lot.assign(1, 0, 2)
+    give_up(lot, lot.trucks[2])
+    lot.do("cancel", 1)
+    assert lot.say("assign", 1, CN_SYSTEM, movements=lot.trucks) == "accepted"
 
 
 def test_an_import_that_refuses_nothing_takes_any_list_after_it_has_lost_one():
