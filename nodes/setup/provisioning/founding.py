@@ -14,7 +14,7 @@ The folder has the layout of `nodes.setup.provisioning.rehearsal_network`, with 
 
 ## Founding
 
-When two authorities [found a network](docs/guides/install.md#a-network-of-two-authorities), each computes the genesis
+When two authorities [set up a network](docs/guides/install.md#a-network-of-two-authorities), each computes the genesis
 record from the same three files, and reads a fingerprint of it to the other. If the digits do not match, nothing is
 written. Compare the two previews line by line, and send the file that differs again, by another channel. `agree` also
 detects a part that was created twice, and a wrong clock.

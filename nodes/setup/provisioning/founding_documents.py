@@ -1,4 +1,4 @@
-"""The documents that two authorities exchange to found a network: a part from each, common terms, and fingerprints.
+"""The documents that two authorities exchange to set up a network: a part from each, common terms, and fingerprints.
 
 A *part* describes one authority: its CA, its keys, its validators and their addresses. It is a C2SP signed note, signed
 by every key in it and by the CA, so nobody can include a key that is not theirs. The *terms* are the settings that both
