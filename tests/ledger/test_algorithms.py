@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed448, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
 from comity._ledger import algorithms, cbor
-from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, eddsa, es256
+from comity._ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, eddsa, es256, mldsa44, pkcs8
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from tests.support.ledger.loose_keys import spelled_loosely
 
@@ -111,6 +111,36 @@ def test_a_signature_is_valid_only_for_its_message_key_and_length(alg: int) -> N
             key.public.verify(message, given)
 
 
+def test_no_byte_can_move_between_an_ed25519_signature_and_its_message() -> None:
+    _, key, message, signature = map(bytes.fromhex, RFC_8032[2])
+    for length in (63, 65):
+        with pytest.raises(Untrue, match="wrong length"):
+            eddsa.verify(key, (signature + message)[length:], (signature + message)[:length])
+
+
+@pytest.mark.parametrize(
+    ("r", "s", "s_bytes", "says"),
+    [
+        (1, 1, 33, "expected 64 bytes, got 65"),
+        (1, 1, 31, "expected 64 bytes, got 63"),
+        (1, es256.ORDER - 1, 32, "replace s with n - s"),
+        (0, 1, 32, "out of range"),
+        (es256.ORDER, 1, 32, "out of range"),
+    ],
+    ids=["padded s", "shortened s", "high s", "r of 0", "r of n"],
+)
+def test_an_es256_signature_in_another_spelling_is_refused_with_the_cause(r, s, s_bytes, says) -> None:
+    with pytest.raises(Malformed, match=says):
+        es256.check_signature_spelling(r.to_bytes(32, "big") + s.to_bytes(s_bytes, "big"))
+
+
+def test_a_truncated_p256_key_or_mldsa_signature_is_refused_for_its_length() -> None:
+    with pytest.raises(Malformed, match="expected 64 bytes, got 63"):
+        es256.check_key(bytes(63))
+    with pytest.raises(Untrue, match="expected 2420 bytes, got 2419"):
+        mldsa44.verify(bytes(1312), b"message", bytes(2419))
+
+
 def test_a_signature_moved_to_the_other_half_of_the_order_is_refused_by_both_algorithms() -> None:
     ed = PrivateKey.generate(EDDSA)
     signature = ed.sign(b"message")
@@ -175,6 +205,8 @@ def test_cose_keys_are_canonical_and_have_only_the_required_members() -> None:
         ({1: 1, -1: 6}, "bad_key"),
         ({1: 1, -1: 6, -2: "x"}, "bad_key"),
         ({1: 2, -1: 1, -2: p256[:32], -3: True}, "bad_key"),
+        ({1: 2, -1: 1, -2: p256[:32], -3: p256[32:], 2: b"kid"}, "bad_key"),
+        ({1: 2, -1: 1, -2: "x" * 32, -3: p256[32:]}, "bad_key"),
         ({1: 2, -1: 1, -2: p256[:31], -3: p256[31:]}, "bad_key"),
         ({1: 1, -1: 7, -2: bytes(57)}, "unknown_algorithm"),
         ({1: 2, -1: 2, -2: bytes(48), -3: bytes(48)}, "unknown_algorithm"),
@@ -217,6 +249,25 @@ def test_private_keys_of_other_kinds_are_refused() -> None:
     for pem in (locked, b"", b"-----BEGIN PRIVATE KEY-----\n", b"x" * 100_000):
         with pytest.raises(Malformed):
             PrivateKey.from_pem(pem)
+
+
+def test_a_p256_key_is_not_read_as_an_ed25519_key() -> None:
+    with pytest.raises(Malformed, match="no ed25519 key"):
+        eddsa.Signer.from_pem(PrivateKey.generate(ES256).to_pem())
+
+
+@pytest.mark.parametrize("read", [pkcs8.parse_private_key, pkcs8.der_of])
+def test_a_valid_key_in_an_oversized_pem_is_refused(read: Any) -> None:
+    longest = PrivateKey.generate(EDDSA).to_pem().ljust(pkcs8.MAX_PEM_BYTES, b"\n")
+    read(longest)
+    with pytest.raises(Malformed, match="too_large"):
+        read(longest + b"\n")
+
+
+@pytest.mark.parametrize("rest", [b"MAA=\n", b"-----END PRIVATE KEY-----", b"M!A=\n-----END PRIVATE KEY-----"])
+def test_a_pem_needs_its_last_line_and_a_body_in_base64(rest: bytes) -> None:
+    with pytest.raises(Malformed, match="no unencrypted private key"):
+        pkcs8.der_of(b"-----BEGIN PRIVATE KEY-----\n" + rest)
 
 
 def test_an_unregistered_algorithm_is_misuse() -> None:

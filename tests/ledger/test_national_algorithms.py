@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes.util
 import random
 import subprocess
 import warnings
@@ -13,7 +14,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature, encode_dss_signature
 
-from comity._ledger.algorithms import botan, gost3410, pkcs8, sm2
+from comity._ledger.algorithms import botan, gost3410, key_info, pkcs8, sm2
 from comity._ledger.algorithms.streebog import streebog512
 from comity._ledger.algorithms.weierstrass import Curve, TimingLeakWarning
 from comity._ledger.errors import Malformed, Misuse, Untrue
@@ -233,6 +234,56 @@ def test_a_botan_whose_signatures_do_not_verify_is_not_used(monkeypatch: pytest.
     assert gost3410._load_botan.__wrapped__() is None
 
 
+@pytest.fixture
+def installed_botan() -> botan.Botan | None:
+    if not any(map(ctypes.util.find_library, ("botan-2", "botan-3"))):
+        pytest.skip("Botan (Debian: libbotan-2-19) is not installed")
+    return botan.load()
+
+
+def test_an_installed_botan_is_found_and_its_errors_are_raised(installed_botan: Any) -> None:
+    with pytest.raises(Misuse, match="botan_privkey_create failed"):
+        installed_botan.generate("no such algorithm", "gost_512A", 64)
+
+
+def test_a_machine_without_botan_is_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv(botan.LIBRARY_VARIABLE, raising=False)
+    monkeypatch.setattr(ctypes.util, "find_library", lambda _: None)
+    monkeypatch.setattr(botan, "load", botan.load.__wrapped__)
+    assert gost3410._load_botan.__wrapped__() is None
+
+
+@pytest.mark.parametrize("start", ["302e020100300506032b6570", "3030020100300706032b65700500"], ids=["absent", "null"])
+def test_a_key_without_parameters_is_parsed(start: str) -> None:
+    private_key = b"\x04\x20" + bytes(32)
+    assert key_info.parse(bytes.fromhex(start + "0422") + private_key) == ("1.3.101.112", (), private_key)
+
+
+def test_a_key_file_of_an_unknown_version_is_refused() -> None:
+    with pytest.raises(Malformed, match="PKCS #8"):
+        key_info.parse(kazakh_pkcs8(bytes(64)).replace(b"\x02\x01\x00", b"\x02\x01\x02", 1))
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "curve"),
+    [("1.2.840.10045.2.1", "1.2.840.10045.3.1.7"), ("1.3.132.1.12", "1.2.156.10197.1.301")],
+    ids=["P-256", "for key agreement"],
+)
+def test_an_sm2_key_needs_both_its_algorithm_and_its_curve(algorithm: str, curve: str) -> None:
+    pem = pkcs8.pem_of_der(key_info.encode_ec(algorithm, curve, bytes(range(1, 33))))
+    with pytest.raises(Malformed, match="no sm2 key"):
+        sm2.Signer.from_pem(pem)
+
+
+@pytest.mark.parametrize(
+    "parameters", [(), ("1.2.643.7.1.2.1.2.1", "1.2.643.7.1.1.2.3", "1.2.3")], ids=["no curve", "one too many"]
+)
+def test_a_gost_key_names_its_curve_and_at_most_its_hash(parameters: tuple[str, ...]) -> None:
+    der = key_info.encode(key_info.KeyInfo("1.2.643.7.1.1.1.2", parameters, bytes(range(1, 65))))
+    with pytest.raises(Malformed, match="parameter set A"):
+        gost3410.Signer.from_pem(pkcs8.pem_of_der(der))
+
+
 def test_key_files_are_written_as_the_releases_read_them() -> None:
     secret = bytes(range(1, 65))
     start = "3068020100302106082a85030701010102301506092a850307010201020106082a850307010102030440"
@@ -325,6 +376,20 @@ def test_a_signature_holds_for_its_message_and_key_alone(module: Any) -> None:
     for key, message, claimed in forged:
         with pytest.raises(Untrue):
             module.verify(key, message, claimed)
+
+
+@BOTH
+def test_a_signature_with_a_zero_byte_before_its_second_number_is_refused(module: Any) -> None:
+    signer = module.Signer.generate()
+    signature = signer.sign(b"a tree")
+    half = len(signature) // 2
+    with pytest.raises(Untrue):
+        module.verify(signer.material, b"a tree", signature[:half] + b"\0" + signature[half:])
+
+
+def test_an_sm2_key_with_a_zero_byte_before_its_second_number_is_refused() -> None:
+    with pytest.raises(Malformed, match="expected 64 bytes, got 65"):
+        sm2.check_key(sm2.CURVE.x.to_bytes(32, "big") + sm2.CURVE.y.to_bytes(33, "big"))
 
 
 @BOTH
