@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from comity._ledger.errors import Malformed
 from comity._ledger.keys.loader import parse_key_location
-from comity._ledger.keys.token_uri import MODULE_VARIABLE, PIN_VARIABLE, TokenUri, parse_token_uri
+from comity._ledger.keys.token_uri import MAX_PIN_BYTES, MODULE_VARIABLE, PIN_VARIABLE, TokenUri, parse_token_uri
 
 
 def test_examples_of_rfc_7512_are_read() -> None:
@@ -53,6 +53,11 @@ def test_a_uri_is_written_as_it_is_read(uri: TokenUri) -> None:
         ("pkcs11:library-version=1", "got library-version"),
         ("pkcs11:object=a;type=cert", "private"),
         ("pkcs11:slot-id=x", "number"),
+        ("pkcs11:slot-id=" + "9" * 20, "number"),
+        ("token=a", "begin with pkcs11:"),
+        ("pkcs11:pin-value=1", r"before `\?`, got pin-value"),
+        ("pkcs11:?token=a", r"after `\?`, got token"),
+        ("pkcs11:object=a?pin-value=half&Of_a_PIN=1", "got something else"),
         ("pkcs11:object=a?module-name=softhsm2", "got module-name"),
         ("pkcs11:object=a?pin-source=|/usr/bin/pin", "no program"),
         ("pkcs11:object=a?pin-source=pin", "absolute path"),
@@ -90,6 +95,13 @@ def test_the_pin_comes_from_the_file_or_else_the_environment(tmp_path: Path, mon
         parse_token_uri(f"pkcs11:object=a?pin-source={file}").pin()
 
 
+@pytest.mark.parametrize("content", ["\n", "1" * (MAX_PIN_BYTES + 1)], ids=["empty", "too long"])
+def test_a_pin_that_cannot_be_right_costs_no_attempt(tmp_path: Path, content: str) -> None:
+    (tmp_path / "pin").write_text(content)
+    with pytest.raises(Malformed, match="one line with the PIN"):
+        TokenUri(pin_source=str(tmp_path / "pin")).pin()
+
+
 def test_a_missing_module_error_says_where_to_name_one(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv(MODULE_VARIABLE, raising=False)
     with pytest.raises(Malformed, match=MODULE_VARIABLE):
@@ -97,6 +109,7 @@ def test_a_missing_module_error_says_where_to_name_one(monkeypatch: pytest.Monke
 
 
 def test_anything_else_is_a_file_path(tmp_path: Path) -> None:
+    assert parse_key_location("log.key") == Path("log.key")
     assert parse_key_location("log.key", tmp_path) == tmp_path / "log.key"
     assert parse_key_location("/x/log.key", tmp_path) == Path("/x/log.key")
     assert isinstance(parse_key_location("pkcs11:object=a", tmp_path), TokenUri)
