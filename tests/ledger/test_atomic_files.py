@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import errno
+import fcntl
 import os
 import stat
+import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -52,3 +55,38 @@ def test_an_existing_file_is_never_overwritten_even_without_hard_links(
             write_new_file(tmp_path / name, b"two")
     assert (tmp_path / "a").read_bytes() == b"one"
     assert sorted(os.listdir(tmp_path)) == ["a", "nowhere"]
+
+
+@pytest.mark.parametrize("write", [write_new_file, replace_file])
+def test_the_content_is_synced_before_it_has_its_name_and_the_folder_afterwards(tmp_path, monkeypatch, write):
+    path = tmp_path / "a.key"
+    synced = []
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append((os.fstat(descriptor), path.exists())))
+    write(path, b"a key")
+    order = [(status.st_ino, is_named) for status, is_named in synced]
+    assert order == [(path.stat().st_ino, False), (tmp_path.stat().st_ino, True)]
+    assert synced[0][0].st_size == len(b"a key")
+
+
+def test_windows_syncs_a_file_through_a_writable_descriptor_and_skips_a_folder(tmp_path, monkeypatch):
+    modes = []
+    monkeypatch.setattr(atomic_files, "_WINDOWS", True)
+    monkeypatch.setattr(os, "fsync", lambda each: modes.append(fcntl.fcntl(each, fcntl.F_GETFL) & os.O_ACCMODE))
+    (tmp_path / "a").touch()
+    atomic_files.sync(tmp_path / "a")
+    atomic_files.sync(tmp_path)
+    assert modes == [os.O_RDWR]
+
+
+def test_windows_locks_the_first_byte_wherever_the_file_is_positioned(tmp_path, monkeypatch):
+    locked = []
+
+    def locking(descriptor, _mode, length):
+        locked.append((os.lseek(descriptor, 0, os.SEEK_CUR), length))
+
+    monkeypatch.setattr(atomic_files, "_WINDOWS", True)
+    monkeypatch.setitem(sys.modules, "msvcrt", SimpleNamespace(LK_NBLCK=2, locking=locking))
+    (tmp_path / "lock").write_bytes(b"content")
+    with (tmp_path / "lock").open("ab") as file:
+        atomic_files.lock_exclusively(file)
+    assert locked == [(0, 1)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 
 import cbor2
@@ -86,6 +87,9 @@ REFUSED = [
     ("1817", "non_canonical_cbor", "23 in two bytes"),
     ("190018", "non_canonical_cbor", "24 in three bytes"),
     ("1a0000ffff", "non_canonical_cbor", "65535 in five bytes"),
+    ("1a00000100", "non_canonical_cbor", "256 in five bytes"),
+    ("3a00000100", "non_canonical_cbor", "-257 in five bytes"),
+    ("3b0000000000010000", "non_canonical_cbor", "-65537 in nine bytes"),
     ("1b00000000ffffffff", "non_canonical_cbor", "2^32-1 in nine bytes"),
     ("3800", "non_canonical_cbor", "-1 in two bytes"),
     ("580100", "non_canonical_cbor", "length 1 in two bytes"),
@@ -130,6 +134,40 @@ def test_every_non_canonical_encoding_is_refused_with_its_code(spelling: str, co
     with pytest.raises(Malformed) as caught:
         cbor.decode(bytes.fromhex(spelling))
     assert caught.value.code == code
+
+
+@pytest.mark.parametrize(
+    ("spelling", "says"),
+    [
+        ("8200c000", "unsupported tag at byte 2"),
+        ("a201000100", "map key is repeated at byte 3"),
+        ("a202000100", "map key is out of order at byte 3"),
+    ],
+)
+def test_a_refusal_names_the_fault_and_its_place(spelling: str, says: str) -> None:
+    with pytest.raises(Malformed, match=says):
+        cbor.decode(bytes.fromhex(spelling))
+
+
+def test_the_fast_path_measures_every_canonical_value_exactly(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A length that is too great would admit a longer spelling, and one that is too small costs a second decoding."""
+    monkeypatch.setattr(cbor, "decode_strictly", lambda data: pytest.fail(f"{data.hex()} was decoded again"))
+    bounds = [23, 24, 255, 256, 2**16 - 1, 2**16, 2**32 - 1, 2**32]
+    for value in (*(value for value, _ in APPENDIX_A), *bounds, *(-1 - each for each in bounds)):
+        assert cbor.decode(cbor2.dumps([value])) == [value]
+
+
+def test_the_encoder_does_not_keep_a_long_key_in_memory() -> None:
+    key = "".join(["long"] * 100)
+    references = sys.getrefcount(key)
+    cbor.encode({key: 0})
+    assert sys.getrefcount(key) == references
+
+
+def test_the_cache_of_texts_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cbor, "_text_cache", {})
+    cbor.encode([f"text {number}" for number in range(cbor.TEXT_CACHE_SIZE + 1)])
+    assert len(cbor._text_cache) <= cbor.TEXT_CACHE_SIZE
 
 
 def test_depth_of_sixteen_is_the_limit_in_both_directions() -> None:

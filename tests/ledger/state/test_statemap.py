@@ -185,6 +185,31 @@ def test_computing_an_update_changes_nothing_until_it_is_adopted() -> None:
     state.verify_all()
 
 
+@pytest.mark.parametrize("is_dropped_first", [True, False])
+def test_a_dropped_update_does_not_reach_a_later_root(is_dropped_first: bool) -> None:
+    store = MemoryStore()
+    state = StateMap(store)
+    values = {f"k{number}": b"before" for number in range(40)}
+    apply(state, store, values)
+    if is_dropped_first:
+        state.update(dict.fromkeys(values, b"lost"))
+    kept = state.update({"k0": b"kept"})
+    if not is_dropped_first:
+        state.update(dict.fromkeys(values, b"lost"))
+    store.write(kept.writes)
+    state.adopt(kept)
+    later = {f"k{number}": b"later" for number in range(1, 20)}
+    assert state.update(later).root == oracle(values | {"k0": b"kept"} | later)
+
+
+def test_a_page_that_is_left_with_one_leaf_is_replaced_by_that_leaf() -> None:
+    store = MemoryStore()
+    state = StateMap(store)
+    apply(state, store, {"a": b"1", "b": b"2"})
+    apply(state, store, {"b": None})
+    assert state.root == oracle({"a": b"1"})
+
+
 def test_an_update_computed_from_another_root_is_not_adopted() -> None:
     store = MemoryStore()
     state = StateMap(store)

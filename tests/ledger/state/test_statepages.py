@@ -55,6 +55,13 @@ def test_the_records_of_some_parts_are_read_in_order_and_no_others(
         assert [path for path, _ in parts.records(store, PREFIX + b"v", low, high)] == expected
 
 
+def test_a_resumed_reading_gives_each_record_of_distant_parts_once() -> None:
+    records = {f"r{number}": b"" for number in range(60)}
+    first, *rest = sorted(path for path in map(state_path, records) if path.hex()[0] in "0f")
+    found = StateParts(1, b"\x80\x01").records(filled(records), PREFIX + b"v", first, LAST)
+    assert [path for path, _ in found] == rest
+
+
 def test_the_chosen_depth_leaves_a_few_records_in_each_part() -> None:
     for count, depth in ((0, 1), (100, 1), (200, 2), (3000, 3)):
         store = filled({f"r{number}": b"" for number in range(count)})

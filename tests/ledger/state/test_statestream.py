@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import count
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -45,6 +47,21 @@ def _hash(value: bytes) -> bytes:
     from hashlib import sha256
 
     return sha256(value).digest()
+
+
+def key_with_path(start: str) -> str:
+    return next(key for key in map(str, count()) if state_path(key).hex().startswith(start))
+
+
+@pytest.mark.parametrize(
+    "starts",
+    [("1", "2"), ("1", "9"), ("10", "1f", "9"), ("1", "90", "9f")],
+    ids=["one quad", "two quads", "a page and a leaf", "a leaf and a page"],
+)
+def test_a_streamed_page_of_two_slots_is_the_page_that_updates_store(starts: tuple[str, ...]) -> None:
+    store = filled({key_with_path(start): b"value" for start in starts})
+    _, copy = built(store)
+    assert contents(copy) == contents(store)
 
 
 def test_thousands_of_records_fill_dense_and_sparse_pages_alike() -> None:

@@ -45,6 +45,10 @@ def test_any_keys_in_any_order_are_found_as_the_store_has_them(chances, asked, a
     assert [reader.get(each) for each in keys] == [store.get(each) for each in keys]
 
 
+def test_a_key_beyond_the_last_is_absent():
+    assert SequentialReader(store_of(range(3)), STOP).get(key(3)) is None
+
+
 def test_keys_that_lie_close_together_take_one_cursor():
     store = store_of(range(1000))
     reader = SequentialReader(store, STOP)

@@ -66,6 +66,10 @@ def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
     assert versions.refusals == {}
 
 
+def test_a_single_version_is_not_shown_as_a_range() -> None:
+    assert str(VersionRange(3, 3)) == "3"
+
+
 def test_two_incompatible_validators_name_the_same_one_to_upgrade() -> None:
     for own, spoken, peer, theirs in (
         ("a", VersionRange(1, 2), "b", VersionRange(3, 3)),

@@ -191,6 +191,16 @@ async def test_entries_that_are_not_final_need_both_a_recovery_and_a_re_executio
     parts.builder.begin.assert_called_once_with(DESCRIPTOR, None, beyond=False)
 
 
+@pytest.mark.parametrize(("beyond_final", "mark"), [(False, None), (True, b"")])
+async def test_an_interrupted_download_is_marked_unvouched_only_beyond_a_final_checkpoint(
+    make, parts, beyond_final, mark
+):
+    parts.builder.beyond_final = beyond_final
+    with pytest.raises(Malformed, match="expected the next piece"):
+        await make(fetch=answering(BEGINNING, {"differing_parts": b"x"}))._download_from("peer")
+    assert parts.store.get(UNVOUCHED) == mark
+
+
 async def test_a_validator_without_a_gap_or_a_colleague_takes_the_newest_state_as_confirmed(make, parts):
     await make()._download_from("peer")
     assert not parts.fetch.call_args.args[1].prefers_final
