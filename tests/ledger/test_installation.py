@@ -34,3 +34,13 @@ def test_the_command_names_the_origin_of_the_installation(tmp_path, monkeypatch,
     monkeypatch.setattr(metadata, "distribution", lambda _: metadata.PathDistribution(folder))
     arguments = [each.replace("FOLDER", str(folder)) for each in expected]
     assert shlex.split(install_command("a,b")) == [sys.executable, "-m", "pip", "install", *arguments]
+
+
+def test_a_path_on_windows_begins_with_its_drive_letter(tmp_path, monkeypatch):
+    (tmp_path / "C:" / "comity").mkdir(parents=True)
+    (tmp_path / "METADATA").write_text("Name: comity\nVersion: 1.2\n")
+    (tmp_path / "direct_url.json").write_text(json.dumps({"url": "file:///C:/comity"}))
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(metadata, "distribution", lambda _: metadata.PathDistribution(tmp_path))
+    monkeypatch.setattr(sys, "platform", "win32")
+    assert shlex.split(install_command("a"))[-1] == "C:/comity[a]"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from typing import Any
 
 import pytest
@@ -10,10 +11,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._ledger.parsing.codes import code_digits, hash_digits
-from comity._ledger.parsing.json_text import JsonText, parse_json_lines, parse_json_text
+from comity._ledger.parsing.json_text import MAX_JSON_VALUES, JsonText, parse_json_lines, parse_json_text
 from comity._ledger.parsing.table import parse_csv_table
-from comity._ledger.parsing.text import UnparsableInput, decode_text, non_empty_lines
+from comity._ledger.parsing.text import UnparsableInput, decode_text, look_alike_error, non_empty_lines
 from comity._ledger.parsing.toml_text import MAX_TOML_DEPTH, MAX_TOML_TABLES, TomlText
+from comity._ledger.parsing.xml_encoding import xml_to_utf8
 
 LETTER = "Астык Агро\n\n塔城面粉厂\n"
 
@@ -31,6 +33,7 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
     [
         (LETTER[:11].encode("cp1251"), "line 1: is not UTF-8: save it as UTF-8 .*'Астык' in WINDOWS-1251"),
         ("\n塔城".encode("gb18030"), "line 2: is not UTF-8: .*'塔城' in GB18030"),
+        ("Müller".encode("cp1252"), "'Müller' in WINDOWS-1252"),
         (b"PK\x03\x04...", "an Excel workbook"),
         (b"%PDF-1.7", "a PDF"),
         (b"one\ntw\0o", "line 2: expected text, got a zero byte"),
@@ -40,6 +43,42 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
 def test_binary_formats_are_named_in_the_error(data: bytes, says: str) -> None:
     with pytest.raises(UnparsableInput, match=says):
         decode_text(data)
+
+
+@pytest.mark.parametrize("character", ["x", "я", "\t"])
+def test_a_letter_or_a_tab_is_no_look_alike(character: str) -> None:
+    assert look_alike_error(character) == ""
+
+
+def xml(encoding: str, content: str) -> str:
+    return f'<?xml version="1.0" encoding="{encoding}"?>\n<a>{content}</a>'
+
+
+@pytest.mark.parametrize(
+    ("text", "codec"),
+    [
+        (xml("windows-1251", "Астык"), "cp1251"),
+        (xml("windows-1251", "Astyk"), "cp1251"),
+        (xml("GBK", "塔城面粉厂"), "gb18030"),
+        (xml("UTF-8", "Астык"), "utf-8"),
+        (xml("windows-1251", "Астык"), "utf-16"),
+        ("<a>Астык</a>", "utf-8"),
+    ],
+)
+def test_xml_is_read_by_its_byte_order_mark_or_else_its_declaration(text: str, codec: str) -> None:
+    assert xml_to_utf8(text.encode(codec)) == text.encode()
+
+
+@pytest.mark.parametrize(
+    ("encoding", "says"),
+    [
+        ("rot13", "line 1: expected one of the encodings"),
+        ("cp1251", "line 2: declares cp1251, but is also valid UTF-8"),
+    ],
+)
+def test_the_encoding_of_xml_is_never_guessed(encoding: str, says: str) -> None:
+    with pytest.raises(UnparsableInput, match=says):
+        xml_to_utf8(xml(encoding, "Астык").encode())
 
 
 def test_a_wrong_byte_after_a_very_long_line_is_found_at_once() -> None:
@@ -78,6 +117,9 @@ def test_any_bytes_raise_at_most_one_class_of_error(data: bytes) -> None:
         ("{“a”: 1}", "line 1, column 2: is not JSON: expected a straight quotation mark"),
         ("", "the file is empty"),
         ('{"a": 1', "is not JSON: Expecting ',' delimiter, got the end"),
+        ("[1,,2]", "is not JSON: Expecting value, got ','"),
+        ('{"a": }', "is not JSON: Expecting value, got '}'"),
+        ("2.5", "line 1: expected a whole number, got 2.5"),
         ("[" * 100_000, "is nested too deeply"),
     ],
 )
@@ -85,6 +127,15 @@ def test_json_errors_name_the_line_and_field(text: str, says: str) -> None:
     with pytest.raises(UnparsableInput) as caught:
         parse_json_text(text)
     assert says in str(caught.value)
+
+
+def test_json_with_too_many_values_is_refused_before_it_is_parsed() -> None:
+    with pytest.raises(UnparsableInput, match="has too many values"):
+        parse_json_text("," * (MAX_JSON_VALUES + 1))
+
+
+def test_an_amount_is_not_refused_for_a_decimal_point_in_another_field() -> None:
+    assert parse_json_text('{"amount": 1250, "mass_g": 3.0}') == {"amount": 1250, "mass_g": 3}
 
 
 def test_a_fraction_of_zeros_is_an_integer() -> None:
@@ -131,6 +182,37 @@ def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_line
         TomlText("a = “bakhty”")
 
 
+@pytest.mark.parametrize(
+    ("text", "says"),
+    [
+        ("a = 1]", "line 1, column 6: is not TOML"),
+        ("a = 1, 2", "line 1, column 6: is not TOML"),
+        ("a = 1\u200b", "remove the invisible character U.200B"),
+        ('a = "C:\\q\t"', "in a string$"),
+    ],
+    ids=["stray bracket", "stray comma", "invisible character", "a tab is not blamed"],
+)
+def test_toml_errors_name_the_fault(text: str, says: str) -> None:
+    with pytest.raises(UnparsableInput, match=says):
+        TomlText(text)
+
+
+def test_a_toml_number_beyond_the_limit_of_the_interpreter_is_unparsable() -> None:
+    usual = sys.get_int_max_str_digits()
+    sys.set_int_max_str_digits(640)
+    try:
+        with pytest.raises(UnparsableInput, match="is not TOML"):
+            TomlText(f"a = {'9' * 641}")
+    finally:
+        sys.set_int_max_str_digits(usual)
+
+
+def test_a_field_of_a_nested_toml_table_is_found_at_its_line() -> None:
+    document = TomlText("[a.b]\nx = 1\n[[c]]\n[[c.d]]\n[[c.d]]\nx = 1\n")
+    assert document.line_of("a.b.x") == 2
+    assert document.line_of("c[0].d[1].x") == 6
+
+
 def dotted(parts: int, part: str = "a") -> str:
     return ".".join([part] * parts)
 
@@ -145,6 +227,7 @@ NESTINGS = {
     "after a deep header": lambda depth: f"[{dotted(20, 'z')}]\n[b]\n{dotted(depth)} = 1",
     "inline tables": lambda depth: "a = " + "{x.y = 1, a = " * (depth - 1) + "{b = 1" + "}" * depth,
     "key in an inline table": lambda depth: f"a = [\n{{ {dotted(depth - 1)} = 1 }}]",
+    "array under a dotted key": lambda depth: f"{dotted(depth)} = [1]",
     "arrays": lambda depth: "a = " + "[\n" * depth + "1" + "]" * depth,
 }
 # A scanner that misread one of these would take the key after it for a part of the string.
@@ -197,6 +280,7 @@ COLUMNS = {"code": ("code",), "name": ("name", "description")}
         "Code\tNAME\n01\tHorses\n02\tMeat, fresh\n",
         'Goods of 2026,\n,\n\nno,code, description ,\n1, 01 ,Horses,\n,,,\n2,02,"Meat, fresh",\n',
         "sep=|\ncode|name\n01|Horses\n02|Meat, fresh\n",
+        "sep=:\ncode:name\n01:Horses\n02:Meat, fresh\n",
     ],
 )
 def test_a_table_is_the_same_however_it_is_separated_and_headed(text: str) -> None:
@@ -212,6 +296,7 @@ def test_a_table_is_the_same_however_it_is_separated_and_headed(text: str) -> No
             "line 1: expected a heading with the columns code .code. and name .name or description., got a | b",
         ),
         ("code,name\n02,Meat, fresh\n", "line 2: expected 2 columns as in the heading, got 3"),
+        ("code,name\n02\n", "line 2: expected 2 columns as in the heading, got 1"),
         ('code,name\n02,"Meat" fresh\n', "line 2: ',' expected after"),
     ],
 )
@@ -223,12 +308,38 @@ def test_table_errors_name_the_line(text: str, says: str) -> None:
     )
 
 
+def rows_by_position(text: str) -> list[tuple[int, dict[str, str]]]:
+    return list(parse_csv_table(text.encode(), COLUMNS, ("code", "name"), order=("code", "name")))
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [("Goods of 2026\n01;Horses;\n", [(2, {"code": "01", "name": "Horses"})]), ("", [])],
+)
+def test_a_table_without_a_heading_is_read_by_position_below_its_title(text: str, expected: list) -> None:
+    assert rows_by_position(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "says"),
+    [
+        ("01,Horses\n02\n", "line 2: expected 2 columns, got 1"),
+        ("02,Meat, fresh\n01,Horses\n", "line 1: expected 2 columns, got 3"),
+        ("Goods of 2026\n", "line 1: expected 2 columns, got 1"),
+    ],
+)
+def test_no_row_of_a_table_without_a_heading_is_silently_dropped(text: str, says: str) -> None:
+    with pytest.raises(UnparsableInput, match=says):
+        rows_by_position(text)
+
+
 @pytest.mark.parametrize(
     ("written", "digits"),
     [
         ("0402211800", "0402211800"),
         ("0402 21 180 0", "0402211800"),
         ("0402\u00a021", "040221"),
+        ("\u200e0402\u200b21", "040221"),
         ("0402.21", "040221"),
         ("'0402211800", "0402211800"),
         ('="0402211800"', "0402211800"),
@@ -255,6 +366,9 @@ def test_a_hash_is_taken_as_programs_print_it() -> None:
         ("402211800.0", "a spreadsheet has converted the code to a number"),
         ("4,02212E+08", "a spreadsheet has converted the code to a number"),
         ("04022118", "expected a code of 6 or 10 digits, got '04022118'"),
+        ("10.06.2030", "a spreadsheet has converted the code to a date"),
+        ("402.211", "expected two or four digits before the first point"),
+        ("٠٤٠٢٢١", "expected a code of digits"),
         ("TOTAL", "expected a code of digits, got 'TOTAL'"),
     ],
 )
