@@ -3,7 +3,7 @@
 import pytest
 
 from comity._contracts.equipment.record import attested_entry
-from comity._contracts.equipment.subjects import escape_plate, plain_subject
+from comity._contracts.equipment.subjects import escape_plate, ledger_subject, plain_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.mentions import search_terms
@@ -25,6 +25,14 @@ def test_a_movement_finds_the_entry_under_its_plain_plate(plate):
     assert attested_entry(WorkingSet(ledger.state), "kz-kgd", "CN/甘G12345") is None
     assert plain_subject("equipment", subject) == plate
     assert ("subject", plate) in search_terms("equipment.register", subject, TARE)
+
+
+@pytest.mark.parametrize(
+    ("kind", "subject"),
+    [("equipment", "CN/_65B0G12345"), ("equipment.attest", "CN/_65B0G12345"), ("escort.plan", "CN/新G12345")],
+)
+def test_a_client_escapes_a_subject_only_for_the_register(kind, subject):
+    assert ledger_subject(kind, "CN/新G12345") == subject
 
 
 @pytest.mark.parametrize(

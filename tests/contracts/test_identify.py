@@ -215,3 +215,9 @@ def test_only_a_plate_may_keep_other_characters_beside_lookalike_letters():
 
 def test_only_a_container_loses_a_painted_type_code():
     assert identification.canonical(replace(KINDS["container"], name="other"), "CSQU305438322G1") is None
+
+
+def test_no_participant_is_suggested_for_a_name_whose_letters_are_not_ascii():
+    """The capitals of `ß` are `SS`, which would name somebody else."""
+    assert canonical(KINDS["participant"], "KZ/carrier/Strasse") == "kz/carrier/strasse"
+    assert canonical(KINDS["participant"], "KZ/carrier/Straße") is None

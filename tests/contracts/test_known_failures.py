@@ -2,15 +2,17 @@
 
 import pytest
 
+from comity._contracts import execute
+from comity._contracts.escort.record import movement_key
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.trial import predict
-from comity._ledger.errors import Misuse
+from comity._ledger.errors import Malformed, Misuse
 from tests.contracts.replay import corpus, known_failures
 from tests.support.contracts import corridor as c
 from tests.support.contracts import mistyped_lot as lot
 from tests.support.harnesses.memory_post import KZ_SYSTEM
-from tests.support.plugins.contained_errors import expected
+from tests.support.plugins.contained_errors import PlantedError, expected
 
 
 @pytest.fixture
@@ -51,6 +53,25 @@ def test_an_audit_skips_nothing(at_the_far_gate):
     audit.execute(c.fake_statement(*lot.ACCEPT, post.now_ms // 1000), c.CHECK)
     with expected(Misuse), pytest.raises(Misuse):
         _ = audit.changes
+
+
+def test_an_audit_skips_no_statement_whose_subject_cannot_be_checked(at_the_far_gate, monkeypatch):
+    def check_subject(*_):
+        raise PlantedError
+
+    monkeypatch.setattr(execute, "_check_subject", check_subject)
+    post = at_the_far_gate
+    audit = BlockExecution(post.state, post.now_ms, post.height)
+    with pytest.raises(PlantedError):
+        audit.execute(c.fake_statement(*lot.ACCEPT, post.now_ms // 1000), c.CHECK)
+
+
+def test_a_damaged_record_is_never_blamed_on_the_statement_that_reads_it(at_the_far_gate):
+    post = at_the_far_gate
+    post.state.records[movement_key(lot.MRN)] = b"damaged"
+    block = BlockExecution(post.state, post.now_ms, post.height, each_fits=True)
+    with expected(Malformed), pytest.raises(Malformed):
+        block.execute(c.fake_statement(*lot.ACCEPT, post.now_ms // 1000), c.CHECK)
 
 
 def test_the_replay_corpus_pins_each_of_them():

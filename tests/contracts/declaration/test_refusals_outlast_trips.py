@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.memory_post import CN, CN_SYSTEM, KZ, KZ_SYSTEM, WHY, MemoryPost
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, GATE, KZ, KZ_SYSTEM, WHY, MemoryPost
 from tests.support.lots.lot import Lot
 
 RECEIPT = {"code": "D", "time_ms": 7}
@@ -166,6 +166,35 @@ def test_no_refusal_gets_a_mark_until_both_new_versions_are_active(contract, ver
     lot.assign(1, 0)
     give_up(lot, lot.trucks[0])
     assert first_import(lot)["receipt"] == RECEIPT
+
+
+def refusal_that_is_down_to_one_truck_under_escort_9():
+    lot = lot_with("started", "started", post=MemoryPost(10).under("escort", 9))
+    lot.do("cancel", 1, receipt=RECEIPT)
+    give_up(lot, lot.trucks[1])
+    return lot
+
+
+def test_escort_9_marks_no_refusal_when_its_export_is_down_to_one_truck():
+    assert first_import(refusal_that_is_down_to_one_truck_under_escort_9())["receipt"] == RECEIPT
+
+
+def test_a_statement_that_leaves_the_load_alone_marks_no_refusal():
+    lot = refusal_that_is_down_to_one_truck_under_escort_9()
+    lot.post.under("escort", 10)
+    lot.post.do("reach_border", GATE, lot.trucks[0])
+    assert first_import(lot)["receipt"] == RECEIPT
+
+
+def test_a_system_frees_a_listed_truck_whose_plan_was_cancelled_under_escort_8():
+    lot = lot_with("sealed", post=MemoryPost(10).under("escort", 8))
+    (truck,) = lot.trucks
+    lot.do("amend", 1, figures={"goods": [{"hs": "843351"}]}, procedure="refusal")
+    lot.do("release", 1)
+    lot.assign(1, 0)
+    lot.do("cancel", 1)
+    give_up(lot, truck)
+    assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=[truck]) == "accepted"
 
 
 def test_a_system_ends_no_refusal_by_freeing_the_truck_of_another_export():

@@ -182,3 +182,23 @@ def test_only_a_new_goods_list_may_hide_an_opened_field(monkeypatch, listed, ope
     context = Mock(record=Mock(content=Mock(listed="present list")))
     new = Mock(listed=listed, payload=lambda: {"goods_list": {"value": PRICE}})
     assert sealed_groups._newly_open_kinds(context, new, {"goods/value", "value", "consignee"}) == opened
+
+
+def test_a_corrected_number_of_a_recognition_inherits_no_seal_from_a_cancelled_import():
+    goods = {"goods": [{"hs": MACHINES}]}
+    sealed = goods | {"commitments": [{"name": "value", "sha256": bytes(32)}], "envelope_sha256": bytes(32)}
+    export = Export(PARTIES)
+    wrong = export.post.declaration(export.ucr).recognition.number
+    assert export.say("declare_import", CN, number=wrong, figures=sealed) == "accepted"
+    assert export.say("cancel_import", CN, number=wrong, reason_code="data_error") == "accepted"
+    assert export.say("correct_number", CN, wrong=wrong, number=number(2), reason="mistyped") == "accepted"
+    assert export.say("declare_import", CN, number=number(2), figures=goods | {"value": PRICE}) == "accepted"
+
+
+@pytest.mark.parametrize("version", [5, 6])
+def test_a_sealed_price_bars_only_the_figures_that_show_a_value(version):
+    goods = {"goods": [{"hs": MACHINES}]}
+    export = Export()
+    export.post.under("declaration", version)
+    assert export.say("declare_import", CN, number=number(1), figures=goods | {"value": PRICE}) == OPENED
+    assert export.say("declare_import", CN, number=number(1), figures=goods) == "accepted"

@@ -272,3 +272,10 @@ def test_an_import_no_longer_follows_a_refusal_that_has_ended():
     lot.declare(1)
     lot.assign(1, cancellation=lot.cancellations()[1])
     assert not stored_import(lot).follows_refusal
+
+
+def test_a_system_shortens_the_list_of_an_ordinary_import_without_naming_whom_it_frees():
+    lot = lot_of(2)
+    lot.declare(1, "release")
+    lot.assign(1, 0, 1)
+    assert lot.say("assign", 1, CN_SYSTEM, movements=lot.trucks[:1]) == "accepted"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -81,3 +82,14 @@ def test_cancelling_one_deadline_keeps_another_of_the_same_second():
         set_deadline(working, 100, key)
     cancel_deadline(working, 100, "escort/A")
     assert first_due_s(working, 100_000) == 100
+
+
+@pytest.mark.parametrize("gap_s", [0, 1, 60, 3600])
+def test_two_deadlines_share_the_index_until_both_are_cancelled(gap_s):
+    working = WorkingSet(DictState({}))
+    set_deadline(working, 100, "escort/A")
+    set_deadline(working, 100 + gap_s, "escort/B")
+    cancel_deadline(working, 100, "escort/A")
+    assert deadlines.first_deadline_s(working) == 100 + gap_s
+    cancel_deadline(working, 100 + gap_s, "escort/B")
+    assert working.changes() == {}

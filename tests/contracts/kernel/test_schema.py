@@ -13,6 +13,7 @@ from comity._contracts.kernel.schema import (
     Field,
     PayloadError,
     Schema,
+    choice,
     list_of,
     octets,
 )
@@ -111,3 +112,9 @@ def test_rounding_is_advised_only_for_an_integer():
     with pytest.raises(PayloadError) as refused:
         octets(1, 1).check("hash", 1.5)
     assert "round" not in str(refused.value)
+
+
+@pytest.mark.parametrize("value", [["snow"], {"snow": 1}])
+def test_a_list_or_map_in_place_of_a_choice_is_a_payload_error(value: Any) -> None:
+    with pytest.raises(PayloadError, match="expected text"):
+        Schema((Field("condition", choice("snow", "slush")),)).check("", {"condition": value})

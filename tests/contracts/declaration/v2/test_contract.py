@@ -254,6 +254,16 @@ def test_the_number_of_a_closed_declaration_can_be_freed_for_its_replacement() -
     ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(7)})
 
 
+@pytest.mark.parametrize("version", [2, 5, 6])
+@pytest.mark.parametrize("serial", [2, 3], ids=["of another declaration", "of none"])
+def test_only_a_number_of_the_declaration_itself_is_corrected(version: int, serial: int) -> None:
+    ledger = today.another(today.to("accept"), "register")
+    ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(2)}, OTHER)
+    ledger.under("declaration", version)
+    correction = {"wrong": c.make_kz_number(serial), "number": c.make_kz_number(7), **REASON}
+    assert ledger.says(OFFICER, "correct_number", correction) is Outcome.DECLARATION_NUMBER_NOT_ITS_OWN
+
+
 def test_the_partner_corrects_its_own_number_and_no_other() -> None:
     ledger = today.to("recognise")
     right = {"wrong": c.make_cn_number(1), "number": c.make_cn_number(5), **REASON}

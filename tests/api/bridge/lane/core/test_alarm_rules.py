@@ -7,6 +7,7 @@ import pytest
 
 from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core import alarm_closing, alarms, holds
+from comity._api.bridge.lane.core.events import OfficersOrder
 from comity._api.protocol.lanes import alarm_hold_id
 from tests.support.contracts.corridor import make_mrn
 
@@ -38,6 +39,20 @@ def close(lane, movement):
 def test_a_closing_that_names_no_truck_holds_none(lane):
     close(lane, "")
     assert lane.state.holds == {}
+
+
+def test_a_closing_of_an_alarm_that_is_gone_leaves_the_open_one_and_holds_nobody(lane):
+    alarm = alarms.note(lane, "portal", "")
+    assert not alarm_closing.close(lane, OfficersOrder("order", "close_alarm", alarm.heard_ms - 1, FIRST, "officer"))
+    assert lane.state.alarms == [alarm]
+    assert lane.state.holds == {}
+
+
+def test_a_replaced_lane_opens_one_alarm_however_often_it_is_told(lane):
+    lane.state.created_ms = 7
+    alarms.note_replacement(lane)
+    alarms.note_replacement(lane)
+    assert [(each.source, each.count) for each in lane.state.alarms] == [("replaced lane", 1)]
 
 
 def test_a_trip_gets_the_finding_only_if_it_was_added_to_this_alarms_hold(lane, monkeypatch):

@@ -126,6 +126,7 @@ def test_the_suspect_of_a_recall_clears_none_of_its_crossings(officer):
     clearance = citing_note(recall.statement.hex(), result="satisfactory", settles=pending.statement)
     assert post.say("escort.note", suspect, mrn, clearance) == "note_concerns_sender"
     assert post.say("escort.note", officer, mrn, clearance) == "accepted"
+    assert post.say("escort.note", suspect, mrn, {"kind": "remark", "note": "I was on leave"}) == "accepted"
 
 
 @pytest.mark.parametrize("cites_recall", [True, False])

@@ -276,3 +276,10 @@ def test_repeated_readings_keep_the_record_bounded(p):
     assert (len(view["readings"]), len(view["finding_details"]), len(view["steps"])) == (64, 200, 128)
     assert view["readings"][0]["event"] == "load"
     assert p.answer(KZ, m, "misread") == "started"
+
+
+def test_a_reading_keeps_the_containers_that_it_saw():
+    post = MemoryPost()
+    mrn = post.trip(post.declare(30, [box(1)]), "at_border", containers=[box(1)])
+    post.do("read", GATE, mrn, {"containers": [box(1)]})
+    assert post.movement(mrn).timeline.readings[-1].containers == (box(1),)

@@ -166,3 +166,21 @@ def test_a_movement_forgets_the_signatures_of_list_rulings_that_it_no_longer_has
     signatures = {each[2] for ruling in timeline.rulings for each in ruling.signatures}
     assert signatures <= {*timeline.supplement.list_rulings}
     assert len(timeline.supplement.list_rulings) < 2 * (count + 1)
+
+
+def test_a_proposed_ruling_on_a_list_names_no_other_movement(p):
+    ucr = p.declare(60)
+    mrn = p.trip(ucr, "started")
+    other = p.trip(ucr, "started")
+    also = [{"mrn": other, "happened_ms": p.now_ms}]
+    p.do("rule", KZ, mrn, {"result": "handed_over", "happened_ms": p.now_ms, "also": also, **WHY})
+    assert other.encode() not in p.movement(mrn).encode()
+
+
+@pytest.mark.parametrize("name", ["truck_at_border_ms", "gate_at_border_ms"])
+def test_a_ruled_time_at_the_border_becomes_that_of_the_record(p, name):
+    mrn = p.trip(p.declare(), "started")
+    reached_ms = p.now_ms
+    p.wait(60)
+    p.rule(mrn, "departing", **{name: reached_ms})
+    assert getattr(p.movement(mrn), name) == reached_ms

@@ -70,6 +70,14 @@ def test_a_ruling_cannot_drop_undeclared_goods_from_the_account(p):
     assert (p.exported(ucr), p.declaration(ucr).consignment.breached, p.breaches(truck)) == (25, (0, 0), [])
 
 
+def test_undeclared_goods_that_stayed_abroad_are_a_breach_although_the_truck_came_back(p):
+    ucr = p.declare(30)
+    truck = p.trip(ucr, "handed_over")
+    p.wait(60)
+    p.rule(truck, "returned", account=[entry(ucr, "returned", 20), entry(ucr, "crossed", 10, hs=CLOTHES)])
+    assert p.breaches(truck) == ["undeclared"]
+
+
 def test_goods_of_the_declared_code_are_not_undeclared(p):
     _, truck = clothes_among_machines(p, hs="8433510001")
     assert p.say("discharge", CN, truck, WHY) == "discharged"

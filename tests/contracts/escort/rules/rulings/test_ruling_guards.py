@@ -217,6 +217,14 @@ def test_a_ruling_on_a_list_is_forgotten_once_the_timeline_no_longer_names_it():
     assert OTHER_STATEMENT not in draft.timeline.supplement.list_rulings
 
 
+def test_goods_that_a_ruling_puts_back_on_a_crossed_truck_are_judged_by_their_declaration():
+    before = two_lots("handed_over", lots=(lot(20), lot(10, SECOND_UCR, place="taken_off")))
+    draft = draft_of(before, "rule", now=two_lots("handed_over"), result="delivered")
+    change_declaration(draft, SECOND_UCR, status="invalidated")
+    rulings.apply_entry(draft, {"happened_ms": NOW}, SIGNATURES, draft.plan.mrn)
+    assert [each.subject for each in draft.timeline.breaches] == [SECOND_UCR]
+
+
 def test_a_ruling_on_the_delivery_does_not_judge_a_lawful_crossing_by_the_present_status():
     draft = draft_of(movement("handed_over"), "rule", result="delivered")
     change_declaration(draft, status="invalidated")

@@ -15,6 +15,7 @@ from tests.contracts.escort.summary.records_support import (
     BEFORE,
     HOME,
     NOW,
+    OTHER_STATEMENT,
     amendment,
     finding,
     movement,
@@ -23,7 +24,7 @@ from tests.contracts.escort.summary.records_support import (
     reading,
     ruling,
 )
-from tests.support.harnesses.memory_post import CN, FAR, KZ, T, box
+from tests.support.harnesses.memory_post import CN, FAR, KZ, KZ_SYSTEM, STEPPE, T, box
 
 MISREAD_MASS = finding("mass", "misread")
 AMENDED_TARE = finding("tare", subject=STATED_TARE, expected=15 * T, seen=10 * T)
@@ -59,6 +60,10 @@ def test_a_weighing_that_proves_nothing_supports_no_misreading():
     assert not is_witnessed(finding("inspection", "misread", seen="pests"))
     of_empty_truck = (movement().timeline.measures[0]._replace(reference=0, latest=0),)
     assert not is_witnessed(MISREAD_MASS, {"goods_g": None}, measures=of_empty_truck)
+
+
+def test_a_customs_system_has_seen_nothing_itself():
+    assert not is_witnessed(MISREAD_MASS, who=KZ_SYSTEM)
 
 
 def test_only_a_measured_tare_tests_an_officers_explanation():
@@ -165,6 +170,20 @@ def test_a_seal_that_one_officer_adopts_in_the_place_of_the_trucks_own_needs_a_s
     assert not awaits(strange, own, at="discharged")
     for other in (adoption._replace(recorded_ms=BEFORE), amendment("seals", new=("Y",)), amendment("vehicle", new="X")):
         assert not awaits(strange, own, recorded=other)
+
+
+@pytest.mark.parametrize("awaiting", [(), (1,)], ids=["settled", "waiting"])
+def test_a_withdrawn_witness_still_counts_for_an_adopted_seal_that_was_settled(awaiting):
+    strange = finding("seal_unknown", subject="X", answer_statement=OTHER_STATEMENT)
+    draft = updated(
+        strange,
+        finding("seal_missing", number=2),
+        event="note",
+        amendments=(amendment("seals", new=("X",)),),
+        witnesses=(Witness(1, STEPPE),),  # it has no role that a witness needs
+        awaiting_second=awaiting,
+    )
+    assert draft.additions.awaiting_second == awaiting
 
 
 @pytest.mark.parametrize(("signed_ms", "awaiting"), [(AFTER, ()), (BEFORE, (1,))])
