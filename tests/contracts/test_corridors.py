@@ -7,7 +7,8 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.corridors.file import format_corridor_file, parse_corridor_file
-from comity._contracts.corridors.in_force import corridor_gaps, corridor_of, pilot_corridor
+from comity._contracts.corridors.in_force import corridor_gaps, corridor_of, corridor_view, pilot_corridor
+from comity._contracts.corridors.plausibility import corridor_warnings
 from comity._contracts.kernel.corridor import parse_corridor
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
@@ -43,6 +44,9 @@ def test_a_file_survives_editors_the_ledger_and_being_written_again(encoding):
         ('"CNHEK"]', '"RU/KANIKURGAN"]', "a post of each country"),
         ("[[routes]]", '[[posts]]\ncode = "CNMLX"\nnames = {en = "M"}\nposition = [1, 2]\n[[routes]]', "faces no post"),
         ('"Heihe"', '"Hei\\u202ehe"', "invisible"),
+        ("[50.205, 127.64]", "[50.205, 127.64, 120]", "in degrees"),
+        ("[50.205, 127.64]", "[true, 127.64]", "in degrees"),
+        ('"CNHEK"]', '"CNHEK", "CNMLX"]', "the codes of two posts, got 3"),
         ("via =", "vias =", "vias: is not a known key"),
     ],
 )
@@ -61,6 +65,32 @@ def test_a_ledger_without_a_file_has_its_own_posts_and_zones_and_the_pilots_name
         "RU has no border p",
         "RU has no time zon",
     ]
+
+
+def test_a_ledger_with_a_file_has_its_corridor_and_lacks_only_other_countries():
+    corridor = parse_corridor_file(AMUR.encode())
+    assert corridor_of({"corridor": corridor.text()}) == corridor
+    assert corridor_gaps(corridor, ("RU", "CN")) == []
+    (gap,) = corridor_gaps(corridor, ("KZ", "CN"))
+    assert "KZ" in gap
+
+
+def test_a_ledger_without_a_file_serves_no_route_and_writes_a_template_for_one():
+    assert corridor_view(corridor_of({}))["routes"] == []
+    assert "# [[routes]]" in format_corridor_file(corridor_of({}))
+
+
+def test_a_ledger_without_a_file_gets_no_warning():
+    assert corridor_warnings(corridor_of({"zones": "KZ-0500 CN+0800"})) == []
+
+
+def test_a_language_code_of_three_letters_gets_no_warning():
+    assert corridor_warnings(parse_corridor_file(AMUR.replace('["ru"]', '["ru", "sah"]').encode())) == []
+
+
+def test_a_zone_is_compared_with_the_sun_at_the_posts_of_its_own_country():
+    (warning,) = corridor_warnings(parse_corridor_file(AMUR.replace("+09:00", "-09:00").encode()))
+    assert "far from solar time at RU/KANIKURGAN" in warning
 
 
 def test_a_route_serves_both_directions():

@@ -101,6 +101,11 @@ def test_the_longest_possible_batch_is_within_the_limit_in_bytes() -> None:
 
 BAD: list[tuple[str, Any, str]] = [
     ("no array", {}, r"expected \[1, fixes\]"),
+    ("a map of two", {0: 1, 1: [[1, 0, 0, 0]]}, r"expected \[1, fixes\]"),
+    ("a third part", [1, [[1, 0, 0, 0]], 0], r"expected \[1, fixes\]"),
+    ("fixes in a number", [1, 7], "expected 1 to"),
+    ("a fix in bytes", [1, [bytes(4)]], "expected 4 values"),
+    ("a boolean speed", [1, [[1, 0, 0, True]]], "expected integers"),
     ("another format", [2, [[1, 0, 0, 0]]], r"expected \[1, fixes\]"),
     ("true is not one", [True, [[1, 0, 0, 0]]], r"expected \[1, fixes\]"),
     ("no fixes", [1, []], "expected 1 to"),
@@ -145,5 +150,7 @@ def test_a_batch_that_is_not_the_signed_one_is_named_by_its_hash() -> None:
     raw = encode_telemetry(DRIVE)
     with pytest.raises(Untrue, match=hashlib.sha256(raw).hexdigest()):
         check_batch(raw, batch_payload(encode_telemetry(DRIVE[:2])))
+    with pytest.raises(Untrue, match=f"expected a batch of hash {'ab' * 32},"):
+        check_batch(raw, {"sha256": b"\xab" * 32})
     with pytest.raises(Untrue, match="telemetry_hash_differs"):
         check_batch(raw, {})

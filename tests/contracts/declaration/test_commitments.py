@@ -115,6 +115,8 @@ def test_a_reused_salt_or_a_wrong_salt_length_is_a_usage_error() -> None:
         commit_fields({"consignor": "A", "consignee": "B"}, lambda size: bytes(size))
     with pytest.raises(Misuse, match="expected 16 bytes, got 8"):
         commit_fields({"consignor": "A"}, lambda size: bytes(8))
+    with pytest.raises(Misuse, match="expected 16 bytes"):
+        commit_fields({"consignor": "A"}, lambda size: "s" * size)
     with pytest.raises(Misuse, match="too many"):
         commit_fields({str(n): n for n in range(MAX_OPENINGS_TOGETHER + 1)}, counting_salts())
 
@@ -134,6 +136,9 @@ def test_openings_must_open_every_commitment_and_each_once() -> None:
     [
         ({}, "expected an array"),
         ([[bytes(16), "a"]], r"expected \[salt, name, value\]"),
+        (["abc"], r"expected \[salt, name, value\]"),
+        ([["s" * 16, "a", 1]], "salt of 16 bytes"),
+        ([[bytes(16), b"a", 1]], "name of 1 to"),
         ([[bytes(15), "a", 1]], "salt of 16 bytes"),
         ([[bytes(16), "", 1]], "name of 1 to"),
         ([[bytes(16), "n" * 41, 1]], "name of 1 to"),
@@ -150,4 +155,6 @@ def test_invalid_openings_are_malformed(value: Value, why: str) -> None:
 def test_commitments_of_accepts_any_payload() -> None:
     good = {"name": "value", "sha256": bytes(32)}
     assert commitments_of({"commitments": [good, {"name": 1}, 7]}) == {"value": bytes(32)}
+    assert commitments_of({"commitments": [good | {"name": 1}]}) == {}
+    assert commitments_of({"commitments": [good | {"sha256": "text"}]}) == {}
     assert commitments_of(None) == commitments_of({}) == {}

@@ -10,10 +10,12 @@ import pytest
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope
 from comity._api.documents.attachments.sealing import seal_content
 from comity._contracts.declaration import goods_list as g
+from comity._contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.private_fields import every_private_field, reveal
 from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_size
 from comity._contracts.proofs.disclosure import disclose, parse_disclosure
 from comity._contracts.queries.lists import shares_of
@@ -114,6 +116,103 @@ def test_a_list_with_an_invalid_item_is_refused(change: dict[str, Any], message:
     goods[1] = {**goods[1], **change}
     with pytest.raises(Malformed, match=message):
         g.parse_goods_list(g.GoodsList(c.UCR, bytes(16), tuple(goods)).encode())
+
+
+ITEM = {"hs": "100199", "description": "wheat", "mass_g": 1_000}
+
+
+def commitment(name: Any = "goods/0/value", **changes: Any) -> dict[str, Any]:
+    return {"name": name, "sha256": bytes(32), **changes}
+
+
+def listed(**changes: Any) -> list[Any]:
+    parts = {"format": 1, "subject": c.UCR, "salt": bytes(16), "items": [ITEM], "commitments": [commitment()]}
+    return list((parts | changes).values())
+
+
+def test_the_list_that_the_faulty_ones_derive_from_is_valid() -> None:
+    assert g.parse_goods_list(cbor.encode(listed())).commitments == (("goods/0/value", bytes(32)),)
+
+
+@pytest.mark.parametrize(
+    ("value", "message"),
+    [
+        (7, "subject, salt, items"),
+        ([], "subject, salt, items"),
+        (listed(format=True), "subject, salt, items"),
+        (listed(format=3), "subject, salt, items"),
+        (listed(documents=[]), "subject, salt, items"),
+        (listed(subject=b"KZ26"), "subject: expected 1 to 64"),
+        (listed(subject=""), "subject: expected 1 to 64"),
+        (listed(subject="K" * 65), "subject: expected 1 to 64"),
+        (listed(salt="s" * 16), "salt: expected 16 bytes"),
+        (listed(salt=bytes(15)), "salt: expected 16 bytes"),
+        (listed(items=7), "expected 1 to 999 items"),
+        (listed(commitments=""), "items, and commitments"),
+        (listed(commitments=[7]), "the name of a field"),
+        (listed(commitments=[commitment(note="x")]), "the name of a field"),
+        (listed(commitments=[commitment(7)]), "the name of a field"),
+        (listed(commitments=[commitment("consignee")]), "the name of a field"),
+        (listed(commitments=[commitment(sha256="h" * 32)]), "the name of a field"),
+        (listed(commitments=[commitment(sha256=bytes(31))]), "expected a SHA-256"),
+        (listed(commitments=[commitment()] * 2), "none twice"),
+        (listed(commitments=[commitment("goods/0/description")]), "description is open, and committed to"),
+        (listed(commitments=[commitment("goods/1/value")]), "goods/1/value: there is no such item"),
+    ],
+)
+def test_a_list_of_the_wrong_form_is_malformed(value: Any, message: str) -> None:
+    with pytest.raises(Malformed, match=message):
+        g.parse_goods_list(cbor.encode(value))
+
+
+@pytest.mark.parametrize(
+    ("changes", "message"),
+    [
+        ({"goods": [ITEM] * 1000}, "content.goods: expected"),
+        ({"goods": [ITEM] * 100 + [7]}, "content.goods: expected"),
+        ({"goods": [ITEM | {"containers": [c.make_container(99)]}]}, "only those in content.containers"),
+    ],
+    ids=["too many items", "an item that is no map", "a contradiction"],
+)
+def test_a_faulty_content_is_refused_before_it_is_folded(changes: dict[str, Any], message: str) -> None:
+    with pytest.raises(PayloadError, match=message):
+        g.check_full_content(c.content(**changes))
+
+
+def test_a_content_is_folded_only_once() -> None:
+    folded, _ = g.fold(c.UCR, c.content(goods=[ITEM]), large.salts())
+    assert g.fold_if_large(c.UCR, folded, large.salts()) == (folded, None)
+    with pytest.raises(Misuse, match="expected a content with goods"):
+        g.fold(c.UCR, folded, large.salts())
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({}, 1),
+        ({"commitments": [commitment("goods/0/value")]}, 1),
+        ({"commitments": [commitment("goods/0/specification")]}, 2),
+        ({"net_mass_g": 1_000}, 2),
+    ],
+)
+def test_a_list_has_format_1_only_if_version_2_can_take_the_content(changes: dict[str, Any], expected: int) -> None:
+    _, goods = g.fold(c.UCR, c.content(goods=[ITEM], **changes), large.salts())
+    assert goods.format == expected
+
+
+def test_a_list_of_format_1_leaves_all_documents_in_the_statement() -> None:
+    documents = [{"kind": "invoice", "number": f"{number:060}", "sha256": bytes(32)} for number in range(20)]
+    folded, goods = g.fold(c.UCR, c.content(goods=[ITEM], documents=documents), large.salts())
+    assert goods.format == 1
+    assert folded["documents"] == documents
+
+
+def test_more_commitments_than_a_statement_may_have_go_to_a_list_however_short_it_is() -> None:
+    items = [{"hs": "100199", "mass_g": 1_000}] * 60
+    names = sorted(f"goods/{position}/{field}" for position in range(60) for field in SEALABLE_ITEM_FIELDS)
+    content = c.content(goods=items, commitments=[commitment(name) for name in names])
+    _, goods = g.fold_if_large(c.UCR, content, large.salts())
+    assert goods is not None
 
 
 def test_there_are_at_most_999_items() -> None:

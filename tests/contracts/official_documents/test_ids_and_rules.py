@@ -4,9 +4,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from comity._contracts.document.v1.payloads import parse_code_prefix
 from comity._contracts.kernel.identifiers import IdentifierError
-from comity._contracts.official_documents.ids import document_id, parse_document_id
-from comity._contracts.official_documents.requirements import Rule, parse_rule
+from comity._contracts.official_documents.ids import document_id, parse_document_id, parse_kind_name
+from comity._contracts.official_documents.requirements import MAX_RULE_CHARS, Rule, parse_rule
 
 
 @pytest.mark.parametrize(
@@ -54,3 +55,23 @@ def test_the_longest_term_of_a_rule_decides(rule, needing, free):
 def test_a_malformed_rule_is_refused(rule):
     with pytest.raises(IdentifierError):
         parse_rule(rule)
+
+
+def test_a_rule_of_valid_terms_has_a_limit_on_its_length():
+    rule = " ".join(str(1_000_000_000 + n) for n in range(MAX_RULE_CHARS // 10))
+    with pytest.raises(IdentifierError, match=f"at most {MAX_RULE_CHARS} characters"):
+        parse_rule(rule)
+
+
+@pytest.mark.parametrize(
+    ("parse", "valid", "invalid"),
+    [
+        (parse_kind_name, "road_permit", "road/permit"),
+        (parse_document_id, "origin/KZ/A-1", "origin/KZ/a-1"),
+        (parse_code_prefix, "1001", "100"),
+    ],
+)
+def test_a_name_has_one_form(parse, valid, invalid):
+    assert parse(valid) == valid
+    with pytest.raises(IdentifierError):
+        parse(invalid)

@@ -5,6 +5,7 @@ import pytest
 from comity._contracts.declaration.commitments import encode_openings, parse_openings
 from comity._contracts.declaration.comparison import compare
 from comity._contracts.declaration.goods_list import check_full_content, fold, fold_if_large, parse_goods_list, unfold
+from comity._contracts.declaration.list_summary import listed_codes, summarize
 from comity._contracts.declaration.private_fields import conceal, default_sealed_fields, every_private_field, reveal
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
@@ -128,3 +129,31 @@ def test_a_content_of_version_2_keeps_the_old_format_and_works_on_an_old_network
     head, goods = fold(c.UCR, large.content(chars=20), large.salts())
     assert parse_goods_list(goods.encode()).format == 1
     today.ledger().under("declaration", 2).takes(DECLARANT, "lodge", lodging(head))
+
+
+@pytest.mark.parametrize(
+    ("code", "summarised", "for_contracts"),
+    [
+        ({"code": "1001990001"}, "1001990001", "1001990001"),
+        ({"code": "1001990001", "extension": "101"}, "1001990001.101", "1001990001"),
+        ({"code": "10019900"}, "10019900", "100199"),
+    ],
+)
+def test_a_summary_has_the_whole_national_code_and_contracts_take_ten_digits_or_six(code, summarised, for_contracts):
+    summary = summarize({}, [{"hs": "100199", "tariff_codes": [{"country": "CN", **code}]}], [])
+    assert summary["tariff_codes"] == [{"country": "CN", "codes": [summarised]}]
+    assert listed_codes({"tariff_codes": summary["tariff_codes"]}) == [for_contracts]
+
+
+@pytest.mark.parametrize(("count", "digits"), [(600, 6), (601, 4)])
+def test_a_summary_has_at_most_1200_totals(count, digits):
+    quantities = [{"amount": "1", "unit": "H87"}, {"amount": "1", "unit": "LTR"}]
+    summary = summarize({}, [{"hs": str(100_000 + n), "quantities": quantities} for n in range(count)], [])
+    assert {total.index(" ") for each in summary["quantities"] for total in each["totals"]} == {digits}
+
+
+def test_the_mass_of_some_listed_items_is_not_compared_as_that_of_all():
+    weighed = {"hs": "100199", "mass_g": 1_000_000}
+    counted = {"hs": "843351", "quantities": [{"amount": "1", "unit": "H87"}]}
+    export = {"goods_list": summarize({}, [weighed, counted], [])}
+    assert compare(export, [{"goods": [weighed, counted | {"mass_g": 9_000_000}]}]) == []
