@@ -119,6 +119,61 @@ def test_a_mistaken_decision_can_be_reverted_until_the_last_day(
     assert (certificate(ledger).state, certificate(ledger).by) == ("lapsed", DEADLINE)
 
 
+def of_other_goods(ledger: c.MemoryLedger) -> str:
+    """Issue a certificate for a declaration that no truck carries, and return its number."""
+    ucr = c.make_ucr(2)
+    c.to_declaration_of(ledger, ucr, [c.make_container(2)], 2)
+    ledger.must("phytosanitary.issue", KZ, "KZ/2026-004713", _payload(ledger, ucr))
+    return "KZ/2026-004713"
+
+
+@pytest.mark.parametrize("version", [1, 2])
+def test_a_replacement_is_another_certificate_in_force_for_the_same_goods(version: int) -> None:
+    ledger = recognised(version)
+    ledger.must("phytosanitary.withdraw", KZ, OTHER, REASON)
+    for replacement in (NUMBER, "KZ/NONE", OTHER, of_other_goods(ledger)):
+        assert says(ledger, KZ, "replace", {"replacement": replacement, **REASON}) is Outcome.REPLACEMENT_NOT_IN_FORCE
+
+
+@pytest.mark.parametrize("version", [1, 2])
+@pytest.mark.parametrize("mrn", [c.MRN, THIRD], ids=["with other goods", "unknown"])
+def test_only_a_truck_with_its_goods_uses_a_certificate(version: int, mrn: str) -> None:
+    ledger = recognised(version)
+    number = of_other_goods(ledger)
+    ledger.must("phytosanitary.recognise", CN, number)
+    assert ledger.send("phytosanitary.use_up", CN, number, {"mrn": mrn}) is Outcome.MOVEMENT_OF_OTHER_GOODS
+
+
+def test_a_certificate_lists_a_limited_number_of_trucks(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(p, "MAX_USES", 1)
+    ledger = recognised()
+    ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN, "mass_g": T})
+    assert says(ledger, CN, "use_up", {"mrn": SECOND, "mass_g": T}) is Outcome.CERTIFICATE_MASS_EXCEEDED
+
+
+def test_a_certificate_names_the_last_truck_that_still_uses_it() -> None:
+    ledger = recognised()
+    for mrn in (c.MRN, SECOND):
+        ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": mrn, "mass_g": T})
+    ledger.must("phytosanitary.give_back", CN, NUMBER, {"mrn": SECOND, **REASON})
+    assert certificate(ledger).mrn == c.MRN
+
+
+def test_a_certificate_has_a_deadline_until_it_is_used_up_and_none_afterwards() -> None:
+    ledger = recognised()
+    assert certificate(ledger).due_s == certificate(ledger).valid_until_s
+    ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN, "mass_g": 23_900_000})
+    ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": SECOND})
+    assert certificate(ledger).due_s is None
+
+
+def test_a_certificate_that_was_used_before_the_upgrade_has_nothing_left() -> None:
+    ledger = recognised(version=1)
+    ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN})
+    ledger.under("phytosanitary", 2)
+    assert certificate(ledger).uses == ((c.MRN, 24 * T),)
+
+
 def test_goods_that_were_unloaded_first_use_their_certificate_though_the_truck_has_driven_on() -> None:
     ledger = groupage("arrived").under("phytosanitary", 2)
     assert isinstance(ledger, c.MemoryLedger)

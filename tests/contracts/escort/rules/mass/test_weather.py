@@ -70,3 +70,24 @@ def test_a_light_load_may_differ_by_a_hundredth_and_by_at_most_50_kg_more(p, goo
         mrn = p.trip(p.declare(goods), "at_border", 15 + goods, burns_fuel=False)
         p.do("offer", GATE, mrn, p.weighed(mrn, 15 + goods - less_kg / 1000))
         assert p.open(mrn) == found
+
+
+def weather_of(p, reference):
+    return read_record("weather", p.state.get(f"weather/{reference}"))[1]
+
+
+def test_a_side_that_has_ended_an_allowance_has_no_further_say(p):
+    reference = declare_weather(p, followed=False)
+    p.do("weather.end", CN, reference)
+    assert p.say("weather.confirm", CN, reference) == "weather_transition_not_allowed"
+    assert p.say("weather.end", CN, reference) == "weather_transition_not_allowed"
+
+
+def test_an_allowance_that_one_side_ends_stays_with_the_other_until_it_expires(p):
+    reference = declare_weather(p, hours=1)
+    p.do("weather.end", CN, reference)
+    assert weather_of(p, reference).view()["in_force_at"] == ["kz-kgd"]
+    p.wait(3601)
+    assert weather_of(p, reference).state == "expired"
+    assert weather_of(p, reference).view()["in_force_at"] == []
+    assert p.tasks("weather", weather_of(p, reference)) == ()

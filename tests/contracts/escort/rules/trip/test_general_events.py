@@ -167,6 +167,7 @@ def test_a_system_amends_the_route_and_on_the_way_back_the_vehicle():
         ("escort.note", {"kind": "remark"}, "escort.note"),
         ("escort.read", {"by_declaration": []}, "escort.discrepancy"),
         ("escort.read", {"mass_g": 1}, "escort.read"),
+        ("escort.unload", {"by_declaration": []}, "escort.unload"),
         ("declaration.note", {"kind": "recovery"}, "declaration.note"),
     ],
 )

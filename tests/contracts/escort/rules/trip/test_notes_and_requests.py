@@ -109,6 +109,16 @@ def test_customs_plans_or_declines_the_trip_that_a_carrier_requests(p):
     assert (views[0]["mrn"], views[0]["terms"], views[1]["reason_code"]) == (m, terms, "quota")
 
 
+def test_a_request_is_a_task_of_the_departure_side_until_it_is_withdrawn(p):
+    def tasks():
+        return [(each.event, each.by) for each in p.tasks("trip", read_record("trip", p.state.get("trip/R-1"))[1])]
+
+    p.do("trip.request", STEPPE, "R-1", {"departure": "kz-kgd", "vehicle": "fleet/A"})
+    assert tasks() == [("plan or decline", "kz-kgd")]
+    p.do("trip.withdraw", STEPPE, "R-1")
+    assert tasks() == []
+
+
 def test_an_aid_convoy_without_a_key_is_liable_itself(p):
     relief = "kz/relief-agency"
     p.do("registry.register", KZ, relief, {"roles": ["carrier", "declarant"], "description": "a relief agency"})
