@@ -3,6 +3,7 @@
 import pytest
 
 from comity._contracts import release_history
+from comity._contracts.governance.record import OPEN_LIST
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.releases import (
     CONTRACT_LIST,
@@ -11,6 +12,7 @@ from comity._contracts.releases import (
     check_release,
     upcoming_unsupported_versions,
 )
+from comity._ledger.cbor import encode
 from tests.support.contracts.governing import Governed, parameter
 
 
@@ -45,3 +47,7 @@ def test_a_proposed_parameter_needs_no_release():
     ledger.under("declaration", 2)
     ledger.agree("kz-kgd/1", parameter("zones", "CN+0800 KZ+0600"))
     assert upcoming_unsupported_versions(ledger.state) == []
+
+
+def test_a_listed_proposal_that_a_gateway_has_set_aside_as_unreadable_is_skipped():
+    assert upcoming_unsupported_versions({OPEN_LIST: encode(["kz-kgd/unreadable"])}) == []

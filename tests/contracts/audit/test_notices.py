@@ -165,6 +165,13 @@ def test_a_breach_is_listed_once_however_often_its_record_is_written(post, recor
     assert notices_of(post, breached(record, flags=())) == []
 
 
+def test_a_breach_is_not_listed_again_for_another_record_that_is_named_like_its_movement(post, record):
+    working = notices.NoticingWorkingSet(post.state)
+    working.put(movement_key(record.plan.mrn), breached(record))
+    assert kinds(working.take_notices(None, post.now_ms)) == ["held"]
+    assert working.take_notices(Mock(kind="weather.declare", sub=record.plan.mrn), post.now_ms) == []
+
+
 @pytest.mark.parametrize("is_lifted", [True, False])
 def test_a_ruling_lifts_breaches_only_if_none_of_them_still_stands(post, record, is_lifted):
     earlier = notices._standing_breaches(breached(record))

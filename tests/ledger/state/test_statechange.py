@@ -36,6 +36,14 @@ def test_an_updated_map_equals_the_map_of_the_target_state(
     assert count == sum(before.get(key) != after.get(key) for key in {*before, *after})
 
 
+def test_records_that_the_map_already_has_cause_no_writes() -> None:
+    store = filled({"r1": b"same", "r2": b"same"})
+    (chunk,) = state_chunks(store, PREFIX)
+    change = StateUpdater(store, PREFIX)
+    assert change.add(chunk) == {}
+    assert change.finish() == (StateMap(store, PREFIX).root, {})
+
+
 def test_out_of_order_repeated_or_truncated_records_are_refused() -> None:
     other = filled({f"r{number}": b"new" for number in range(9)})
     chunks = list(state_chunks(other, PREFIX, 1))

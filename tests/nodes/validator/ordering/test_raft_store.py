@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
@@ -21,6 +22,7 @@ from comity._consensus import (
     IndexBeyondLog,
     Membership,
     Misuse,
+    NotReadable,
     Snapshot,
     SnapshotMetadata,
     SnapshotUnavailable,
@@ -62,6 +64,17 @@ def test_written_data_survives_a_restart() -> None:
     assert again.last_index() == 3
     assert list(again.entries(1, 4, 10_000)) == entries(1, 1, 2, 3)
     assert [again.term(index) for index in range(4)] == [0, 1, 2, 3]
+
+
+def test_the_last_term_is_known_while_the_disk_cannot_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An election asks for it on a timer, where nothing handles NotReadable."""
+    disk = MemoryStore()
+    store = opened(disk)
+    store.write(HardState(2), entries(1, 1, 2), sync=True)
+    monkeypatch.setattr(MemoryStore, "get", Mock(side_effect=StoreUnavailable("too many open files")))
+    with pytest.raises(NotReadable):
+        store.term(1)
+    assert store.term(2) == 2
 
 
 def test_replacing_entries_deletes_all_later_ones() -> None:

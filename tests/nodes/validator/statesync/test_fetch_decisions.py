@@ -201,6 +201,14 @@ async def test_an_interrupted_download_is_marked_unvouched_only_beyond_a_final_c
     assert parts.store.get(UNVOUCHED) == mark
 
 
+async def test_a_validator_that_takes_no_summaries_asks_for_the_newest_state_despite_a_gap(make, parts):
+    fetcher = make(summaries=None)
+    await fetcher._open()
+    parts.store.write({GAP: b"gap"})  # an increment's store shows that of the ledger below it
+    await fetcher._download_from("peer")
+    assert not parts.fetch.call_args.args[1].prefers_final
+
+
 async def test_a_validator_without_a_gap_or_a_colleague_takes_the_newest_state_as_confirmed(make, parts):
     await make()._download_from("peer")
     assert not parts.fetch.call_args.args[1].prefers_final
