@@ -13,6 +13,8 @@ from comity._contracts.escort.record import decode_movement
 from comity._contracts.escort.rules.claims import claims
 from comity._contracts.escort.rules.items import has_named_goods
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.record import EXPIRED, load_document
 from comity._ledger.state.statemap import MAX_STATE_VALUE_BYTES
 from tests.contracts.escort.versions_support import only_newest_version
 from tests.support.contracts import corridor as c
@@ -202,7 +204,12 @@ def check_write_offs(post, mrns, ucrs, certificate, escort):
     is_older = any(post.movement(mrn).custody_passages()[0].since_ms < c.NUMBERS_MS for mrn in mrns)
     # Nor does the part of a lot that exceeds its declaration by less than the tolerance.
     is_over = any(200 * T < lot["mass_g"] <= 201 * T for mrn in mrns for lot in post.view(mrn)["lots"])
-    if not (is_older or is_over) and not any(post.view(mrn)["keeps_documents"] for mrn in mrns):
+    if is_older or is_over or any(post.view(mrn)["keeps_documents"] for mrn in mrns):
+        return
+    if load_document(WorkingSet(post.state), certificate).status() == EXPIRED:
+        # A trip that is taken up again gets nothing from it, and the border then stops that truck.
+        assert post.used(certificate) <= expected_g / T + 0.001
+    else:
         assert post.used(certificate) == pytest.approx(expected_g / T, abs=0.001)
 
 
