@@ -13,6 +13,7 @@ from comity._contracts.queries.figures.scales import SCALE_TRIPS, compare_scales
 from comity._contracts.queries.figures.weighings import PLACES, weighed_trip
 from comity._ledger.cbor import encode
 from comity._nodes.validator.indexes import state_lists
+from comity._nodes.validator.indexes.running_totals import read_totals
 from tests.border_day.month import WRONG_SCALE, Month, with_wrong_scale
 from tests.support.harnesses.indexed_post import commands_of, gateway_of
 from tests.support.harnesses.memory_post import CN, KZ, STEPPE
@@ -98,7 +99,7 @@ async def check_cost(ledger):
     before = await rows_read(ledger)
     earlier = {}
     for kind in (totals.SCALES, totals.LANES, totals.CAUSES):
-        for group, amounts in ledger.lists._totals(kind.encode(), kind.encode()):
+        for group, amounts in read_totals(ledger.store, kind.encode(), kind.encode()):
             for months in range(1, 10):
                 shift_ms = months * 31 * DAY_MS * (1 if kind == totals.SCALES else -1)
                 shifted = (*group[:-3], totals.time_key(int(group[-3]) + shift_ms), *group[-2:])
