@@ -203,3 +203,9 @@ def test_a_system_ends_no_refusal_by_freeing_the_truck_of_another_export():
     lot.do("cancel", 1, refused=True)
     assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=strangers) == "freed_trucks_differ"
     assert lot.say("assign", 1, CN_SYSTEM, movements=[], frees=[*strangers, lot.trucks[0]]) == "accepted"
+
+
+def test_goods_can_be_refused_before_any_truck_has_loaded_them():
+    lot = lot_with(tonnes=0.4)
+    lot.do("cancel", 1, refused=True)
+    assert "movements" not in first_import(lot)

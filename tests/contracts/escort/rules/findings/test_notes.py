@@ -170,3 +170,10 @@ def test_only_a_reference_with_a_hash_is_safe_from_being_pushed_out(fields, is_k
     draft = Mock(timeline=SimpleNamespace(notes=(oldest, *(stored_note() for _ in range(MAX_NOTES_KEPT - 2)))))
     change_notes(None, draft, lambda _, notes: (*notes, stored_note(b"newest")))
     assert (oldest in draft.timeline.notes) == is_kept
+
+
+def test_only_a_note_on_the_record_can_be_retracted():
+    post = MemoryPost(10)
+    mrn = post.trip(post.declare(), "planned")
+    outcome = post.say("escort.retract_note", KZ, mrn, {"retracts": bytes(32), **MISTAKE})
+    assert outcome == "movement_note_not_retractable"
