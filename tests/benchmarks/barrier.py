@@ -38,7 +38,7 @@ async def at_barrier_ms(lane, truck):
     await asyncio.sleep(DRIVING_IN_S)
     began_s = time.monotonic()
     lane.weigh(GROSS_KG)
-    await asyncio.wait_for(lane.opened.wait(), line.READY_S)
+    await asyncio.wait_for(lane.opened.wait(), linked_network.READY_S)
     lane.weigh(0)
     return (time.monotonic() - began_s) * 1000
 

@@ -184,6 +184,15 @@ def test_a_validator_that_missed_crossings_catches_up_by_both_methods() -> None:
         assert 0 < network[way]["fetching_s"] < network[way]["seconds"]
 
 
+@pytest.mark.processes
+def test_a_truck_is_timed_at_both_barriers():
+    report = report_of("barrier", "--trucks", "1")
+    assert {lane["is_on_leaders_side"] for lane in report.values()} == {True, False}
+    for lane in ("exit", "entry"):
+        assert report[lane]["barrier_ms"] > 0
+        assert report[lane]["finality_ms"] > 0
+
+
 def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
     report = report_of("verifying", "--entries", "500", "--runs", "1")
     for figure in ("proof_bytes", "command_processor_s", "command_clock_s", "library_us", "bare_check_us"):
