@@ -5,13 +5,14 @@ import os
 import pytest
 
 from tests.support.manual.tutorial import DOCS, practice_network, steps
+from tests.support.paths import ROOT
 from tests.support.releases import installed
 
 GUIDES = DOCS / "guides"
 
 
 def integrate_with_the_installed_package(reader, folder):
-    wheel = installed.build("wheel", installed.ROOT, folder / "dist")
+    wheel = installed.build("wheel", ROOT, folder / "dist")
     programs = installed.empty_environment(folder / "env", "connect")
     installed.pip(programs, "install", f"{wheel}[connect]")
     reader.run(f"CHECKOUT_PATH=$PATH PATH={programs}:{os.defpath}\n")

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from tests.support.manual.tutorial import DOCS, is_shown, practice_network, steps
+from tests.support.paths import ROOT
 from tests.support.releases import installed
 
 GUIDES = DOCS / "guides"
@@ -36,7 +37,7 @@ def test_a_carrier_an_officer_and_an_agency_follow_their_guides(tmp_path, full_s
 @pytest.mark.skipif(not shutil.which("sqlite3"), reason="the guide queries the tables with sqlite3")
 def test_an_auditor_needs_a_server_only_to_fetch_an_archive(tmp_path, full_size):
     programs = installed.empty_environment(tmp_path / "light")
-    installed.pip(programs, "install", str(installed.build("wheel", installed.ROOT, tmp_path / "dist")))
+    installed.pip(programs, "install", str(installed.build("wheel", ROOT, tmp_path / "dist")))
     every = steps(GUIDES / "auditor.md")
     offline = next(at for at, step in enumerate(every) if "comity context" in step.commands)
     done = subprocess.run(

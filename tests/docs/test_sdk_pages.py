@@ -12,6 +12,7 @@ import cddl_verifier
 import pytest
 
 from tests.support.manual.tutorial import DOCS, is_shown, practice_network, steps
+from tests.support.paths import ROOT
 from tests.support.releases import installed, installed_typescript
 from tests.support.waiting import PATIENCE_S, scaled
 
@@ -64,7 +65,7 @@ class Reader:
 @pytest.fixture(scope="module")
 def reader(tmp_path_factory, full_size):
     folder = tmp_path_factory.mktemp("programmer")
-    wheel = installed.build("wheel", installed.ROOT, folder / "dist")
+    wheel = installed.build("wheel", ROOT, folder / "dist")
     installed.pip(
         installed.empty_environment(folder / "env", "client", "formats"), "install", f"{wheel}[client,formats]"
     )
@@ -132,7 +133,7 @@ def test_the_typescript_page_runs_and_passes_the_type_checker(reader):
 def test_generated_clients_compile_and_read_a_real_movement(reader):
     if not (shutil.which("go") and shutil.which("java")):
         pytest.skip("the generator needs Java, and its client needs Go")
-    shutil.copytree(installed.ROOT / "tests/interop/openapi/readers", reader.folder, dirs_exist_ok=True)
+    shutil.copytree(ROOT / "tests/interop/openapi/readers", reader.folder, dirs_exist_ok=True)
     (commands,) = (text for _, text, _ in blocks("other-languages.md") if "openapi-generator-cli" in text)
     # In so short a run, Java's optimising compiler costs more than it saves.
     reader.run(f"export JAVA_TOOL_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'\n{commands}")
