@@ -375,6 +375,8 @@ def envelope_show(
 def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
     """Fetch a declaration's content statement, goods list and envelope, and open the envelope locally with `keys`."""
     from comity._api.documents.attachments.opening import open_sealed
+    from comity._api.documents.formats.preparing import seals_texts
+    from comity._contracts.declaration.record import content_of
 
     record = client.declaration(ucr)["record"]
     named_in = next((each["statement"] for each in client.documents(ucr) if each["kind"] != "document"), None)
@@ -385,7 +387,8 @@ def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> d
     if statement.sub != ucr or not isinstance(signed, dict):
         raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
     content = open_sealed(ucr, signed, lambda sha256: client.attachment(sha256.hex(), statement_id=named_in), keys)
-    return {"subject": ucr, "version": record["version"], "statement": named_in, "content": json_view(content)}
+    head = {"subject": ucr, "version": record["version"], "statement": named_in}
+    return {**head, "content": json_view(content), "seal_all": seals_texts(content_of(signed))}
 
 
 def _content_with_envelope(statement: Statement) -> dict[str, Any]:

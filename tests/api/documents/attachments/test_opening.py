@@ -78,6 +78,11 @@ def test_a_reader_opens_only_the_files_of_its_subject(reader, items):
 
 
 @every_size
+def test_envelope_show_says_that_texts_are_sealed_as_the_gateway_does(items):
+    assert _open_locally(Gateway(items, UCR), UCR, KEY)["seal_all"] is True
+
+
+@every_size
 def test_the_comparison_uses_only_the_files_of_its_subject(items, monkeypatch):
     monkeypatch.setattr(
         "comity._nodes.cli.declarations.inbound_comparison.comparison_report",
