@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from comity._contracts.kernel.recall_notes import opening_note, recalling_note
+from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from tests.support.browser.console import accessibility_faults, go
 from tests.support.harnesses.demo_network import CN, KZ
 
@@ -75,6 +75,33 @@ def test_a_week_of_a_scale_is_recalled_seen_and_settled(corridor, computers):
     expect(page.locator("h1")).to_have_text("Closed recall")
     expect(page.locator("main")).to_contain_text("may still be held")
     expect(page.locator("#recalled")).to_contain_text("Adverse result")
+
+
+def test_a_second_attempt_does_not_hold_a_truck_that_a_colleague_has_cleared(corridor, computers):
+    cleared = corridor.offered()
+    still_open = corridor.offered()
+    scale = corridor.record(cleared)["readings"][-1]["by"]
+    page = computers.enter(corridor)
+    go(page, f"#/participant/{scale}")
+    press(page, "Affected crossings")
+    page.get_by_label(cleared.mrn).check()
+    page.get_by_label(still_open.mrn).check()
+    page.fill("[name=reason]", "It read high")
+    press(page, "Recall the crossings")
+    page.check("[name=hold]")
+    page.route("**/hold", lambda route: route.abort())
+    page.click("[data-sign]")
+    expect(page.locator("[role=alert]")).to_be_visible()
+    page.unroute("**/hold")
+
+    (recalling,) = corridor.record(cleared)["notes"]
+    result = citing_note(recalling["sha256"], settles=bytes.fromhex(recalling["statement"]), result="satisfactory")
+    corridor.do(corridor.running.traffic.say(f"{KZ}/officer", KZ, "escort.note", cleared.mrn, result))
+    page.click("[data-sign]")
+    expect(page.locator("#recalled")).to_be_visible()
+    go(page, "#/decide")
+    expect(page.locator("#holds")).to_contain_text(still_open.mrn)
+    expect(page.locator("#holds")).not_to_contain_text(cleared.mrn)
 
 
 def test_a_marked_note_that_belongs_to_no_recall_is_settled_like_any_other(corridor, computers):

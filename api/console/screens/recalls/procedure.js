@@ -78,16 +78,22 @@ function throwIfAny(failures) {
     throw new GatewayError("notes_not_final", `${t("recall.failed", { n: failures.length })} ${failures[0]}`);
 }
 
-/** Each batch is compared with the ledger first, because a colleague may be at the same work. */
-async function signMissing(id, mrns, statementsOf, onProgress) {
-  const failures = [];
+/** Yield each batch with its present rows, because a colleague may be at the same work. */
+async function* batches(id, mrns) {
   for (let first = 0; first < mrns.length; first += BATCH_NOTES) {
     const batch = mrns.slice(first, first + BATCH_NOTES);
     const { crossings } = await get(query(`v1/recalls/${id}`, { among: batch.join(",") }));
     const rows = new Map(crossings.filter((row) => !isVoid(row)).map((row) => [row.mrn, row]));
+    yield { batch, rows, done: first + batch.length };
+  }
+}
+
+async function signMissing(id, mrns, statementsOf, onProgress) {
+  const failures = [];
+  for await (const { batch, rows, done } of batches(id, mrns)) {
     const statements = batch.flatMap((mrn) => statementsOf(mrn, rows.get(mrn)));
     failures.push(...(await send(await Promise.all(statements.map(sign)))));
-    onProgress(first + batch.length);
+    onProgress(done);
   }
   throwIfAny(failures);
 }
@@ -110,14 +116,19 @@ export async function signOpening(list, reason) {
 
 export const sendNote = async (signed) => throwIfAny(await send([signed]));
 
-/** A second attempt places no second hold, because a side has room for only so many. */
-export async function holdTrucks(id, rows) {
-  const underWay = rows.filter((row) => row.under_way);
+/** Hold the trucks under way, except those that this recall holds already or has settled. */
+export async function holdTrucks(id, crossings) {
+  const underWay = crossings.filter((row) => row.under_way).map(({ mrn }) => mrn);
   if (!underWay.length) return;
   const json = { held: true, reason: `${RECALL} ${id}` };
   const holds = (await get(HOLDS_PATH)).trucks.flatMap((truck) => truck.holds);
   const held = new Set(holds.filter(({ reason }) => reason === json.reason).flatMap(({ names }) => names));
-  for (const { mrn } of underWay) if (!held.has(mrn)) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
+  for await (const { batch, rows } of batches(id, underWay)) {
+    for (const mrn of batch) {
+      const isSettled = rows.has(mrn) && rows.get(mrn).state !== "open";
+      if (!held.has(mrn) && !isSettled) await get(`v1/movements/${mrn}/hold`, { method: "PUT", json });
+    }
+  }
 }
 
 export const recallCrossings = (id, mrns, onProgress) =>
