@@ -314,6 +314,8 @@ class Recorder:
             # A refusal without a list stands against every truck, and a system must name those that it frees.
             trips = (each["subject"] for each in self._client.find(ucr, kind="ucr") if each["contract"] == "escort")
             return replace(step, stated={"frees": sorted(set(islice(trips, MAX_MOVEMENTS_NAMED)))})
+        if frees is False and target["state"] == CANCELLED and "movements" not in target:
+            self._warn("--keep-refused finds no list to keep: only the trucks that you name here will be refused")
         dropped = [mrn for mrn in target.get("movements", ()) if mrn not in movements]
         if not dropped or (target["state"] != CANCELLED and "procedure" not in target):
             return step

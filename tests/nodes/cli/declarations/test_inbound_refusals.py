@@ -70,6 +70,17 @@ def test_a_return_in_a_lot_asks_for_its_truck(make_lot):
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "no"], [])
 
 
+def test_keeping_the_refused_trucks_warns_if_the_refusal_has_no_list(make_lot):
+    lot = make_lot(2)
+    run("record", *RETURN, *RECEIPTS, "--ucr", lot.ucr)
+    first = run("assign", NUMBER, lot.trucks[1], "--keep-refused")
+    assert "no list to keep" in first.stderr
+    assert lot.verdicts() == ["yes", "no"]
+    second = run("assign", NUMBER, lot.trucks[0], "--keep-refused")
+    assert "no list to keep" not in second.stderr
+    assert lot.verdicts() == ["no", "no"]
+
+
 def test_nothing_is_assigned_or_asked_before_the_activation(make_lot):
     lot = make_lot(1, escort=8)
     done = run("record", *RETURN, "--ucr", lot.ucr)
