@@ -52,6 +52,9 @@ const KM_H_PER_MM_S = 0.0036;
 /** The files that are at hand, by the hashes that name them. They are shown in place of those hashes. */
 export const KnownFiles = createContext(/** @type {Map<string, Blob>} */ (new Map()));
 
+/** Whether the reader is about to sign what is shown. */
+export const InReview = createContext(false);
+
 /**
  * A label without its unit, for a value that is shown with one.
  * @param {string} name
@@ -167,15 +170,18 @@ function Bytes({ name, digits }) {
 }
 
 /**
- * What only one country's format has. It is folded away, since few readers need it.
+ * What only one country's format has. Few readers need it, so it is folded away, except from its signer.
  * @param {{ fields: { name: string, text?: string }[] }} props
  */
 function NationalFields({ fields }) {
+  const isInReview = useContext(InReview);
   const items = fields.map(({ name, text }) => {
     const key = `national.${name.replace(":", ".")}`;
     return [hasWord(key) ? `${t(key)} (${name})` : name, text || "—"];
   });
-  return html`<details class="national-fields"><summary>${t("national.show", { n: fields.length })}</summary><${Facts} items=${items} /></details>`;
+  const facts = html`<${Facts} items=${items} />`;
+  if (isInReview) return facts;
+  return html`<details class="national-fields"><summary>${t("national.show", { n: fields.length })}</summary>${facts}</details>`;
 }
 
 /** @param {{ name: string, value: unknown, parent?: string }} props */

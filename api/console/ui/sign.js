@@ -16,7 +16,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { useActivation } from "./activation.js";
 import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
-import { KnownFiles, Payload } from "./payload.js";
+import { InReview, KnownFiles, Payload } from "./payload.js";
 import { isRejected, Prediction, rejectionText, useTrial } from "./prediction.js";
 
 /**
@@ -200,11 +200,13 @@ export function StatementSummary({ statement, children }) {
     `;
   };
   return html`
-    <${KnownFiles.Provider} value=${known}>
-      <${Facts} items=${[party, record, !steps.some(({ payload }) => payload.version) && [fieldName("version"), version]]} />
-      ${steps.map(describe)}
-      ${children}
-      ${Object.values(opened ?? {})}
+    <${InReview.Provider} value=${true}>
+      <${KnownFiles.Provider} value=${known}>
+        <${Facts} items=${[party, record, !steps.some(({ payload }) => payload.version) && [fieldName("version"), version]]} />
+        ${steps.map(describe)}
+        ${children}
+        ${Object.values(opened ?? {})}
+      <//>
     <//>
   `;
 }
