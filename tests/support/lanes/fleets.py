@@ -153,7 +153,11 @@ class Mosquitto:
 
     def start(self) -> None:
         self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_until(lambda: socket.create_connection(("127.0.0.1", self.port)), "the broker", retry_on=OSError).close()
+        address = ("127.0.0.1", self.port)
+        with wait_until(lambda: socket.create_connection(address, PATIENCE_S), "the broker", retry_on=OSError) as probe:
+            # The broker listens before its main loop runs, and can miss a SIGTERM until then. Only that loop hangs up.
+            probe.shutdown(socket.SHUT_WR)
+            probe.recv(1)
 
     def stop(self) -> None:
         """Stop gracefully, so that the broker saves its sessions."""
