@@ -23,10 +23,10 @@ from comity._contracts.escort.summary.remarks import of_breaches
 from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.governance.record import last_change_key
-from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
+from comity._contracts.kernel.machine import OFFICER, SYSTEM
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity._contracts.registry.record import load_participant
-from comity._contracts.registry.terminal_steps import Standing, standing_of
+from comity._contracts.registry.terminal_steps import is_customs_lane
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 
@@ -163,7 +163,7 @@ def _of_appointment(working: WorkingSet, statement: Statement) -> Iterator[Notic
     participant = load_participant(working, statement.sub)
     if participant is None or "replaces" in statement.payload:
         return
-    is_lane = TERMINAL in participant.roles and standing_of(working, participant.id) is not Standing.YARD
+    is_lane = is_customs_lane(working, participant.id)
     if is_lane or OFFICER in participant.roles or SYSTEM in participant.roles:
         what = "key_added" if statement.kind == "registry.rotate" else "appointed"
         about = ", ".join((*participant.roles, *participant.steps))

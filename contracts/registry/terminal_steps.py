@@ -60,3 +60,11 @@ def standing_of(working: WorkingSet, participant_id: str) -> Standing:
     if not CUSTOMS_STEPS.isdisjoint(participant.steps):
         return Standing.CUSTOMS
     return Standing.UNRESTRICTED if is_unrestricted(working, participant) else Standing.YARD
+
+
+def is_customs_lane(working: WorkingSet, participant_id: str) -> bool:
+    """Return whether a participant is a terminal that acts for customs. Every other terminal is a yard."""
+    participant = load_participant(working, participant_id)
+    if participant is None or TERMINAL not in participant.roles:
+        return False
+    return standing_of(working, participant_id) is not Standing.YARD

@@ -8,11 +8,12 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.succession import acts_for
-from comity._contracts.registry.terminal_steps import Standing, standing_of
+from comity._contracts.registry.terminal_steps import Standing, is_customs_lane, standing_of
 from comity._contracts.registry.v1_2.contract import authority_matches_registrar
 from comity._contracts.registry.v4.contract import kinds_are_known_and_for_an_agency
 from comity._contracts.registry.v4.emergencies import subject_is_main_registrar
-from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ, KZ_REGISTRAR, MemoryPost
+from tests.support.contracts.customs import lane
+from tests.support.harnesses.memory_post import CN_REGISTRAR, GATE, KZ, KZ_REGISTRAR, MemoryPost
 
 
 def context_of(subject, **payload):
@@ -50,6 +51,18 @@ def test_a_suspended_key_is_not_usable():
 
 def test_a_reading_without_a_participant_is_not_taken_for_a_yards():
     assert standing_of(context_of(KZ).working, "") is Standing.CUSTOMS
+
+
+def test_only_a_terminal_with_a_customs_step_or_without_any_restriction_is_a_customs_lane():
+    post = MemoryPost()
+    senders = (lane(post, "kz/scanner", "control"), GATE, lane(post, "kz/yard", "load", "seal"), KZ, "kz/nobody")
+
+    def customs_lanes():
+        return [each for each in senders if is_customs_lane(WorkingSet(post.state), each)]
+
+    assert customs_lanes() == ["kz/scanner", GATE]
+    post.do("registry.require_steps", KZ_REGISTRAR, KZ_REGISTRAR, {"reason": "all are named"})
+    assert customs_lanes() == ["kz/scanner"]
 
 
 def test_a_participant_without_a_successor_has_nobody_to_act_for_it():
