@@ -48,6 +48,7 @@ web-check: web-tools
 	node_modules/.bin/tsc --project tsconfig.strict.json
 	node_modules/.bin/tsc --project api/client/typescript --noEmit
 	node tests/browser/vendor.mjs --check
+	node tests/browser/compatibility.mjs
 
 web-format: web-tools
 	node_modules/.bin/biome check --write

@@ -7,6 +7,7 @@
 // `python -m tests.browser.screens FOLDER ru,zh` saves a picture of every screen, dialog and hand-made form at both
 // sizes. The tests fail on a route that it leaves out, on a missing translation and on clipped text.
 
+import "./vendor/core-js.js";
 import { refreshCorridor } from "./core/corridor.js";
 import { health, refreshHealth } from "./core/gateway.js";
 import { html } from "./core/html.js";
@@ -38,12 +39,15 @@ function applyTheme() {
   document.documentElement.dataset.theme = theme.value;
 }
 
+// `requirements.js` has then replaced the page with its advice.
+if ("unsupported" in document.documentElement.dataset) throw new Error("this browser cannot run the console");
 applyTheme();
 theme.subscribe(applyTheme);
 await Promise.all([migrate(), watchHealth(), watchCorridor()]);
 await startSession();
 startShortcuts();
 render(html`<${App} />`, document.body.appendChild(document.createElement("div")));
+document.documentElement.dataset.ready = "yes";
 // Files wait for their signer, so every sign-in may have something to send.
 session.subscribe(({ phase }) => phase === "active" && send());
 send();

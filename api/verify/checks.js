@@ -18,7 +18,6 @@ import {
   decimal,
   fromBase64,
   kidOf,
-  NoEd25519,
   parseCheckpoint,
   parseNote,
   verifyEd25519,
@@ -114,7 +113,7 @@ export class Checks {
       this.holds(name, detail);
       return value;
     } catch (error) {
-      if (!(error instanceof Malformed || error instanceof Untrue || error instanceof NoEd25519)) throw error;
+      if (!(error instanceof Malformed || error instanceof Untrue)) throw error;
       this.fails(name, error);
       return null;
     }
@@ -312,8 +311,15 @@ async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
       "quorum",
       said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }),
     );
+  if (weighed?.needsOtherAlgorithms) report.needsOtherAlgorithms = true;
   if (weighed?.unchecked.length) report.notChecked.push(said("not.post_quantum", { names: weighed.unchecked }));
   return weighed === null ? checkpoint : { ...weighed.checkpoint, times: weighed.times };
+}
+
+// Return whether a report fails only for signatures that this page cannot check, so that the file may be genuine.
+export function isInconclusive({ needsOtherAlgorithms, checks }) {
+  const failures = checks.filter(({ verdict }) => verdict === "fails");
+  return Boolean(needsOtherAlgorithms) && failures.every(({ name }) => ["log", "quorum"].includes(name));
 }
 
 // --- C2SP tlog-proof

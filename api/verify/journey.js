@@ -3,7 +3,7 @@
 
 import { assessed, NOT_AUTHENTIC } from "./assessment.js";
 import { decode, hex, Malformed } from "./cbor.js";
-import { Checks, kindOf, parseCrossing, verify } from "./checks.js";
+import { Checks, isInconclusive, kindOf, parseCrossing, verify } from "./checks.js";
 import { Said, said } from "./languages.js";
 import { knownPart, notVerified } from "./later_formats.js";
 import { legOf } from "./legs.js";
@@ -50,6 +50,8 @@ async function checkLeg(raw, trusted) {
     report = await verify(raw, { policy: bytes });
     if (report.assessment.later_format)
       return { ...checked, verdict: "not_checked", detail: "needs a later release", isLater: true };
+    if (isInconclusive(report))
+      return { ...checked, verdict: "not_checked", detail: "needs comity verify", needsOtherAlgorithms: true };
     const failed = report.checks.find(({ verdict }) => verdict !== "holds");
     if (failed) return { ...checked, verdict: "fails", detail: `${failed.name}: ${failed.detail}` };
   }
@@ -163,6 +165,7 @@ export async function verifyJourney(data, policies) {
     ...report,
     holds: result === "holds",
     result,
+    ...(checked.some((leg) => leg.needsOtherAlgorithms) && { needsOtherAlgorithms: true }),
     gaps,
     differences,
     assessment: assessmentOf(checked, counted, [...gaps, ...differences]),

@@ -1,10 +1,10 @@
-// C2SP signed-note, tlog-checkpoint, tlog-cosignature (Ed25519) and tlog-policy. Ed25519 uses
-// WebCrypto.
+// C2SP signed-note, tlog-checkpoint, tlog-cosignature (Ed25519) and tlog-policy.
 //
 // This page does not check cosignatures of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012). It
-// counts their signers as missing and reports that. `comity verify` checks them.
+// counts their signers as missing, and reports when that decides the result. `comity verify` checks them.
 
 import { equal, hex, Malformed, messageOf, spellBytes } from "./cbor.js";
+import { isValidKey, isValidSignature } from "./ed25519.js";
 import { MAX_TREE_SIZE, sha256, Untrue } from "./trees.js";
 
 const LOG = 1;
@@ -16,8 +16,6 @@ const MAX_NOTE_BYTES = 256 * 1024;
 const MAX_POLICY_BYTES = 256 * 1024;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
-export class NoEd25519 extends Error {}
 
 export function fromBase64(text, what) {
   let bytes;
@@ -55,48 +53,9 @@ function octets(bytes) {
 // U+0085.
 export const isKeyName = (name) => /^[^\p{White_Space}+\x00-\x1f]+$/u.test(name) && encoder.encode(name).length <= 255;
 
-// Small-order points, without the sign bit. A signature that starts with one, or a key that is one,
-// proves nothing about a message. Some browsers accept them; `comity verify` does not.
-const SMALL_ORDER = new Set([
-  "0000000000000000000000000000000000000000000000000000000000000000",
-  "0100000000000000000000000000000000000000000000000000000000000000",
-  "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
-  "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
-  "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-  "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-  "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-]);
-const isOfSmallOrder = (point) =>
-  SMALL_ORDER.has(hex(Uint8Array.from(point.subarray(0, 32), (octet, at) => (at === 31 ? octet & 0x7f : octet))));
-
 export async function verifyEd25519(publicKey, message, signature, name) {
-  if (isOfSmallOrder(publicKey) || isOfSmallOrder(signature))
+  if (!(await isValidSignature(publicKey, message, signature)))
     throw new Untrue(`bad_signature: signature of ${name} does not verify`);
-  let key;
-  try {
-    key = await crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
-  } catch (error) {
-    throw new NoEd25519(
-      `this browser cannot check Ed25519 signatures (${error instanceof Error ? error.name : error})`,
-    );
-  }
-  if (!(await crypto.subtle.verify("Ed25519", key, signature, message)))
-    throw new Untrue(`bad_signature: signature of ${name} does not verify`);
-}
-
-export async function canVerify() {
-  try {
-    await crypto.subtle.importKey(
-      "raw",
-      new Uint8Array(32).fill(0).map((_, at) => (at ? 0 : 1)),
-      "Ed25519",
-      false,
-      ["verify"],
-    );
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 // --- notes and checkpoints
@@ -153,7 +112,7 @@ async function parseVkey(text) {
   const key = { name, id, algorithm: data[0], publicKey: data.subarray(1) };
   if (![LOG, COSIGNATURE, ...UNCHECKED].includes(key.algorithm))
     throw new Malformed(`vkey of ${name} is of an unknown type: ${key.algorithm}`);
-  if (!UNCHECKED.includes(key.algorithm) && (key.publicKey.length !== 32 || isOfSmallOrder(key.publicKey)))
+  if (!UNCHECKED.includes(key.algorithm) && !isValidKey(key.publicKey))
     throw new Malformed(`vkey of ${name} contains an invalid key`);
   return key;
 }
@@ -269,11 +228,15 @@ export async function weigh(policy, noteBytes) {
   const times = new Map();
   let log = false;
   const unchecked = [];
+  const uncheckedWitnesses = [];
+  let hasUncheckedLog = false;
   for (const { name, keyId, signature } of note.signatures) {
     const known = (list) => list.find(({ key }) => key.name === name && key.id === keyId);
     const knownLog = known(policy.logs);
     const witness = known(policy.witnesses);
     for (const each of [knownLog, witness]) if (each && UNCHECKED.includes(each.key.algorithm)) unchecked.push(name);
+    if (witness && UNCHECKED.includes(witness.key.algorithm)) uncheckedWitnesses.push(witness.name);
+    hasUncheckedLog ||= knownLog?.key.algorithm === POST_QUANTUM && checkpoint.origin === name;
     if (knownLog && knownLog.key.algorithm === LOG) {
       await verifyEd25519(knownLog.key.publicKey, encoder.encode(note.text), signature, name);
       log ||= checkpoint.origin === name;
@@ -295,7 +258,9 @@ export async function weigh(policy, noteBytes) {
   const found = witnessed(policy, times.keys());
   const met = policy.quorum === "none" || found.has(policy.quorum);
   const missing = [...policy.groups, ...policy.witnesses].map(({ name }) => name).filter((name) => !found.has(name));
-  return { checkpoint, log, times, met, missing, unchecked };
+  const mayBeMet = met || witnessed(policy, [...times.keys(), ...uncheckedWitnesses]).has(policy.quorum);
+  const needsOtherAlgorithms = !(log && met) && (log || hasUncheckedLog) && mayBeMet;
+  return { checkpoint, log, times, met, missing, unchecked, needsOtherAlgorithms };
 }
 
 // Return the thumbprint (RFC 9679) that identifies a validator's Ed25519 key in COSE.

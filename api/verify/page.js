@@ -5,14 +5,15 @@ import { NOT_AUTHENTIC } from "./assessment.js";
 import { answers, lead } from "./assessment_text.js";
 import { boxesOf, outcomeOf } from "./boxes.js";
 import { equal, messageOf } from "./cbor.js";
-import { isTypedInRussian, kindOf, verify } from "./checks.js";
+import { isInconclusive, isTypedInRussian, kindOf, verify } from "./checks.js";
 import { fieldText } from "./field_text.js";
 import { askGateway, NoAnswer, recordsOf } from "./freshness.js";
 import { MAX_JOURNEY_BYTES, verifyJourney } from "./journey.js";
 import { known, LANGUAGES, Said, say, words } from "./languages.js";
-import { canVerify, fromBase64, toBase64 } from "./notes.js";
+import { fromBase64, toBase64 } from "./notes.js";
 import { compareWithCode, parsePaperCode } from "./paper_code.js";
 import { verifyPdf } from "./pdf.js";
+import { codesIn, FRAME_TIME_LIMIT_MS, PHOTO_TIME_LIMIT_MS } from "./scanner.js";
 import { MAX_PDF_BYTES } from "./tables.js";
 import { describeBalance, describeGoods } from "./timeline.js";
 import { continues, parseAnyPolicy } from "./trust.js";
@@ -24,6 +25,8 @@ const OTHER_LEDGERS_KEY = "comity.other_ledgers";
 const LANGUAGE_KEY = "comity.language";
 const KEPT_NAME = new Said("verify.keptFile", {});
 const SCAN_EVERY_MS = 250;
+// The default of 640 pixels is too coarse for a pass.
+const CAMERA = { facingMode: "environment", width: { ideal: 1920 } };
 
 const KINDS = {
   "tlog-proof": "paper.proof",
@@ -155,6 +158,7 @@ function dropKeptPolicies() {
 const hasPdfName = (name) => name.toLowerCase().endsWith(".pdf");
 
 async function take(files) {
+  if (!globalThis.crypto?.subtle) return; // the page already says why
   trouble("");
   const read = [];
   for (const file of files) {
@@ -280,6 +284,11 @@ async function report(name, file, statement) {
 // Render a report in the current language. Open reports are rendered again when it changes.
 function written(shown, name, found) {
   const own = words(language);
+  if (isInconclusive(found)) {
+    shown.className = "report undecided";
+    shown.replaceChildren(make("h2", "file", name), make("p", "summary", own.inconclusive));
+    return;
+  }
   const assessment = found.assessment ?? NOT_AUTHENTIC;
   // At a gate, the only question is whether the truck may pass now.
   const isPass = found.kind === "pass";
@@ -399,7 +408,7 @@ function provenBoxes(form, isLeg) {
 }
 
 function box({ number, key, label, headings, rows }) {
-  const shown = make("div", "box");
+  const shown = make("div", headings.length ? "box wide" : "box");
   shown.dataset.box = key;
   shown.append(make("h3", "", `${number} ${label}`));
   if (!headings.length) {
@@ -467,16 +476,9 @@ async function takeCode(text) {
   return true;
 }
 
-async function codesIn(picture) {
-  if (!("BarcodeDetector" in globalThis)) throw new Error(words(language).noScanner);
-  return (await new globalThis.BarcodeDetector({ formats: ["qr_code"] }).detect(picture)).map(
-    ({ rawValue }) => rawValue,
-  );
-}
-
 async function takePicture(file) {
   try {
-    const codes = await codesIn(await createImageBitmap(file));
+    const codes = await codesIn(file, PHOTO_TIME_LIMIT_MS);
     if (!codes.length) trouble(words(language).nothingScanned);
     for (const code of codes) if (!(await takeCode(code))) trouble(words(language).unknownCode);
   } catch (error) {
@@ -486,12 +488,8 @@ async function takePicture(file) {
 
 async function toggleCamera() {
   if (camera !== null) return stopCamera();
-  if (!("BarcodeDetector" in globalThis)) {
-    trouble(words(language).noScanner);
-    return null;
-  }
   try {
-    camera = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
+    camera = await navigator.mediaDevices.getUserMedia({ video: CAMERA });
     const video = element("video");
     video.srcObject = camera;
     video.hidden = false;
@@ -507,7 +505,7 @@ async function toggleCamera() {
 
 async function scan(video) {
   while (camera !== null) {
-    for (const code of await codesIn(video)) {
+    for (const code of await codesIn(video, FRAME_TIME_LIMIT_MS)) {
       if (await takeCode(code)) return stopCamera();
     }
     await new Promise((resolve) => {
@@ -549,12 +547,20 @@ for (const type of ["dragover", "dragleave", "drop"]) {
     if (type === "drop" && dataTransfer) take([...dataTransfer.files]);
   });
 }
-speak(language);
-element("language").value = language;
-if (!globalThis.isSecureContext || !globalThis.crypto?.subtle) trouble(words(language).insecure);
-else if (!(await canVerify())) trouble(words(language).noEd25519);
-const kept = localStorage.getItem(POLICY_KEY);
-const keptOthers = localStorage.getItem(OTHER_LEDGERS_KEY)?.split(",") ?? [];
-if (kept !== null) await takePolicy(fromBase64(kept, "policy"), KEPT_NAME).catch((error) => trouble(error.message));
-for (const each of policy ? keptOthers : []) await takeOtherLedger(fromBase64(each, "policy"), KEPT_NAME);
+
+async function start() {
+  speak(language);
+  element("language").value = language;
+  if (!globalThis.crypto?.subtle) {
+    element("drop").hidden = true;
+    trouble(words(language).insecure);
+    return;
+  }
+  const kept = localStorage.getItem(POLICY_KEY);
+  const keptOthers = localStorage.getItem(OTHER_LEDGERS_KEY)?.split(",") ?? [];
+  if (kept !== null) await takePolicy(fromBase64(kept, "policy"), KEPT_NAME).catch((error) => trouble(error.message));
+  for (const each of policy ? keptOthers : []) await takeOtherLedger(fromBase64(each, "policy"), KEPT_NAME);
+}
+
+await start();
 document.documentElement.dataset.ready = "yes";

@@ -4,14 +4,19 @@ import { verifyAttached } from "./attached_proof.js";
 
 const TIMEOUT_S = 10;
 
-const startReader = () => new Worker(new URL("./pdf_worker.js", import.meta.url), { type: "module" });
+function startReader() {
+  const worker = new Worker(new URL("./pdf_worker.js", import.meta.url), { type: "module" });
+  const failure = new Promise((resolve) => worker.addEventListener("error", resolve));
+  return { worker, failure };
+}
+
 // It starts with the page, which must work without a network once it is loaded.
 let reader = startReader();
 
 function readAttachments(pdf) {
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reader.terminate();
+      reader.worker.terminate();
       reader = startReader();
       resolve({ error: `the PDF was not read within ${TIMEOUT_S} s` });
     }, 1000 * TIMEOUT_S);
@@ -20,7 +25,9 @@ function readAttachments(pdf) {
       clearTimeout(timer);
       resolve(data);
     };
-    reader.postMessage(pdf, [port2]);
+    // A reader that has not loaded says nothing about the file.
+    reader.failure.then(() => reject(new Error("the PDF reader could not start: reload the page")));
+    reader.worker.postMessage(pdf, [port2]);
   });
 }
 

@@ -1,7 +1,8 @@
-"""Drives the system's Firefox through Marionette, its own WebDriver protocol. Playwright needs a patched Firefox."""
+"""Drives Firefox through Marionette, its own WebDriver protocol. Playwright needs a patched Firefox."""
 
 from __future__ import annotations
 
+import base64
 import json
 import shutil
 import socket
@@ -13,9 +14,11 @@ from typing import Any
 
 import pytest
 
+from tests.support.paths import ROOT
 from tests.support.waiting import PATIENCE_MS, PATIENCE_S, wait_until
 
-PROGRAMS = ("firefox-esr", "firefox")
+# `.ci/install-tools firefox-115 firefox-esr` installs them.
+PROGRAMS = {"115": (str(ROOT / "build/firefox-115/bin/FirefoxApp/firefox"),), "current": ("firefox-esr", "firefox")}
 # With port 0, Firefox chooses a free one and writes it into the profile.
 PREFERENCES = {"marionette.port": 0, "intl.accept_languages": "en", "ui.prefersReducedMotion": 1}
 
@@ -26,7 +29,7 @@ class Firefox:
     def __init__(self, connection: socket.socket) -> None:
         self._stream = connection.makefile("rwb")
         self._receive()  # the greeting
-        self._call("NewSession", timeouts={"implicit": PATIENCE_MS})
+        self._call("NewSession", timeouts={"implicit": PATIENCE_MS, "script": PATIENCE_MS})
 
     def _receive(self) -> Any:
         length = b"".join(iter(lambda: self._stream.read(1) or b":", b":"))
@@ -61,14 +64,25 @@ class Firefox:
     def text(self, selector: str) -> str:
         return str(self._call("GetElementText", id=self.find(selector)))
 
+    def evaluate(self, body: str, *arguments: Any) -> Any:
+        """Run the body of a function in the page, and return its result."""
+        return self._call("ExecuteScript", script=body, args=arguments, sandbox=None)
+
+    def style(self, selector: str, name: str) -> str:
+        return str(self._call("GetElementCSSValue", id=self.find(selector), propertyName=name))
+
+    def screenshot(self) -> bytes:
+        return base64.b64decode(self._call("TakeScreenshot", full=False))
+
 
 @contextmanager
-def firefox(profile: Path) -> Iterator[Firefox]:
-    program = next((path for name in PROGRAMS if (path := shutil.which(name))), None)
+def firefox(profile: Path, version: str, preferences: dict[str, Any] | None = None) -> Iterator[Firefox]:
+    program = next((path for name in PROGRAMS[version] if (path := shutil.which(name))), None)
     if program is None:
-        pytest.skip("no Firefox is installed")
+        pytest.skip(f"Firefox ({version}) is not installed")
+    settings = PREFERENCES | (preferences or {})
     profile.mkdir()
-    (profile / "user.js").write_text("".join(f"user_pref({json.dumps(pair)[1:-1]});\n" for pair in PREFERENCES.items()))
+    (profile / "user.js").write_text("".join(f"user_pref({json.dumps(pair)[1:-1]});\n" for pair in settings.items()))
     command = [program, "--headless", "--marionette", "--no-remote", "--profile", str(profile)]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:

@@ -103,12 +103,8 @@ async function brought({ name, policy, foreign, file, now }) {
   return { first, second, own, believed, afterwards };
 }
 
-// A picture with a code. What reads it is the system's and hands on text; headless there is none.
-async function scanned({ policy, picture, code, now }) {
+async function scanned({ policy, picture, now }) {
   frame.contentWindow.Date.now = () => now * 1000;
-  frame.contentWindow.BarcodeDetector = class {
-    detect = async () => [{ rawValue: code }];
-  };
   frame.contentDocument.getElementById("forget").click();
   drop([["kz.policy", bytes(policy)]]);
   await until(() => frame.contentDocument.getElementById("policy").textContent.startsWith("kz.policy"));

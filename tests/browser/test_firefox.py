@@ -7,9 +7,18 @@ from tests.browser.firefox_support import firefox
 from tests.support.harnesses.demo_network import KZ
 
 PIN = "704913"
+TRANSPARENT = "rgba(0, 0, 0, 0)"
 
 
-def test_an_officer_makes_a_key_signs_and_verifies_a_certificate_in_firefox(corridor, tmp_path):
+def test_an_officer_signs_in_searches_releases_and_verifies_in_firefox_115(corridor, tmp_path):
+    work_as_an_officer(corridor, tmp_path, "115")
+
+
+def test_an_officer_does_the_same_in_a_current_firefox(corridor, tmp_path):
+    work_as_an_officer(corridor, tmp_path, "current")
+
+
+def work_as_an_officer(corridor, tmp_path, version):
     ucr, trip, console = scenes.lodged(corridor), corridor.trip(), corridor.running.console(KZ)
     corridor.crossed(trip)
     gateway = console.removesuffix("/console/")
@@ -19,8 +28,10 @@ def test_an_officer_makes_a_key_signs_and_verifies_a_certificate_in_firefox(corr
     (tmp_path / "changed.crossing").write_bytes(certificate.replace(trip.ucr.encode(), trip.ucr.lower().encode(), 1))
     (tmp_path / "customs.trust").write_bytes(httpx.get(f"{gateway}/log/trust").content)
 
-    with firefox(tmp_path / "profile") as page:
+    with firefox(tmp_path / "profile", version) as page:
         page.open(console)
+        assert page.style("[name=id]", "border-top-style") == "solid"
+        assert page.style("button[type=submit]", "background-color") != TRANSPARENT
         page.click("[name=role] option[value='customs.officer']")
         page.type("[name=id]", f"{KZ}/officer-{corridor.serial()}")
         for name in ("pin", "again"):
@@ -34,6 +45,8 @@ def test_an_officer_makes_a_key_signs_and_verifies_a_certificate_in_firefox(corr
         page.type("[name=pin]", PIN)
         page.click("#unlock")
         page.find("#work")
+        page.type("input[type=search]", ucr[:-1] + "\ue007")
+        assert ucr in page.text(f"main[data-screen=search] a[href*='{ucr}']")
         page.open(console + scenes.address("sign", "declaration.register", ucr))
         page.type("[name=number]", f"57608/011125/{corridor.serial():07}")
         page.click("[data-review]")

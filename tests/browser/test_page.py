@@ -65,11 +65,11 @@ def refused() -> tuple[Case, ...]:
 
 
 def scanned() -> dict[str, Any]:
-    """A picture of a code, and what is read from it."""
+    """A picture of a pass's code."""
     a_pass = Case("a.pass", crossing_pass().encode())
     code, picture = encode_pass_code(a_pass.file), BytesIO()
-    segno.make_qr(code).save(picture, kind="png")
-    return a_pass.as_json() | {"code": code, "picture": base64.b64encode(picture.getvalue()).decode()}
+    segno.make_qr(code).save(picture, kind="png", scale=4)
+    return a_pass.as_json() | {"picture": base64.b64encode(picture.getvalue()).decode()}
 
 
 @pytest.fixture(scope="module")
@@ -155,14 +155,10 @@ def shown(chromium: str, tmp_path_factory: pytest.TempPathFactory) -> dict[str, 
 
 
 def test_the_browser_can_check_signatures(shown: dict[str, Any]) -> None:
-    if "Ed25519" in shown["before"]:
-        pytest.skip("this Chromium is older than 137: it has no Ed25519, and the page says so")
     assert shown["before"] == ""
 
 
 def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[str, Any]) -> None:
-    if "Ed25519" in shown["before"]:
-        pytest.skip("this Chromium is older than 137")
     held = 0
     for case, report in zip(chosen(), shown["reports"], strict=True):
         expected = case.expected()
@@ -185,8 +181,6 @@ def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[st
 
 
 def test_a_policy_dropped_together_with_the_file_is_not_trusted(shown: dict[str, Any]) -> None:
-    if "Ed25519" in shown["before"]:
-        pytest.skip("this Chromium is older than 137")
     found = shown["broughtAlong"]
     # It would hold by that policy: what keeps it from being shown so is that nobody chose it.
     assert found["believed"]["authentic"] == ["Yes"]
@@ -216,14 +210,10 @@ def test_evidence_is_recognised_and_the_command_to_check_it_is_named(shown: dict
 
 
 def test_a_pass_is_verified_from_its_code(shown: dict[str, Any]) -> None:
-    if "Ed25519" in shown["before"]:
-        pytest.skip("this Chromium is older than 137")
     assert (shown["fromCode"]["authentic"], shown["fromCode"]["trouble"]) == (["Yes"], "")
 
 
 def test_direction_control_characters_are_not_rendered(shown: dict[str, Any]) -> None:
-    if "Ed25519" in shown["before"]:
-        pytest.skip("this Chromium is older than 137")
     assert [case.name for case in chosen()][-1] == "spoilt.crossing"
     assert [report.get("raw", False) for report in shown["reports"]] == [False] * len(chosen())
 

@@ -16,6 +16,7 @@ from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.journey.file import encode_journey
 from comity._ledger.cbor import decode, encode
 from comity.verify import Context, proven_boxes, verify_file
+from tests.browser.photos_support import photo_of
 from tests.browser.served_support import served_verifier
 from tests.support.browser.console import downloaded, go, sign, upload
 from tests.support.certificates.pdf import (
@@ -30,12 +31,6 @@ from tests.support.certificates.pdf import (
 )
 from tests.support.commands import run_command
 from tests.support.harnesses.signed_chain import POLICY
-
-# Chromium on Linux has no scanner. This one takes the bytes of a picture for the text of its code.
-SCANNER = """() => {
-  globalThis.createImageBitmap = (file) => file.text();
-  globalThis.BarcodeDetector = class { detect = (rawValue) => [{ rawValue }]; };
-}"""
 
 
 @pytest.fixture
@@ -154,13 +149,12 @@ def test_the_code_on_paper_is_answered_by_a_later_file_but_not_an_older_one(page
     def scan(printed, mrn=None):
         checked = check_certificate(POLICY, printed)
         text = qr_code_text(checked.certificate, printed, checked).replace(sale().mrn, mrn or sale().mrn)
-        page.set_input_files("#files", {"name": "a.png", "mimeType": "image/png", "buffer": text.encode()})
+        page.set_input_files("#files", {"name": "a.png", "mimeType": "image/png", "buffer": photo_of(text)})
         expect(page.locator("#trouble")).to_contain_text(mrn or sale().mrn)
 
     def said(*results, mrn=""):
         return [translate("en", f"paper_code.{result}", mrn=mrn) for result in results]
 
-    page.evaluate(SCANNER)
     scan(sale().proof)
     for file in (sale().later, sale().unchanged, forged()):
         report_on(page, file)

@@ -2,9 +2,12 @@
 // With --check it writes nothing, and fails if a copy differs from the pinned package.
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { buildSync } from "esbuild";
+import { POLYFILLS } from "./polyfills.mjs";
 
 const MODULES = new URL("../../node_modules/", import.meta.url);
-const PACKAGES = ["preact", "htm", "leaflet", "uplot", "lucide-static", "@fontsource-variable/inter"];
+const PACKAGES = ["preact", "htm", "leaflet", "uplot", "lucide-static", "@fontsource-variable/inter", "core-js"];
 const ICONS = `
   archive arrow-down arrow-up badge-check bell bell-off calendar camera chart-column chevron-down chevron-left
   chevron-right circle-alert circle-check circle-help circle-x clipboard-check clock copy download eye file-check
@@ -30,11 +33,23 @@ function licence(name, file = "LICENSE") {
   return `===== ${name} ${version} =====\n\n${text(`${name}/${file}`).replaceAll("\r", "").trim()}\n`;
 }
 
+// Join what a module imports into one file, without the code that it does not use.
+function bundle(contents) {
+  const root = fileURLToPath(new URL("..", MODULES));
+  const options = { bundle: true, format: "esm", minify: true, write: false, legalComments: "none" };
+  return buildSync({ ...options, absWorkingDir: root, stdin: { contents, resolveDir: root } }).outputFiles[0].text;
+}
+
+const kebabCase = (name) => name.replace(/(?<=.)[A-Z]/g, "-$&").toLowerCase();
+const polyfills = POLYFILLS.map((names) => `import "core-js/modules/es.${names.map(kebabCase).join(".")}.js";`);
+
 // The page's security policy forbids markup from strings, so Leaflet is made to insert text instead.
 const leaflet = text("leaflet/dist/leaflet.js").replaceAll(".innerHTML=", ".textContent=");
 
 const files = {
   "LICENSES.txt": PACKAGES.map((name) => licence(name)).join("\n"),
+  "core-js.js": bundle(polyfills.join("\n")),
+  "core-js.d.ts": "export {};\n",
   "preact.js": text("preact/dist/preact.mjs"),
   "preact.d.ts": 'export * from "preact";\n',
   "hooks.js": text("preact/hooks/dist/hooks.mjs").replace('from"preact"', 'from"./preact.js"'),
@@ -56,14 +71,23 @@ for (const script of ["latin", "cyrillic", "cyrillic-ext"]) {
 }
 
 const PDF_LIB = "@cantoo/pdf-lib";
+const ED25519 = 'export { ed25519 } from "@noble/curves/ed25519.js";\n';
+const QR_DECODER = 'export { decodeQR } from "qr/decode.js";\n';
 const ofVerifier = {
-  // The others are part of its bundle.
   "LICENSES.txt": [
+    licence("@noble/curves"),
+    licence("@noble/hashes"),
+    licence("qr", "LICENSE-MIT"),
+    // The others are part of this library's bundle.
     licence(PDF_LIB, "LICENSE.md"),
     licence(PDF_LIB, "src/packages/upng/LICENSE"),
     licence("tslib", "LICENSE.txt"),
     ...["culori", "fflate", "html-entities", "node-html-better-parser"].map((name) => licence(name)),
   ].join("\n"),
+  "noble-curves.js": bundle(ED25519),
+  "noble-curves.d.ts": ED25519,
+  "qr.js": bundle(QR_DECODER),
+  "qr.d.ts": QR_DECODER,
   "pdf-lib.js": text(`${PDF_LIB}/dist/pdf-lib.esm.min.js`),
   "pdf-lib.d.ts": `export * from "${PDF_LIB}";\n`,
 };

@@ -265,13 +265,27 @@ export const authorities = () => health.value.status?.authorities ?? [];
 export const countryOf = (authority) => authorities().find(({ name }) => name === authority)?.country ?? "";
 
 /**
+ * Return a signal that aborts with the given one, or after a time.
+ * @param {AbortSignal} signal
+ * @param {number} timeout_ms
+ */
+export function withTimeout(signal, timeout_ms) {
+  const both = new AbortController();
+  for (const source of [signal, AbortSignal.timeout(timeout_ms)]) {
+    if (source.aborted) both.abort(source.reason);
+    source.addEventListener("abort", () => both.abort(source.reason), { signal: both.signal });
+  }
+  return both.signal;
+}
+
+/**
  * Fetch a subject's statements from entry `from` to the end of the final log, each with its decoded `payload`.
  * @param {string} subject
  * @returns {Promise<{ events: import("../records.js").Event[], next: number }>}
  */
 export async function statementsAbout(subject, from = 0) {
   const reading = new AbortController();
-  const signal = AbortSignal.any([reading.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const signal = withTimeout(reading.signal, TIMEOUT_MS);
   const result = { events: /** @type {any[]} */ ([]), next: from };
   try {
     const { body } = await request(query("v1/events", { subject, from }), { signal });

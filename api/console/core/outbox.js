@@ -6,7 +6,7 @@
 
 import { hex } from "./bytes.js";
 import { HOUR_MS } from "./format.js";
-import { classify, GatewayError, get, orAway, request, scope } from "./gateway.js";
+import { classify, GatewayError, get, orAway, request, scope, withTimeout } from "./gateway.js";
 import { Observable } from "./observable.js";
 import { session } from "./session.js";
 import { signStatement } from "./signing.js";
@@ -138,7 +138,7 @@ async function uploadPart({ hash, type, bytes }) {
   const path = `v1/attachments/${hex(hash)}`;
   const offset = offsets.get(path) ?? 0;
   const body = type === RESUMABLE_TYPE ? bytes.subarray(offset, offset + part_bytes) : bytes;
-  const signal = AbortSignal.any([uploading.signal, AbortSignal.timeout(UPLOAD_TIMEOUT_MS)]);
+  const signal = withTimeout(uploading.signal, UPLOAD_TIMEOUT_MS);
   const isWhole = body.length === bytes.length;
   const start_ms = performance.now();
   /** @param {number} size_bytes */

@@ -1,6 +1,6 @@
 // One entry of the log as it was signed, and its verification in the page. Every fact in the console links here.
 
-import { verify } from "../../../verify/checks.js";
+import { isInconclusive, verify } from "../../../verify/checks.js";
 import { Said } from "../../../verify/languages.js";
 import { parseStatement } from "../../../verify/records.js";
 import { fromBase64, hex, payloadOf } from "../../core/bytes.js";
@@ -51,7 +51,8 @@ async function loadEntry(name) {
   return { ...found, signed: await parseStatement(fromBase64(found.statement)), payload: payloadOf(found.statement) };
 }
 
-function Report({ report: { holds, checks, notChecked, isOwn } }) {
+function Report({ report }) {
+  const { holds, checks, notChecked, isOwn } = report;
   const said = (detail) =>
     detail instanceof Said ? detail.in(language.value) : html`<span lang="en">${detail}</span>`;
   const check = ({ name, verdict, detail }) => html`
@@ -60,6 +61,7 @@ function Report({ report: { holds, checks, notChecked, isOwn } }) {
       <span><strong>${word("check.name", name)}</strong><span class="subline">${said(detail)}</span></span>
     </li>
   `;
+  if (isInconclusive(report)) return html`<${Notice} role="status" tone="warning">${t("verify.inconclusive")}<//>`;
   return html`
     <${Notice} role="status" tone=${holds ? "success" : "danger"} title=${t(holds ? "audit.verified" : "audit.failed")}>${t(isOwn ? "audit.own_trust" : "audit.gateway_trust")}<//>
     <ul class="checks">${checks.map(check)}</ul>
