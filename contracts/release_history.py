@@ -21,6 +21,7 @@ PAST_RELEASES = {
     "0.9.0": {"declaration": 5, "escort": 9},
     "0.10.0": {},
     "0.11.0": {},
+    "0.12.0": {"declaration": 6, "escort": 10, "equipment": 3},
 }
 
 
