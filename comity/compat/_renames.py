@@ -501,8 +501,8 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Passage": "compat._vehicle_tracker:Passage",
         "Presence": "compat._vehicle_tracker:VehicleTracker",
         "VehicleTracker": "compat._vehicle_tracker:VehicleTracker",
-        "alike": "_api.bridge.lane.core.plates:plates_are_similar",
-        "plates_are_similar": "_api.bridge.lane.core.plates:plates_are_similar",
+        "alike": "_api.protocol.plates:plates_are_similar",
+        "plates_are_similar": "_api.protocol.plates:plates_are_similar",
     },
     "_api.bridge.lane.devices.parsing": {
         "Read": "DeviceReading",

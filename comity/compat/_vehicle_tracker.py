@@ -8,10 +8,10 @@ from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 
 from comity._api.bridge.drivers.indicators.driver import EMPTY_G
-from comity._api.bridge.lane.core.plates import plates_are_similar
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, merge_readings
 from comity._api.bridge.lane.core.tracker import CLEARANCE_S, PRESENCE_REFRESH_MS
 from comity._api.bridge.lane.shell.migration import readings_of
+from comity._api.protocol.plates import plates_are_similar
 from comity._contracts.escort.lane_steps import is_near_plate
 
 _APPROACH_S = 30.0

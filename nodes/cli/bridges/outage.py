@@ -184,8 +184,8 @@ def _holds(config: LaneConfig) -> dict[str, Hold]:
 
 def _is_about(hold: Hold, *names: str) -> bool:
     from comity._api.bridge.lane.core.holds import relation_to
-    from comity._api.bridge.lane.core.plates import Relation
     from comity._api.bridge.lane.core.visit import Identity, Visit
+    from comity._api.protocol.plates import Relation
 
     plates = tuple(name for name in names if "/" in name)
     return relation_to(hold, Visit(0, identity=Identity(plates=plates, names=names))) >= Relation.LIKELY

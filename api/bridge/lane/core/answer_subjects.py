@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from comity._api.bridge.lane.core.context import LaneContext
-from comity._api.bridge.lane.core.plates import fitting, may_be_misread
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
 from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._api.protocol.plates import fitting, may_be_misread
 
 # An answer that is heard in an empty lane counts as heard during the next visit.
 EMPTY_LANE: Final = "empty lane"

@@ -35,10 +35,10 @@ from comity._api.bridge.lane.core.identification import (
     nearly_read,
 )
 from comity._api.bridge.lane.core.matching import identifiers_to_look_up
-from comity._api.bridge.lane.core.plates import plates_are_similar
 from comity._api.bridge.lane.core.readings import YES
 from comity._api.bridge.lane.core.state import AsideTruck
 from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.plates import plates_are_similar
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
 from comity._contracts.view_types.movement import MovementView
 

@@ -36,10 +36,10 @@ from typing import Final
 from comity._api.bridge.alerts import Halt, Reason
 from comity._api.bridge.lane.core.events import Identifier
 from comity._api.bridge.lane.core.identification import identifiers_of, identifiers_read, nearly_read, plates_of
-from comity._api.bridge.lane.core.plates import fitting, has_province, plates_are_alike
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.visit import PlateReading, Visit
+from comity._api.protocol.plates import fitting, has_province, plates_are_alike
 from comity._contracts.view_types.movement import MovementView
 
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from comity._api.bridge.lane.core.events import LaneEffect, Local, Log, PlatesInUse
-from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.state import LaneState
 from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.core.visit import Visit, has_lasted
+from comity._api.protocol.plates import Relation
 from comity._contracts.view_types.movement import MovementView
 
 _ESCORT_WITH_CLEARANCES: Final = 7

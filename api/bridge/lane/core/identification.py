@@ -19,10 +19,10 @@ from functools import partial
 from typing import Final
 
 from comity._api.bridge.lane.core.events import Identifier
-from comity._api.bridge.lane.core.plates import plates_are_alike
 from comity._api.bridge.lane.core.readings import INTACT
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.plates import plates_are_alike
 from comity._contracts.escort.lane_steps import LANE_STEPS, VOUCHED_MS, is_done
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.view_types.movement import MovementView

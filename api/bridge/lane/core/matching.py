@@ -20,11 +20,11 @@ from comity._api.bridge.lane.core.identification import (
     plates_of,
     was_sealed,
 )
-from comity._api.bridge.lane.core.plates import Relation, compare, complete, fitting, plates_are_alike
 from comity._api.bridge.lane.core.readings import worst_states
 from comity._api.bridge.lane.core.tracker import CLEARANCE_S
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.bridge.lane.core.visit_table import State
+from comity._api.protocol.plates import Relation, compare, complete, fitting, plates_are_alike
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.view_types.movement import MovementView

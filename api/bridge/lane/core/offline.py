@@ -53,10 +53,10 @@ from comity._api.bridge.lane.core.movement_status import (
     next_event,
     reads_seals,
 )
-from comity._api.bridge.lane.core.plates import fitting, plates_are_alike
 from comity._api.bridge.lane.core.readings import INTACT
 from comity._api.bridge.lane.core.statements import lane_payload
 from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.plates import fitting, plates_are_alike
 from comity._contracts.escort.views import movement_view
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.proofs.file_verifier import Context

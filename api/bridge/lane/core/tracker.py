@@ -32,7 +32,6 @@ from dataclasses import replace
 from typing import Final, cast
 
 from comity._api.bridge.alerts import Reason
-from comity._api.bridge.lane.core.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
 from comity._api.bridge.lane.core.readings import (
     NONE,
     OCCUPIED,
@@ -49,6 +48,7 @@ from comity._api.bridge.lane.core.sensors import AXLE_G, WAVERING_G, Sensors, St
 from comity._api.bridge.lane.core.state import LaneState, UsedMass
 from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, READING, Outcome, Visit, has_lasted
 from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
+from comity._api.protocol.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
 
 # How long a vehicle that was let through may remain in front of the readers.
 CLEARANCE_S: Final = 10.0

@@ -16,7 +16,6 @@ from typing import Annotated, Any, Final
 
 from comity._api.bridge.drivers.cameras import CAMERAS
 from comity._api.bridge.drivers.cameras.capture import MAX_POST_BYTES, Capture
-from comity._api.bridge.lane.core.plates import has_province
 from comity._api.bridge.lane.core.readings import INTACT, NO, YES, LaneReadings, merge_readings, weighing, worst_states
 from comity._api.bridge.lane.core.readings import DeviceReading as DeviceReading
 from comity._api.bridge.lane.devices import message
@@ -39,6 +38,7 @@ from comity._api.bridge.report import (
     value_at,
 )
 from comity._api.documents.attachments.kinds import MAX_PHOTO_BYTES, check_photo
+from comity._api.protocol.plates import has_province
 from comity._api.runtime.settings import Key, OneOf, Range
 from comity._contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal
 from comity._contracts.kernel.identify import normalise_identifier

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from comity._api.bridge.lane.core.plates import SHORTEST_READING
+from comity._api.protocol.plates import SHORTEST_READING
 
 # The usual plates of lorries and trailers. Older and special plates fall back to the first configured country.
 _SHAPES: Final = {

@@ -15,7 +15,6 @@ from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.director import DirectedTruck
 from comity._api.bridge.lane.core.events import OfficersOrder, SideHolds, Signal
 from comity._api.bridge.lane.core.holds import holds_on, names_to_hold, present_stop
-from comity._api.bridge.lane.core.plates import Relation
 from comity._api.bridge.lane.core.state import Alarm, Hold
 from comity._api.bridge.lane.core.visit import has_lasted
 from comity._api.bridge.lane.shell.lane import Lane
@@ -30,6 +29,7 @@ from comity._api.protocol.lanes import (
     MAX_REASON_CHARS,
     SILENT_AFTER_S,
 )
+from comity._api.protocol.plates import Relation
 from comity._api.runtime.program_metrics import LANE_OFFLINE
 from comity._api.runtime.redaction import redact
 from comity._ledger.keys.token import KeyUnavailable

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.lane.core.plates import plates_are_similar
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
+from comity._api.protocol.plates import plates_are_similar
 from comity.compat._vehicle_tracker import VehicleTracker
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.scripted_lane import (
