@@ -256,12 +256,13 @@ class Gateway:
         )
 
     async def require(self, signed: IncomingStatement) -> None:
-        """Raise a Problem unless the statement may be forwarded: right ledger, files present, codes listed, capacity
-        free, and the truck held if it takes an alarm's finding out of force.
+        """Raise a Problem unless the statement may be forwarded: right ledger, a yard's own trip, files present, codes
+        listed, capacity free, and the truck held if it takes an alarm's finding out of force.
         """
         # An old entry whose random cti looks bound still gets its receipt.
         if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
             raise self.binding.other_ledger_problem(signed.id)
+        await self.refusals.require_part_in_trip(signed.id, signed.raw)
         await self.attaching.require(signed)
         await self.listing.require(signed)
         if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:

@@ -5,6 +5,9 @@ an enrolled key could probe for a UCR or MRN by signing a statement about it. Th
 both cases, after the same look-ups. A signer who may see the record gets the real reason. It cannot hide from a
 declarant that the UCR of a new declaration is taken.
 
+Up to version 10, `escort` accepts any terminal's report about any trip. So the gateway itself rejects a yard's
+statement about a trip that the yard may not see.
+
 A signer who may see the record is also told its state, and what it could send, if a transition is not allowed. Any
 signer whom the contract lets send the statement is told whether it is only too early.
 """
@@ -17,21 +20,21 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.access.access import CACHE_SIZE, CACHE_TTL_S, SIGNERS, AccessControl, TtlCache
 from comity._api.gateway.queries import fetch_skew_hard_s
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Rejected, Unavailable
 from comity._api.protocol.early import is_early
-from comity._api.protocol.problems import Problem
+from comity._api.protocol.problems import Problem, problem_from_rejection
 from comity._contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, kind_parts, read_record
 from comity._contracts.execute import contract_key
-from comity._contracts.kernel.machine import ABSENT
+from comity._contracts.kernel.machine import ABSENT, TERMINAL
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import allowed_actions
 from comity._contracts.queries.work import LISTINGS
 from comity._ledger.cbor import decode
-from comity._ledger.statement import Statement, parse_statement
+from comity._ledger.statement import Statement, parse_statement, parse_statement_header
 
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
 _REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
@@ -44,6 +47,7 @@ _CREATING = frozenset(
     for state, event in machine.transitions
     if state == ABSENT
 )
+_TERMINAL_KINDS = frozenset(kind for kind, roles in SIGNERS.items() if TERMINAL in roles and kind.startswith("escort."))
 # "Unknown" alone makes no sense to somebody who creates a record. This is said whether or not the record exists.
 _CHOOSE_ANOTHER = "sub: the signer cannot use this reference; choose another, and check the authority that is named"
 
@@ -55,12 +59,34 @@ class RejectionFilter:
         self._pool = pool
         self._access = access
         self._tasks: set[asyncio.Task[None]] = set()
+        self._is_yard: TtlCache[bool] = TtlCache(CACHE_TTL_S, CACHE_SIZE, lambda: access.now_s)
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
         """Submit a statement. As with `SubmitStreams.submit`, `callback` is called exactly once, from the event
         loop.
         """
         self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
+
+    async def require_part_in_trip(self, statement_id: bytes, raw: bytes) -> None:
+        """Reject a yard's statement about a movement that it may not see, as if that movement did not exist."""
+        _, kind, kid, issuer, *_ = parse_statement_header(raw)
+        if kind not in _TERMINAL_KINDS or self._is_yard.get(issuer) is False:
+            return
+        signer = await self._access.principal(issuer, kid)
+        if signer is None:
+            return
+        self._is_yard.put(issuer, signer.is_yard)
+        if not signer.is_yard:
+            return
+        statement = parse_statement(raw)
+        # The validators reject a forgery, whose sender must not learn what the yard sees.
+        if not await self._access.has_valid_signature(statement):
+            return
+        if await self._access.may_see_movement(signer, statement.sub):
+            return
+        if not (await self._pool.statement(statement_id)).found:  # a repetition still gets its receipt
+            outcome = await self._as_if_absent(statement)
+            raise replace(problem_from_rejection(int(outcome), outcome.fact), statement_id=statement_id.hex())
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:
         if not isinstance(answer, Rejected) or not (answer.code in _REVEALING_OUTCOMES or answer.code in _OUT_OF_TURN):

@@ -8,6 +8,7 @@
 - `_calls_0_2_*` and `_calls_0_3` translate calls of those releases in the same way. They are always registered.
 - `_calls_0_10` and `_calls_0_11` supply the safety checks and indexes that a validator's parts now require. They are
   always registered too.
+- `_route_checks` applies a route's declared callers when a program calls its function directly.
 - `_escort_4` stands in for the released module of `escort` 4, whose rules are now part of one rule set.
 - `_finder` is the import hook that applies them, so that no other module has to mention an old name.
 

@@ -63,6 +63,8 @@ def extend(module: ModuleType) -> None:
     relative = module.__name__.removeprefix(_PREFIX)
     if relative in NAMES or relative in _FORMER_PARENTS:
         vars(module)["__getattr__"] = functools.partial(_released_name, module, vars(module).get("__getattr__"))
+    if relative.startswith("_api.gateway.routes.") and "router" in vars(module):
+        importlib.import_module("comity.compat._route_checks").add_checks(module)
     for owner, members in MEMBERS.get(relative, {}).items():
         for old, new in members.items():
             setattr(getattr(module, owner), old, _MemberAlias(new))

@@ -222,7 +222,13 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "phase_of": "_contracts.queries.lists:phase_of",
     },
     "_api.gateway.files.erasures": {
+        "OFFICER": "_contracts.kernel.machine:OFFICER",
+        "REGISTRAR": "_contracts.kernel.machine:REGISTRAR",
         "Statement": "_ledger.statement:Statement",
+    },
+    "_api.gateway.files.legal_holds": {
+        "OFFICER": "_contracts.kernel.machine:OFFICER",
+        "REGISTRAR": "_contracts.kernel.machine:REGISTRAR",
     },
     "_api.gateway.files.opening": {
         "find_box": "_api.documents.attachments.envelope:find_box",
@@ -238,29 +244,87 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "declaration_view": "_contracts.views:declaration_view",
         "movement_view": "_contracts.views:movement_view",
     },
+    "_api.gateway.routes.files.attachments": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.files.documents": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.files.erasures": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.files.holds": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.log.evidence": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.log.statements": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.network.enrolments": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+        "REGISTRAR": "_contracts.kernel.machine:REGISTRAR",
+    },
     "_api.gateway.routes.proofs.certificates": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
         "CourseSelector": "_contracts.proofs.certificate_selection:CourseSelector",
+        "check_sees_movement": "_api.gateway.routes.subjects:check_sees_movement",
         "document_row_keys": "_contracts.proofs.recorded_history:document_row_keys",
         "related_keys": "_api.documents.certificates.builder:related_keys",
         "states_that_fit": "_api.documents.certificates.builder:states_that_fit",
     },
+    "_api.gateway.routes.proofs.proofs": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+        "check_sees_declaration": "_api.gateway.routes.subjects:check_sees_declaration",
+    },
+    "_api.gateway.routes.records.contracts": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
+    "_api.gateway.routes.records.formats": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+        "check_sees_declaration": "_api.gateway.routes.subjects:check_sees_declaration",
+        "check_sees_movement": "_api.gateway.routes.subjects:check_sees_movement",
+    },
     "_api.gateway.routes.records.gates": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+        "OFFICER": "_contracts.kernel.machine:OFFICER",
+        "Principal": "_api.gateway.access.access:Principal",
+        "SYSTEM": "_contracts.kernel.machine:SYSTEM",
+        "TRUCK": "_contracts.kernel.machine:TRUCK",
         "read_body": "_api.gateway.routes.common:read_body",
     },
+    "_api.gateway.routes.records.inbound": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+        "check_sees_declaration": "_api.gateway.routes.subjects:check_sees_declaration",
+    },
+    "_api.gateway.routes.records.lookup": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
+    },
     "_api.gateway.routes.records.records": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
         "EXAMPLE_MRN": "_api.gateway.models.examples:EXAMPLE_MRN",
         "EXAMPLE_UCR": "_api.gateway.models.examples:EXAMPLE_UCR",
         "RecordDocument": "_api.gateway.models.records:RecordDocument",
+        "check_sees_declaration": "_api.gateway.routes.subjects:check_sees_declaration",
+        "check_sees_movement": "_api.gateway.routes.subjects:check_sees_movement",
+        "former_devices": "_api.gateway.access.viewers:former_devices",
+        "movement_authors": "_contracts.escort.record:movement_authors",
     },
     "_api.gateway.routes.records.work": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
         "EXAMPLE_UCR": "_api.gateway.models.examples:EXAMPLE_UCR",
         "RECOGNISED": "_contracts.queries.lists:RECOGNISED",
         "TRADE": "_contracts.queries.lists:TRADE",
         "listed_page": "_api.gateway.records.lists:listed_page",
     },
     "_api.gateway.routes.reports.statistics": {
+        "CallerDep": "_api.gateway.routes.common:CallerDep",
         "IdentifierError": "_contracts.kernel.identifiers:IdentifierError",
         "TradeFigure": "_api.gateway.models.records:TradeFigure",
+    },
+    "_api.gateway.server.fast_path": {
+        "caller_of": "_api.gateway.routes.common:caller_of",
     },
     "_api.gateway.server.http": {
         "ProblemDocument": "_api.gateway.models.records:ProblemDocument",

@@ -28,8 +28,8 @@ the audit show a suspect's accepted notes as signed, but the recall does not cou
 
 A recall is no secret from its suspect, so keep an investigation's details out of the reason. The console shows a
 participant's notes only to customs and auditors, but a proof has the whole record. Through the API, a participant with
-a valid key can read its own, and a terminal can read those of the other side's terminals. The reviewed list is for
-customs and auditors only.
+a valid key can read its own, and a customs lane can read those of the other side's terminals. The reviewed list is
+for customs and auditors only.
 """
 
 from __future__ import annotations

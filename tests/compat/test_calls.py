@@ -84,6 +84,14 @@ async def test_routes_that_now_read_the_request_are_called_without_one(route, fo
     assert refused.value.code == "bad_identifier"
 
 
+@pytest.mark.parametrize("route", ["evidence:list_evidence", "statistics:get_trade", "statistics:get_dwell_times"])
+async def test_a_route_that_is_called_directly_still_refuses_a_stranger(route):
+    gateway = SimpleNamespace(config=SimpleNamespace(authority="kz-kgd"))
+    with pytest.raises(released("api.problems:Problem")) as refused:
+        await released(f"api.routes.{route}")(gateway, principal("kz/carrier/steppe"))
+    assert refused.value.code == "not_found"
+
+
 async def test_a_batch_submits_through_the_pool():
     sent = []
     pool = SimpleNamespace(streams=SimpleNamespace(submit=lambda *arguments: sent.append(arguments[:2])))

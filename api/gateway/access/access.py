@@ -11,18 +11,20 @@ Customs and auditors of either authority see everything. Everybody else sees onl
 - A declaration is seen by its declarant, the declarant's successors, and the carrier that it names.
   `comity declaration name-carrier` replaces a wrongly named carrier, and ends its access.
 - A movement is seen by its carrier, receiver, trucks and electronic customs seals, and by the declarants of its present
-  and former goods. It is also seen by whoever took a handover reading, applied a customs seal, reported an incident or
-  acted last, and by the latest 16 terminals that reported the border or the arrival.
-- A movement is also seen by the terminals that it is waiting for, since they must see an offer to accept it. These are
-  the terminals of the departure side until the border, those of both sides there, and those of the destination side
-  after the handover. While a finding about its mass, a plate or something unread stops it, the terminals of that side
-  see it for a second reading. So does a lane that an officer has named.
-- While a movement is sealed and has not started, the terminals of the departure side see it, to record an alarm.
-- A lane sees the movements for which the contract has allowed it to open its barrier. The destination side's terminals
-  see such a movement until it is unloaded, so that any of them can weigh the empty truck.
-- To prepare for an outage, the terminals on a movement's route get its plates while it is open, and its pass from the
-  start to the handover. A terminal that is bound to no post is on every route.
-- A participant's record is seen by that participant. That of a terminal is proven to the other side's terminals too.
+  and former goods. A carrier or truck that was replaced keeps it, unless that was before the loading.
+- A *customs lane* sees the movements that wait for its side: the departure side's until the border, both sides' there,
+  and the destination side's until the arrival, or until the unloading if a barrier has opened for the truck. While a
+  finding about its mass, a plate or something unread stops a movement, the lanes of that side see it for a second
+  reading. A lane keeps the movements whose records name it as an author.
+- A *yard* is [any other terminal](docs/reference/border-rules.md#terminals-and-their-steps).
+  It sees a movement on whose route it is while one of its steps is due, or while its barrier has yet to open for a step
+  that an officer has signed. It keeps those on which it has taken a step, or made a weighing while one was due. Other
+  reports give it no access. So a key that only weighs out must do so before the unloading is recorded.
+- A terminal sees a movement once an officer has named it, or the contract has allowed it to open its barrier.
+- To tell similar trucks apart, the terminals on an open movement's route get its plates. To prepare for an outage, the
+  customs lanes there also get its pass. A terminal that is bound to no post is on every route.
+- A participant's record is seen by that participant. That of a terminal is also proven to the other side's customs
+  lanes.
 - An official document is seen by its holders, and by the agencies of both sides that are enrolled for its kind.
 - A record of another contract is seen by the participants that the contract's `visible_to` names.
 - A statement is seen by its issuer, and by those who may see its subject's record. Everybody may see a statement that
@@ -34,13 +36,14 @@ records that it may see, and [the evidence for its own truck](#the-evidence-in-a
 A joint ruling on a list of movements is for customs and auditors only. Each party reads its own part, with the
 officers' reasons, in its movement's record, crossing certificate and EPCIS events.
 
-A statement about a record that its signer may not see is rejected as if the record did not exist. A declarant can still
+A firm's statement about a record that it may not see is rejected as if the record did not exist. A declarant can still
 learn that a UCR is taken, or that a carrier is not enrolled. A carrier that requests a trip for any plate learns
 whether that vehicle is on another movement.
 
+Streams of events and downloads end within seconds after their caller's key is revoked or suspended.
+
 An officer signs for the authority, and not as a person. So somebody who is no longer an officer cannot read the
-statements that they signed, or the movements that they decided on. A terminal does keep access to the movements in
-which it took part.
+statements that they signed, or the movements that they decided on.
 
 **When a truck or an electronic customs seal is sold**, rotate its key (`registry.rotate`) and revoke the old one at
 once. The new key cannot read journeys that ended earlier. If the device moves to the other country, revoke its id and
@@ -52,11 +55,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import OrderedDict
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Generic, NamedTuple, TypeVar
 
+from comity._api.gateway.access.trip_parts import replaced_before_loading, yard_viewers
 from comity._api.gateway.access.viewers import DEVICES as DEVICES  # these four stood here before
 from comity._api.gateway.access.viewers import RECORDS_PER_QUERY as RECORDS_PER_QUERY
 from comity._api.gateway.access.viewers import RESALABLE_ROLES, former_devices
@@ -66,6 +70,7 @@ from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import UnverifiedToken, audience_of, parse_token, verify_token
 from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.escort.base.guards import place_of
 from comity._contracts.escort.finding_kinds import FINDING_ROWS
 from comity._contracts.escort.record import (
     ARRIVED,
@@ -81,15 +86,17 @@ from comity._contracts.governance.record import decode_proposal, pending_key, pr
 from comity._contracts.governance.replaced_keys import registrar_topic, replacement_in
 from comity._contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity._contracts.kernel.machine import AGENCY, REGISTRAR, TERMINAL
-from comity._contracts.kernel.working_set import row_of
+from comity._contracts.kernel.working_set import WorkingSet, row_of
 from comity._contracts.official_documents.record import agency_group
 from comity._contracts.proofs.expected_trucks import expects
-from comity._contracts.registry.record import Participant
+from comity._contracts.registry.record import Participant, participant_key
 from comity._contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
+from comity._contracts.registry.terminal_steps import is_customs_lane, steps_required_key
 from comity._contracts.registry.v1_2.contract import key_refusal
 from comity._ledger.algorithms import PublicKey
-from comity._ledger.errors import Misuse
-from comity._ledger.statement import Statement, is_participant_id
+from comity._ledger.binding import is_bound
+from comity._ledger.errors import LedgerError, Misuse
+from comity._ledger.statement import Statement, is_participant_id, verify_statement
 
 CACHE_TTL_S = 2.0
 CACHE_SIZE = 4_096
@@ -204,6 +211,7 @@ class AccessControl:
         if authority is None and not unbound_tokens:
             raise Misuse("expected the authority to which tokens are bound")
         bound = audience_of(origin, authority)
+        self.authority = authority
         self._audiences = tuple(dict.fromkeys((bound, origin))) if unbound_tokens else (bound,)
         # Accepted tokens that name only the log. If this stays at zero, such tokens can be disabled.
         self.unbound_taken = 0
@@ -246,7 +254,7 @@ class AccessControl:
         if refusal is not None:
             raise Problem("token_untrusted", refusal)
         self._check_ledger(token, participant.roles, required_roles(records.get))
-        principal = principal_of(participant, token.kid)
+        principal = await self._principal_of(participant, token.kid)
         self.unbound_taken += audience != self._audiences[0]
         self._principals.put(text, principal, until=float(ends_s))
         return principal
@@ -289,18 +297,49 @@ class AccessControl:
         participant = await self._participant(principal.id)
         if participant is None or await self._key_refusal(participant, principal.kid) is not None:
             raise Problem("token_untrusted", "the key that opened this stream is not valid any more")
-        return principal_of(participant, principal.kid)
+        return await self._principal_of(participant, principal.kid)
 
     async def principal(self, participant_id: str, kid: bytes) -> Principal | None:
         """Return the principal for a participant id and key id, or None if the participant is not enrolled."""
         participant = await self._participant(participant_id)
-        return None if participant is None else principal_of(participant, kid)
+        return None if participant is None else await self._principal_of(participant, kid)
+
+    async def _principal_of(self, participant: Participant, kid: bytes) -> Principal:
+        is_terminal = TERMINAL in participant.roles
+        rows = await self._records([steps_required_key(participant.authority)]) if is_terminal else {}
+        return principal_of(participant, kid, rows)
 
     async def key_of(self, participant_id: str, kid: bytes) -> PublicKey | None:
         """Return a participant's key, whether or not it is currently valid, or None if it is unknown."""
         participant = await self._participant(participant_id)
         key = None if participant is None else participant.key(kid)
         return None if key is None else PublicKey.from_cose_key(key.cose_key)
+
+    async def has_valid_signature(self, statement: Statement) -> bool:
+        """Return whether a key of its issuer has signed a statement, whether or not that key is valid now."""
+        key = await self.key_of(statement.iss, statement.kid)
+        if key is None:
+            return False
+        try:
+            verify_statement(statement, key)
+        except LedgerError:
+            return False
+        return True
+
+    async def authorised_signer(self, statement: Statement) -> Principal | None:
+        """Return the signer of a statement if it may send it now, by its key and its roles. Otherwise return None.
+
+        A statement must pass this before it has any effect at the gateway, unless the ledger has only just accepted it.
+        """
+        participant, records = await self._participant_with(statement.iss, REQUIRED_ROLES_KEYS)
+        if participant is None or SIGNERS.get(statement.kind, frozenset()).isdisjoint(participant.roles):
+            return None
+        if must_bind(required_roles(records.get), participant.roles) and not is_bound(statement.cti):
+            return None
+        is_key_valid = await self._key_refusal(participant, statement.kid) is None
+        if not (is_key_valid and await self.has_valid_signature(statement)):
+            return None
+        return await self._principal_of(participant, statement.kid)
 
     async def roles_of(self, participant_id: str) -> frozenset[str]:
         participant = await self._participant(participant_id)
@@ -366,8 +405,8 @@ class AccessControl:
         return await self.may_see_record(principal, "escort", mrn)
 
     async def expects_to_accept(self, principal: Principal, mrn: str) -> bool:
-        """Return whether the caller is a terminal at which this started truck may enter."""
-        if TERMINAL not in principal.roles:
+        """Return whether the caller is a customs lane at which this started truck may enter."""
+        if not principal.is_customs_lane:
             return False
         terminal, records = await self._participant_with(principal.id, [key := f"escort/{mrn}"])
         if terminal is None or key not in records:
@@ -455,7 +494,8 @@ def _with_ids(viewers: Viewers, ids: frozenset[str]) -> Viewers:
 
 def named_by_movement(movement: Movement) -> Viewers:
     """Return the viewers that the record itself names. Its declarants, who see it too, are in other records."""
-    members, speakers = movement_members(movement), movement_authors(movement)
+    members = movement_members(movement) - replaced_before_loading(movement)
+    speakers = movement_authors(movement)
     terminals_of = active_terminal_authorities(movement) | _sides_that_may_weigh_again(movement)
     if movement.state == SEALED:  # a lane must be able to record an alarm before the start lets the truck cross
         terminals_of |= {movement.plan.departure}
@@ -463,7 +503,7 @@ def named_by_movement(movement: Movement) -> Viewers:
         speakers |= {each.lane for each in clearances}
         if movement.timeline.milestone == ARRIVED:  # any lane may weigh it out
             terminals_of |= {movement.plan.destination}
-    return Viewers(members, terminals_of, speakers, former_devices(movement))
+    return Viewers(members, terminals_of, speakers, former_devices(movement), yard_viewers(movement))
 
 
 _SETTLED_BY_A_LANE = frozenset(kind for kind, row in FINDING_ROWS.items() if row.is_settled_by_lane)
@@ -485,14 +525,23 @@ def declaration_viewers(raw: bytes) -> Viewers:
     return _named_by_declaration(read_record("declaration", raw)[1])
 
 
-def principal_of(participant: Participant, kid: bytes) -> Principal:
-    """Build the `Principal` for a participant that uses the key `kid`."""
+def principal_of(participant: Participant, kid: bytes, rows: Mapping[str, bytes] | None = None) -> Principal:
+    """Build the `Principal` for a participant that uses the key `kid`.
+
+    For a terminal, `rows` has the row by which its authority requires steps, if that exists.
+    """
     roles = frozenset(participant.roles)
     sees_all = bool(roles & SEES_ALL_ROLES) or any(role.startswith(SEES_ALL_PREFIX) for role in roles)
     key = participant.key(kid)
     since_ms = 0 if key is None else key.valid_from_ms
     kinds = participant.document_kinds if AGENCY in roles else ()
     groups = frozenset(agency_group(participant.authority, kind) for kind in kinds)
+    is_yard = False
+    if TERMINAL in roles:
+        state = {**(rows or {}), participant_key(participant.id): participant.encode()}
+        is_yard = not is_customs_lane(WorkingSet(state), participant.id)
+    place = place_of(participant.post).code if participant.post else ""
+    steps = tuple(participant.steps)
     return Principal(
-        participant.id, participant.authority, roles, sees_all, kid, since_ms, groups, tuple(participant.steps)
+        participant.id, participant.authority, roles, sees_all, kid, since_ms, groups, steps, place, is_yard
     )

@@ -11,6 +11,7 @@ from comity._contracts.escort.reservations import NOT_STARTED
 from comity._contracts.kernel.machine import ESEAL, TERMINAL, TRUCK
 
 RECORDS_PER_QUERY = 200
+ANY_YARD = ""
 # These roles sign for themselves, so they keep access to the records that they signed about.
 DEVICES = frozenset({TERMINAL, TRUCK, ESEAL})
 # These devices can be sold and then get a new key. They see nothing that ended before that key became valid.
@@ -30,6 +31,12 @@ class Principal:
     since_ms: int = 0
     groups: frozenset[str] = frozenset()  # names that a record may list instead of the caller's id
     steps: tuple[str, ...] = ()  # for which a terminal is enrolled
+    place: str = ""  # the code of the post or place to which it is bound, if any
+    is_yard: bool = False
+
+    @property
+    def is_customs_lane(self) -> bool:
+        return TERMINAL in self.roles and not self.is_yard
 
     def has_key_newer_than(self, time_ms: int) -> bool:
         """Return whether the caller is a truck or electronic seal whose key became valid after `time_ms`."""
@@ -37,16 +44,35 @@ class Principal:
 
 
 @dataclass(frozen=True, slots=True)
-class Viewers:
-    """Who may see a record: participants by id, all terminals of some authorities, and devices that signed about it.
+class YardViewers:
+    """The yards that may see a movement: those in `ids`, and those at its `places` that are enrolled for a step.
 
-    `former_devices` has the time at which each former truck or electronic seal stopped taking part.
+    Each of the `steps` names a yard or `ANY_YARD`, the authority on whose side it is taken, and the step.
+    """
+
+    ids: frozenset[str] = frozenset()
+    steps: frozenset[tuple[str, str, str]] = frozenset()
+    places: frozenset[str] = frozenset()
+
+    def include(self, yard: Principal) -> bool:
+        own_steps = ((name, yard.authority, step) for step in yard.steps for name in (ANY_YARD, yard.id))
+        is_on_route = not yard.place or yard.place in self.places
+        return yard.id in self.ids or (is_on_route and not self.steps.isdisjoint(own_steps))
+
+
+@dataclass(frozen=True, slots=True)
+class Viewers:
+    """Who may see a record: participants by id, the customs lanes of some authorities, devices that signed about it,
+    and yards that have a part in it.
+
+    `parted` has the time at which each former truck or electronic seal stopped taking part.
     """
 
     ids: frozenset[str] = frozenset()
     terminals_of: frozenset[str] = frozenset()
     speakers: frozenset[str] = frozenset()
     parted: Mapping[str, int] = field(default_factory=dict)
+    yards: YardViewers = YardViewers()
 
     def ended_before_key_of(self, principal: Principal) -> bool:
         """Return whether the caller's part in the record ended before its key became valid, under a previous owner."""
@@ -55,10 +81,13 @@ class Viewers:
     def include(self, principal: Principal) -> bool:
         if self.ended_before_key_of(principal):
             return principal.sees_all
+        if principal.sees_all or principal.id in self.ids or not principal.groups.isdisjoint(self.ids):
+            return True
+        if principal.is_yard:
+            return self.yards.include(principal)
         at_work = TERMINAL in principal.roles and principal.authority in self.terminals_of
         spoke = principal.id in self.speakers and bool(principal.roles & DEVICES)
-        named = principal.id in self.ids or not principal.groups.isdisjoint(self.ids)
-        return principal.sees_all or named or at_work or spoke
+        return at_work or spoke
 
 
 def former_devices(movement: Movement) -> dict[str, int]:

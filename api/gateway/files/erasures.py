@@ -16,6 +16,7 @@ from typing import Any
 
 from comity._api.documents.attachments.erasure import parse_erasure
 from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.audiences import OFFICERS_AND_REGISTRARS
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.legal_holds import LegalHolds
@@ -26,7 +27,6 @@ from comity._api.gateway.files.storage.threads import in_file_thread
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
-from comity._contracts.kernel.machine import OFFICER, REGISTRAR
 from comity._ledger.errors import Malformed, Untrue
 
 RECORDS = "erasures"  # name of the database file in the attachments folder
@@ -63,8 +63,7 @@ class ErasureRequests(SignedRequests):
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
         """Validate and store a signed erasure request or response."""
-        if not principal.roles & {OFFICER, REGISTRAR}:
-            raise Problem("not_found")
+        OFFICERS_AND_REGISTRARS.require(principal, self._authority)
         records = self.records
         try:
             erasure = parse_erasure(raw)

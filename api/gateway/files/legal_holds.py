@@ -29,6 +29,7 @@ from typing import Any, TypeVar
 from comity._api.documents.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
 from comity._api.documents.attachments.kinds import TELEMETRY, references_of
 from comity._api.gateway.access.access import RECORDS_PER_QUERY, AccessControl, Principal
+from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.references import FileReferences, require_store
@@ -42,7 +43,6 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.escort.record import Movement, movement_key
-from comity._contracts.kernel.machine import OFFICER, REGISTRAR
 from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import Malformed, Untrue
 from comity._ledger.statement import is_participant_id
@@ -101,8 +101,7 @@ class LegalHolds(SignedRequests):
         While only the file store is down, a hold takes effect in the database, but is not acknowledged.
         """
         own = self._authority
-        if principal.authority != own or not principal.roles & {OFFICER, REGISTRAR}:
-            raise Problem("not_found")
+        OWN_OFFICERS_AND_REGISTRARS.require(principal, own)
         records = self.records
         try:
             hold = parse_hold(raw)

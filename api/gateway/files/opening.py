@@ -63,6 +63,7 @@ from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, A
 from comity._api.documents.attachments.opening import decrypt_openings
 from comity._api.documents.attachments.sealing import unseal_content, unseal_figures
 from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.audiences import OWN_CUSTOMS_AND_AUDITORS
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.opening_log import LoggedOpening, OpeningLog
@@ -251,8 +252,7 @@ class SealedDataOpener:
         self, caller: Principal, subject: str, after: int, limit: int
     ) -> list[tuple[int, LoggedOpening]]:
         """Return a page of the log, for customs and auditors of this gateway's authority."""
-        if not caller.sees_all or caller.authority != self._authority:
-            raise Problem("not_found")
+        OWN_CUSTOMS_AND_AUDITORS.require(caller, self._authority)
         if self._log is None:
             raise Problem("attachments_not_kept")
         try:

@@ -33,6 +33,7 @@ from comity._api.documents.attachments.kinds import (
     references_of,
 )
 from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
 from comity._api.gateway.files.copying import AttachmentCopier
 from comity._api.gateway.files.legal_holds import LegalHolds
 from comity._api.gateway.files.notices import disk_problem
@@ -415,9 +416,7 @@ class AttachmentService:
 
         With `absent`, a file that is not present is marked as deleted too, so that it cannot be uploaded later.
         """
-        own = principal.authority == self._authority
-        if not own or not principal.roles & {"customs.registrar", "customs.officer"}:
-            raise Problem("not_found")
+        OWN_OFFICERS_AND_REGISTRARS.require(principal, self._authority)
         store, holds = self.store, self._holds
 
         async def delete_unless_held(version: int) -> bool:

@@ -241,7 +241,7 @@ class HoldRequest(HoldState):
 
 
 class LaneAnswer(Model):
-    holds: list[LaneHold] = Field([], description="All holds of this gateway.")
+    holds: list[LaneHold] = Field([], description="All holds of this gateway, or for a yard those on its trips.")
     lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
     replaced: bool = Field(False, description="Whether the gateway has known this lane with other data.")
     orders: list[LaneOrder]

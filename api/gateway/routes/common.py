@@ -65,12 +65,6 @@ Consistency = Annotated[
 ]
 
 
-def require_own_role(gateway: Gateway, caller: Principal, *roles: str) -> None:
-    """Hide a route from all but this authority's participants with one of these roles."""
-    if caller.roles.isdisjoint(roles) or caller.authority != gateway.config.authority:
-        raise Problem("not_found")
-
-
 def json_response(document: Any, status: int = 200, headers: Mapping[str, str] | None = None) -> Response:
     """Return a compact JSON response, without validating it against a model."""
     content = json.dumps(document, separators=(",", ":"), ensure_ascii=False).encode()

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Callable, Mapping
-from contextlib import suppress
+from collections.abc import AsyncGenerator, Callable, Mapping
+from contextlib import aclosing, suppress
 from urllib.parse import quote
 
-from fastapi.responses import Response
-from starlette.types import Receive, Scope, Send
+from fastapi.responses import Response, StreamingResponse
+from starlette.types import Message, Receive, Scope, Send
 
 from comity._api.documents.attachments.documents import safe_file_name
+from comity._api.gateway.routes.callers import CALLER
 from comity._api.gateway.routes.common import NO_STORE
 from comity._api.protocol.problems import Problem
 
@@ -43,8 +44,41 @@ def requested_range(header: str | None, size_bytes: int) -> range | None:
     return range(int(match[1]), min(size_bytes, int(match[2]) + 1) if match[2] else size_bytes)
 
 
+def _while_entitled(scope: Scope, send: Send) -> Send:
+    """Return a `send` that raises a Problem once the caller's key is no longer valid, or its rights have changed."""
+    clock_s = asyncio.get_running_loop().time
+    checked_s = clock_s()
+
+    async def checked_send(message: Message) -> None:
+        nonlocal checked_s
+        gateway, caller = scope["app"].state.gateway, scope[CALLER]
+        if message.get("body") and clock_s() - checked_s >= gateway.shown_recheck_s:
+            if await gateway.access.refresh_principal(caller) != caller:
+                raise Problem("token_untrusted", "the caller's rights have changed during the download")
+            checked_s = clock_s()
+        await send(message)
+
+    return checked_send if CALLER in scope else send
+
+
+class StreamedDownload(StreamingResponse):
+    """Sends a file while it is being made. It breaks off when the caller loses its rights."""
+
+    def __init__(self, chunks: AsyncGenerator[bytes, None], media_type: str, headers: Mapping[str, str]) -> None:
+        super().__init__(chunks, 200, headers, media_type)
+        self._chunks = chunks
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        async with aclosing(self._chunks):
+            await super().__call__(scope, receive, _while_entitled(scope, send))
+
+    async def stream_response(self, send: Send) -> None:
+        with suppress(Problem):  # the server closes the connection of an unfinished response
+            await super().stream_response(send)
+
+
 class Download(Response):
-    """Sends a file in chunks, and calls `done` when it no longer occupies memory."""
+    """Sends a file in chunks, and calls `done` when it no longer occupies memory. It breaks off in the same way."""
 
     def __init__(
         self, data: bytes, media_type: str, headers: Mapping[str, str], done: Callable[[], None], status: int = 200
@@ -54,9 +88,10 @@ class Download(Response):
         self._done = done
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        send = _while_entitled(scope, send)
         try:
             await send({"type": "http.response.start", "status": self.status_code, "headers": self.raw_headers})
-            with suppress(TimeoutError):  # the server closes the connection of an unfinished response
+            with suppress(TimeoutError, Problem):  # the server closes the connection of an unfinished response
                 for start in range(0, len(self.body), _CHUNK_BYTES):
                     chunk = bytes(self.body[start : start + _CHUNK_BYTES])
                     async with asyncio.timeout(_STALLED_S):

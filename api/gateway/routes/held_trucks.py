@@ -21,8 +21,7 @@ from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
 from comity._contracts.escort.timeline import HELD
-from comity._contracts.kernel.machine import OFFICER, TERMINAL
-from comity._contracts.registry.terminal_steps import Standing, standing_of
+from comity._contracts.kernel.machine import OFFICER
 
 _AMOUNTS = (FindingKind.MASS, FindingKind.TARE, FindingKind.QUANTITY, FindingKind.EXCESS)
 HELD_HERE = "an officer of this side holds the truck"
@@ -90,21 +89,11 @@ def truck_hold_fields(
 
 async def refuse_pass_if_held(gateway: Gateway, caller: Principal, mrn: str) -> None:
     """This side's customs lanes know the hold, and need the pass in case it is lifted during an outage."""
-    is_own_terminal = TERMINAL in caller.roles and caller.authority == gateway.config.authority
-
-    async def is_customs_lane() -> bool:
-        if not is_own_terminal:
-            return False
-        return await evaluate(gateway, lambda working, _: standing_of(working, caller.id)) is not Standing.YARD
-
-    try:
-        holds = await gateway.lane_board.holds.known()
-    except Problem:
-        if await is_customs_lane():
-            return
-        raise
+    if caller.is_customs_lane and caller.authority == gateway.config.authority:
+        return
+    holds = await gateway.lane_board.holds.known()
     if not holds:
         return
     record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
-    if record is not None and hold_on(holds, record) and not await is_customs_lane():
+    if record is not None and hold_on(holds, record):
         raise Problem("may_not_pass", HELD_HERE)

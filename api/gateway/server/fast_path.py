@@ -17,8 +17,10 @@ from typing import Any
 from fastapi import Request
 from fastapi.responses import Response
 
+from comity._api.gateway.access.audiences import PARTICIPANTS
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.routes.common import caller_of, instance_of, problem_response
+from comity._api.gateway.routes.callers import Admission
+from comity._api.gateway.routes.common import instance_of, problem_response
 from comity._api.gateway.routes.log.log import get_log_checkpoint, get_tile
 from comity._api.gateway.routes.log.statements import get_proof
 from comity._api.protocol.problems import Problem
@@ -33,6 +35,7 @@ Handler = Callable[[Request, Gateway, str], Awaitable[Response]]
 CHECKPOINT = "/log/checkpoint"
 TILES = "/log/tile/"
 
+_admit_to_proofs = Admission(PARTICIPANTS)
 _match_proof = re.compile(r"/v1/statements/([0-9a-f]{64})/proof", re.ASCII).fullmatch
 
 
@@ -49,7 +52,7 @@ async def _checkpoint(request: Request, gateway: Gateway, _: str) -> Response:
 
 
 async def _proof(request: Request, gateway: Gateway, statement_id: str) -> Response:
-    return await get_proof(statement_id, gateway, await caller_of(request))
+    return await get_proof(statement_id, gateway, await _admit_to_proofs(request))
 
 
 _CHECKPOINT = FastPathOperation("getLogCheckpoint", _checkpoint)

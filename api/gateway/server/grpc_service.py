@@ -14,7 +14,7 @@ import asyncio
 import ipaddress
 import time
 from collections import deque
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from functools import partial
 from typing import Any
 from urllib.parse import unquote
@@ -23,7 +23,9 @@ import grpc
 import grpc.aio
 import structlog
 
+from comity._api.gateway.access.audiences import PARTICIPANTS, Audience, require_declarations
 from comity._api.gateway.access.capacity import address_group
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.upstream.finality import FinalityWaiter
 from comity._api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable, problem_of
@@ -41,6 +43,8 @@ UNREAD_TIMEOUT_S = 120.0
 # Each unread status takes 1.5 kB of memory, and an anonymous caller can cause them.
 UNFETCHED_MAX_STATUSES = 1_024
 FAULT_RETRY_AFTER_MS = 5_000
+
+_Method = Callable[[Any, Any, Any, Principal], Awaitable[Any]]
 
 log = structlog.get_logger("comity.api.gateway._server.grpc_service")
 
@@ -183,10 +187,32 @@ class SubmitSession:
             self._wake.clear()
 
 
+def _for(audience: Audience) -> Callable[[_Method], Callable[[DeviceService, Any, Any], Awaitable[Any]]]:
+    """Declare who may call a method. It gets the admitted caller, and a Problem that it raises ends the call."""
+
+    def declare(method: _Method) -> Callable[[DeviceService, Any, Any], Awaitable[Any]]:
+        async def admitted(self: DeviceService, request: Any, context: Any) -> Any:
+            await self._gateway.catch_up()
+            try:
+                caller = await audience.admit(self._gateway.access, _authorization(context))
+                return await method(self, request, context, caller)
+            except Problem as problem:
+                await _abort(context, problem)
+                raise
+
+        vars(admitted)["audience"] = audience
+        return admitted
+
+    return declare
+
+
 class DeviceService(service.GatewayServicer):
     """The implementation of the gRPC service `comity.gateway.v1.Gateway`."""
 
     def __init__(self, gateway: Gateway) -> None:
+        """Raises Misuse if a method does not declare who may call it."""
+        names = wire.DESCRIPTOR.services_by_name["Gateway"].methods_by_name
+        require_declarations({f"gRPC {name}": hasattr(getattr(self, name), "audience") for name in names})
         self._gateway = gateway
 
     async def Submit(self, request_iterator: AsyncIterator[wire.SubmitRequest], context: Any) -> None:
@@ -218,16 +244,14 @@ class DeviceService(service.GatewayServicer):
                 reader.cancel()
                 await asyncio.gather(reader, return_exceptions=True)
 
-    async def GetStatus(self, request: wire.StatusRequest, context: Any) -> wire.StatementStatus:
+    @_for(PARTICIPANTS)
+    async def GetStatus(self, request: wire.StatusRequest, context: Any, caller: Principal) -> wire.StatementStatus:
         """Return the status of one statement that the caller may see."""
-        await self._gateway.catch_up()
         try:
-            principal = await self._gateway.access.authenticate(_authorization(context))
-            info = await self._gateway.visible_statement(principal, request.id)
+            info = await self._gateway.visible_statement(caller, request.id)
         except Problem as problem:
             if problem.code == "not_found":
                 return wire.StatementStatus(id=request.id, state=wire.STATE_UNKNOWN)
-            await _abort(context, problem)
             raise
         return wire.StatementStatus(
             id=request.id,
@@ -244,28 +268,24 @@ class DeviceService(service.GatewayServicer):
             await _abort(context, Problem("validators_unreachable", "no validator has named the ledger yet"))
         return wire.Ledger(genesis_sha256=genesis_sha256)
 
-    async def Events(self, request: wire.EventsRequest, context: Any) -> None:
+    @_for(PARTICIPANTS)
+    async def Events(self, request: wire.EventsRequest, context: Any, caller: Principal) -> None:
         """Stream the final statements that the caller may see, starting at a log index."""
-        await self._gateway.catch_up()
-        try:
-            principal = await self._gateway.access.authenticate(_authorization(context))
-            with self._gateway.listening(principal, _address(context, self._gateway.config.trusted_proxies)):
-                async for event in self._gateway.events(principal, request.first, request.subject):
-                    if event.statement is None:
-                        continue
-                    message = wire.Event(
-                        index=event.index,
-                        id=event.statement.id,
-                        statement=event.statement.raw,
-                        height=event.height,
-                        block_time_ms=event.block_time_ms,
-                    )
-                    if not await _try_write(context, message):
-                        return
-            context.set_code(grpc.StatusCode.UNAVAILABLE)
-            context.set_details("the gateway is stopping: resume after the last index that you have received")
-        except Problem as problem:
-            await _abort(context, problem)
+        with self._gateway.listening(caller, _address(context, self._gateway.config.trusted_proxies)):
+            async for event in self._gateway.events(caller, request.first, request.subject):
+                if event.statement is None:
+                    continue
+                message = wire.Event(
+                    index=event.index,
+                    id=event.statement.id,
+                    statement=event.statement.raw,
+                    height=event.height,
+                    block_time_ms=event.block_time_ms,
+                )
+                if not await _try_write(context, message):
+                    return
+        context.set_code(grpc.StatusCode.UNAVAILABLE)
+        context.set_details("the gateway is stopping: resume after the last index that you have received")
 
 
 async def _try_write(context: Any, message: wire.SubmitReply | wire.Event) -> bool:

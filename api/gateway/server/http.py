@@ -26,6 +26,7 @@ from starlette.routing import Match, Route
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.routes.callers import require_declared_routes
 from comity._api.gateway.routes.common import NO_STORE, instance_of, problem_response
 from comity._api.gateway.routes.files import attachments, documents, erasures, holds
 from comity._api.gateway.routes.files import official_documents as _official_documents
@@ -235,7 +236,10 @@ def methods_of(scope: Scope) -> list[str]:
 
 
 def create_app(gateway: Gateway) -> FastAPI:
-    """Create the HTTP application. The caller starts and closes the gateway."""
+    """Create the HTTP application. The caller starts and closes the gateway.
+
+    Raises Misuse if a route does not declare who may call it.
+    """
     app = FastAPI(
         title="Comity gateway",
         version=API_VERSION,
@@ -269,6 +273,7 @@ def create_app(gateway: Gateway) -> FastAPI:
         )
     # `include_router` would analyse every operation again, for each application and during its first requests.
     app.router.routes.extend(ALL_ROUTES)
+    require_declared_routes(app.routes)
 
     @app.exception_handler(Problem)
     async def on_problem(request: Request, problem: Problem) -> Response:

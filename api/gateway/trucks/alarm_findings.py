@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from typing import Final
 
 from comity._api.gateway.access.access import AccessControl
-from comity._api.gateway.access.capacity import is_customs
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import write_for_lanes
@@ -22,7 +21,7 @@ from comity._contracts.escort.record import Movement, decode_movement, movement_
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.timeline import CONFIRMED
 from comity._ledger.errors import LedgerError
-from comity._ledger.statement import Statement, parse_statement, parse_statement_header, verify_statement
+from comity._ledger.statement import Statement, parse_statement, parse_statement_header
 
 _CONFIRMING_EVENTS: Final = ("answer", "resume", "resolve")
 # A truck that is unloaded or sent on has passed the lanes, and the discharge of its trip follows.
@@ -59,7 +58,8 @@ class AlarmFindings:
         stored = await self._pool.records(_movement_keys(statement))
         records = map(decode_movement, filter(None, stored.values()))
         trips = [record for record in records if self._concerns_alarm(statement, record)]
-        return trips if trips and await self._is_from_own_customs(statement) else []
+        signer = await self._access.authorised_signer(statement) if trips else None
+        return trips if signer is not None and signer.authority == self._authority else []
 
     async def hold(self, statement: Statement, trips: list[Movement]) -> None:
         """Raise a Problem if the holds cannot be stored."""
@@ -79,14 +79,3 @@ class AlarmFindings:
             if not finding.verdict or finding.answer_statement == statement.id
             if not isinstance(named, list | tuple) or finding.number in named
         )
-
-    async def _is_from_own_customs(self, statement: Statement) -> bool:
-        signer = await self._access.principal(statement.iss, statement.kid)
-        key = await self._access.key_of(statement.iss, statement.kid)
-        if signer is None or key is None or signer.authority != self._authority or not is_customs(signer):
-            return False
-        try:
-            verify_statement(statement, key)
-        except LedgerError:
-            return False
-        return True

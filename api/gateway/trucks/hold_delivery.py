@@ -39,6 +39,7 @@ class LaneHolds:
     kept: frozenset[str]
     lifted: frozenset[str]
     others: Sequence[TruckHold]
+    sent: frozenset[str] | None = None  # the only holds that a yard was sent; None for a customs lane
 
     @classmethod
     def of_report(cls, report: Notice, now_s: float) -> LaneHolds:
@@ -46,9 +47,13 @@ class LaneHolds:
         lifted = frozenset(status.get("lifted_holds", ()))
         others = [TruckHold.of_report(hold) for hold in status.get("other_holds", ())]
         is_silent = abs(now_s - report.at_s) >= SILENT_AFTER_S
-        return cls(
-            report.sender, status["lane"], is_silent, frozenset(status.get("holds", ())) - lifted, lifted, others
-        )
+        kept = frozenset(status.get("holds", ())) - lifted
+        sent = frozenset(status["sent_holds"]) if "sent_holds" in status else None
+        return cls(report.sender, status["lane"], is_silent, kept, lifted, others, sent)
+
+    def expects(self, hold_ids: Collection[str]) -> bool:
+        """Return whether the lane should have any of these holds."""
+        return self.sent is None or not self.sent.isdisjoint(hold_ids)
 
     def delivery_of(self, hold_ids: Collection[str]) -> HoldDelivery:
         """Any one of a truck's holds keeps the barrier shut. A silent lane may since have dropped an earlier one."""
@@ -75,13 +80,14 @@ class TruckHoldOverview:
     def describe(self, holds: Sequence[TruckHold]) -> dict[str, object]:
         """Return `lanes` and `elsewhere` for the holds on one truck."""
         ids = [hold.id for hold in holds]
-        lanes = [{"terminal": lane.terminal, "lane": lane.lane, "state": lane.delivery_of(ids)} for lane in self.lanes]
+        concerned = (lane for lane in self.lanes if lane.expects(ids))
+        lanes = [{"terminal": lane.terminal, "lane": lane.lane, "state": lane.delivery_of(ids)} for lane in concerned]
         return {"lanes": lanes, "elsewhere": not any(hold in self.own for hold in holds)}
 
     def observations(self, gateway: str, now_s: float) -> Iterator[Observation]:
         """Conditions are shown to anybody, so they name neither the truck nor the lane that would open for it."""
         due = [hold.id for hold in self.holds if abs(now_s - hold.at_s) >= _UNDELIVERED_AFTER_S]
-        states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due}
+        states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due if lane.expects([hold_id])}
         if states & {"waiting", "silent"}:
             yield Observation("hold_undelivered", gateway, "a lane has not confirmed a hold on a truck")
         if "lifted" in states:

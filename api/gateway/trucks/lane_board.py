@@ -80,8 +80,18 @@ class LaneBoard:
         self._notices, self._is_erased, self._clock_s = notices, is_erased, clock_s
         self.holds = TruckHolds(notices, clock_s)
 
-    def report(self, terminal: str, status: dict[str, Any]) -> dict[str, Any]:
-        """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload."""
+    def report(
+        self,
+        terminal: str,
+        status: dict[str, Any],
+        holds_for_yard: Callable[[Sequence[TruckHold]], list[TruckHold]] | None = None,
+    ) -> dict[str, Any]:
+        """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload.
+
+        For a yard, `holds_for_yard` selects what it may learn of the holds.
+        """
+        if holds_for_yard is not None:
+            status = status | {"sent_holds": [hold.id for hold in holds_for_yard(self.holds.all())]}
         key, now_s, shown = _key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
         report = Notice(key, terminal, now_s, status)
         self._notices.put(_STATES, report)
@@ -105,7 +115,7 @@ class LaneBoard:
                     "since_ms": int(hold.at_s * 1000),
                     "entry": hold.entry,
                 }
-                for hold in holds
+                for hold in (holds if holds_for_yard is None else holds_for_yard(holds))
             ],
             "lifted": self._lifted(
                 LaneHolds.of_report(report, now_s), {*status.get("holds", ())} - {hold.id for hold in holds}
@@ -151,8 +161,8 @@ class LaneBoard:
                     truck["orders"] = _assumed_orders(truck)
             for name in ("holds", "lifted_holds", "other_holds", "local_lifts", "alarms", "created_ms"):
                 status.pop(name, None)
-            status.pop("stops", None)
-            status.pop("unlisted_stops", None)
+            for name in ("stops", "unlisted_stops", "sent_holds"):
+                status.pop(name, None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})

@@ -80,7 +80,10 @@ class SignedTruckHolds:
     async def _place_or_lift(self, statement: Statement, answer: Accepted) -> None:
         key = movement_key(statement.sub)
         async with self._in_order:
-            signer = await self._access.principal(statement.iss, statement.kid)
+            if answer.duplicate:  # the ledger decided on it earlier, and its signer may since have been revoked
+                signer = await self._access.authorised_signer(statement)
+            else:
+                signer = await self._access.principal(statement.iss, statement.kid)
             raw = (await self._pool.records([key])).get(key)
             if raw and signer and signer.authority == self._authority:
                 await write_for_lanes(self._apply, statement, answer, decode_movement(raw))

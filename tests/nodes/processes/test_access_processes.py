@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from comity._nodes.docgen.tables import fill
+from tests.support.access import outsiders
 from tests.support.access.running import SOON_MS, RunningBook, end_the_story, prepare, running_gateways
 from tests.support.access.story import AccessStory
 from tests.support.access.table import NAME, PAGE, leave, rendered, table_of
@@ -29,6 +30,7 @@ async def test_a_running_network_answers_everybody_as_documented(tmp_path: Path)
             story = await asyncio.to_thread(
                 lambda: AccessStory(RunningBook(processes.network, validator, loop), SOON_MS)
             )
+            await asyncio.to_thread(outsiders.extend, story)
             await leave(gateways, story)
             await end_the_story(processes, story.book, gateways)
             table = await table_of(gateways, story)

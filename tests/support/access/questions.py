@@ -19,6 +19,7 @@ from starlette.routing import Match, Route
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, PHOTO, TELEMETRY
 from comity._api.proto import gateway_pb2 as wire
 from comity._contracts.proofs.certificate import parse_certificate
+from tests.support.access import outsiders
 from tests.support.access import story as s
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.both_gateways import EVIDENCE
@@ -289,6 +290,25 @@ def questions(story: s.AccessStory[Any]) -> tuple[Question, ...]:
         *_of_the_log(),
         *_of_writers(story),
     )
+
+
+def questions_of_outsiders(story: s.AccessStory[Any]) -> Iterator[Question]:
+    """Yield the requests about what `outsiders.extend` has added to the story."""
+    mrn, about = outsiders.HELD_MRN, "of the held truck"
+    for path in ("", "/status-proof", "/events", "/obstacles", "/certificate"):
+        yield Question(f"/v1/movements/{mrn}{path}", about)
+    yield Question(f"/v1/movements/{mrn}/pass?form=3", about)
+    yield Question(f"/v1/view/escort/{mrn}", about)
+    yield Question(f"/v1/statements/{story.last('escort.note', mrn).id_hex}", about)
+    yield Question(f"/v1/lookup?vehicle={outsiders.HELD_PLATE}", about, found=_listed("found", "key"))
+    for data, kind in ((outsiders.LATER_TRACK, "escort.position"), (outsiders.YARD_PHOTO, "escort.read")):
+        yield Question(f"/v1/attachments/{sha256(data).hexdigest()}?statement={story.last(kind, mrn).id_hex}", about)
+    yield Question("/v1/view/trip/OUTSIDER-1", "of a request for another firm's goods")
+    recall = story.last("registry.note", s.GATE).id_hex
+    yield Question(f"/v1/recalls/{recall}", "of a customs lane")
+    yield Question(f"/v1/attachments/{sha256(outsiders.RECALLED).hexdigest()}?statement={recall}", "of a recall's list")
+    report = json.dumps(outsiders.prying_report()).encode()
+    yield Question("/v1/lanes/status", "that claims the held truck", "PUT", report, "application/json")
 
 
 def calls(story: s.AccessStory[Any]) -> tuple[Call, ...]:

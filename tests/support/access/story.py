@@ -213,5 +213,5 @@ class AccessStory(Generic[B]):
         return self._last[kind, subject]
 
 
-def in_memory() -> AccessStory[SignedChain]:
-    return AccessStory(SignedChain(contracts=default_versions()), DAY_MS)
+def in_memory(**versions: int) -> AccessStory[SignedChain]:
+    return AccessStory(SignedChain(contracts={**default_versions(), **versions}), DAY_MS)

@@ -5,21 +5,35 @@
 
 from __future__ import annotations
 
+import base64
 import json
+import re
 import tempfile
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
+from io import BytesIO
 from pathlib import Path
 from typing import Any
+from zipfile import ZipFile
 
 import grpc
 
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY
 from comity._ledger.algorithms import PrivateKey
+from tests.support.access import outsiders
 from tests.support.access import story as s
-from tests.support.access.questions import Call, Question, calls, questions, route_of, served, uncovered_handlers
+from tests.support.access.questions import (
+    Call,
+    Question,
+    calls,
+    questions,
+    questions_of_outsiders,
+    route_of,
+    served,
+    uncovered_handlers,
+)
 from tests.support.contracts import tales
 from tests.support.harnesses.both_gateways import AUTHORITIES, GatewayProbe, ProbeAnswer, both_gateways
 from tests.support.lanes.lane_status import JPEG, LANE_PHOTO, status_of
@@ -41,10 +55,16 @@ READERS: dict[str, tuple[str, ...]] = {
     "truck": (s.TRUCK,),
     "truck before it": (s.TRUCK_BEFORE,),
     "electronic seal": (s.ESEAL,),
-    "terminal of departure that took part": (s.GATE,),
-    "terminal of destination that took part": (s.FAR_GATE,),
-    "other terminal of departure": (s.OTHER_GATE,),
-    "other terminal of destination": (s.OTHER_FAR_GATE,),
+    "customs lane of departure that took part": (s.GATE,),
+    "customs lane of destination that took part": (s.FAR_GATE,),
+    "other customs lane of departure": (s.OTHER_GATE,),
+    "other customs lane of destination": (s.OTHER_FAR_GATE,),
+    "yard that weighed the held truck": (outsiders.OWN_YARD,),
+    "other yard of departure": (outsiders.NEAR_YARD,),
+    "yard at another post": (outsiders.REMOTE_YARD,),
+    "yard of destination": (outsiders.FAR_YARD,),
+    "carrier replaced before the start": (outsiders.MISTYPED_CARRIER,),
+    "truck replaced before the start": (outsiders.MISTYPED_TRUCK,),
     "former officer who took part": (s.OFFICER_BEFORE,),
     "issuing agency": (s.AGENCY,),
     "other side's agency for that kind": (s.FAR_AGENCY,),
@@ -68,9 +88,10 @@ PARTIES = (
     "truck",
     "truck before it",
     "electronic seal",
-    "terminal of departure that took part",
-    "terminal of destination that took part",
+    "customs lane of departure that took part",
+    "customs lane of destination that took part",
 )
+_TERMINALS_OF_DEPARTURE = tuple(each for each in _ALL if ("lane" in each or "yard" in each) and "destin" not in each)
 # Abbreviations for groups of labels, the largest first.
 TOGETHER: dict[str, tuple[str, ...]] = {
     "everybody": _ALL,
@@ -80,8 +101,10 @@ TOGETHER: dict[str, tuple[str, ...]] = {
     "parties of the movement": PARTIES,
     "parties without a part in the declaration": PARTIES[3:],
     "officers and systems of both sides": tuple(each for each in _CUSTOMS if "registrar" not in each),
-    "trucks": tuple(each for each in _ALL if "truck" in each and "declarant" not in each),
-    "terminals": tuple(each for each in _ALL if "terminal" in each),
+    "trucks": tuple(each for each in _ALL if each.startswith("truck") or each == "another truck"),
+    "terminals": tuple(each for each in _ALL if "lane" in each or "yard" in each),
+    "customs lanes": tuple(each for each in _ALL if "lane" in each),
+    "terminals of departure": _TERMINALS_OF_DEPARTURE,
     "declarants": (
         "another declarant",
         "declarant",
@@ -112,7 +135,7 @@ class Line:
     what: str
     whole: frozenset[str]
     part: frozenset[str]
-    marked: frozenset[tuple[str, str]] = frozenset()  # each marker of a sealed value, with a label that received it
+    marked: frozenset[tuple[str, str]] = frozenset()  # each marker, with a label that received it
 
 
 @dataclass(frozen=True)
@@ -128,12 +151,12 @@ async def found_in(
 ) -> frozenset[str] | None:
     """Return the items in the response, which are usually empty, or None if the request was refused.
 
-    Add the markers of sealed values that it has to `markers`.
+    Add the markers that it has to `markers`.
     """
     markers = set() if markers is None else markers
     if isinstance(question, Call):
         code, written = await gateway.call(question.name, question.request, token)
-        markers.update(each for each in s.MARKERS if each in str(written))
+        markers.update(_markers_in(b"".join(each.SerializeToString() for each in written)))
         if code is not grpc.StatusCode.OK or _is_unknown(written):
             return None
         return frozenset(question.found(written) if question.found else ())
@@ -144,7 +167,7 @@ async def found_in(
         )
         await gateway.ask("PUT", question.path, lane_token, JPEG, "image/jpeg")
     answer: ProbeAnswer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
-    markers.update(each for each in s.MARKERS if each.encode() in answer.body)
+    markers.update(_markers_in(answer.body))
     if answer.status in REFUSED:
         return None
     # Write operations are sent an invalid body, so a validation error means that access was granted. So does the
@@ -152,6 +175,15 @@ async def found_in(
     if answer.status >= 500 or (answer.status >= 400 and answer.status != NOT_NOW and question.method == "GET"):
         raise AssertionError(f"{question.method} {question.path}: {answer.status} {answer.body[:200]!r}")
     return frozenset(question.found(answer.body) if question.found else ())
+
+
+def _markers_in(body: bytes) -> set[str]:
+    """Also look into a ZIP file, and into the statements that JSON has in base64."""
+    parts = [body, *(base64.b64decode(text) for text in re.findall(rb'"statement":"(0o[\w+/=]+)"', body))]
+    if body.startswith(b"PK"):
+        with ZipFile(BytesIO(body)) as bundle:
+            parts += map(bundle.read, bundle.namelist())
+    return {name for name, marker in outsiders.MARKERS.items() if any(marker in part for part in parts)}
 
 
 def _is_unknown(written: Sequence[object]) -> bool:
@@ -223,6 +255,7 @@ async def leave(gateways: Mapping[str, GatewayProbe], story: s.AccessStory[Any])
             answer = await gateway.ask("PUT", whole, gateway.token(sender), data, kind.media_type)
             if answer.status != 201:
                 raise AssertionError((whole, answer))
+    await outsiders.leave(gateways[OWN_SIDE], story)
 
 
 async def _keys(gateway: GatewayProbe, asked: Iterable[Question]) -> dict[str, str]:
@@ -247,6 +280,7 @@ async def _keys(gateway: GatewayProbe, asked: Iterable[Question]) -> dict[str, s
 async def make_table() -> Table:
     """Send every request as every participant, in this process."""
     story = s.in_memory()
+    outsiders.extend(story)
     with tempfile.TemporaryDirectory() as directory:
         async with both_gateways(story, Path(directory)) as gateways:
             await leave(gateways, story)
@@ -255,7 +289,7 @@ async def make_table() -> Table:
 
 async def table_of(gateways: Mapping[str, GatewayProbe], story: s.AccessStory[Any]) -> Table:
     """Return the results of every request by every participant at both gateways."""
-    home, asked = gateways[OWN_SIDE], questions(story)
+    home, asked = gateways[OWN_SIDE], (*questions(story), *questions_of_outsiders(story))
     lines = []
     marked: set[tuple[str, str]] = set()
     for question in (*asked, *calls(story)):

@@ -31,10 +31,10 @@ from comity._api.gateway.files.models import (
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentInfo
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
+from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor, OwnOfficerOrRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -145,7 +145,7 @@ async def put_attachment(
     request: Request,
     sha256: Sha256,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     statement: Annotated[
         str | None, Query(description="For a copy that customs make: the statement that names the file.")
     ] = None,
@@ -207,7 +207,7 @@ async def put_attachment_part(
     request: Request,
     sha256: Sha256,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     size_bytes: Annotated[int, Query(ge=1, lt=2**63, description="The size of the whole file.")],
     offset: Annotated[int, Query(ge=0, lt=2**63, description="Where this part begins.")] = 0,
 ) -> Response:
@@ -257,7 +257,7 @@ async def put_attachment_part(
 async def get_attachment(
     sha256: Sha256,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     statement: Annotated[str | None, Query(description="Id of a statement that names the file.")] = None,
     byte_range: Annotated[str | None, Header(alias="Range", description="`bytes=FIRST-LAST`, for a part.")] = None,
 ) -> Response:
@@ -309,7 +309,7 @@ def _headers_of(entry: AttachmentInfo) -> dict[str, str]:
 )
 async def list_attachments(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     about: Annotated[str, Query(min_length=1, max_length=128, description="UCR, MRN or participant id.")],
     related: Annotated[
         bool,
@@ -338,18 +338,16 @@ async def list_attachments(
 )
 async def list_deletions(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     after: Annotated[int, Query(ge=0, lt=2**63, description="The number of the last deletion that you know.")] = 0,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     page = await in_storage_thread(gateway.attaching.store.deletions, after, _DELETIONS_A_PAGE)
     return json_response({"deletions": [{"number": n, "sha256": digest.hex()} for n, digest in page]}, 200, NO_STORE)
 
 
 @router.head("/v1/attachments/{sha256}", operation_id="headAttachment", include_in_schema=False)
 async def head_attachment(
-    sha256: Sha256, gateway: GatewayDep, caller: CallerDep, statement: Annotated[str | None, Query()] = None
+    sha256: Sha256, gateway: GatewayDep, caller: AnyParticipant, statement: Annotated[str | None, Query()] = None
 ) -> Response:
     """Return the headers of an attachment without reading or verifying its bytes."""
     named = None if statement is None else statement_id_of(statement)
@@ -383,7 +381,7 @@ async def head_attachment(
 async def delete_attachment(
     sha256: Sha256,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: OwnOfficerOrRegistrar,
     absent: Annotated[
         bool, Query(description="Also if this gateway does not have the file: then nobody can upload it later.")
     ] = False,

@@ -13,10 +13,10 @@ from comity._api.documents.formats.preparing import seals_texts
 from comity._api.gateway.files.models import DeclarationFiles, OpenedContent, OpeningPage
 from comity._api.gateway.files.opening import PROBLEMS, ListedFile
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
+from comity._api.gateway.routes.callers import DeclarationViewer, OwnCustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -96,7 +96,7 @@ _CONTENT_EXAMPLE = {"consignee": "Tacheng Grain Co", "value": {"amount": 594_000
         ),
     },
 )
-async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     record, files = await gateway.opener.files(caller, validate_identifier(parse_ucr, ucr))
     listing = {"subject": record.ucr, "version": record.version, "files": [_file_view(each) for each in files]}
     return json_response(listing, 200, NO_STORE)
@@ -119,7 +119,7 @@ async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep)
         **_OPENING_PROBLEMS,
     },
 )
-async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     subject, digest = validate_identifier(parse_ucr, ucr), attachment_hash(sha256)
     with ExitStack() as slot:
         slot.enter_context(gateway.attaching.downloading(caller))
@@ -152,7 +152,7 @@ def served_media_type(document: Document) -> str:
 async def open_content(
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
     statement: Annotated[
         str | None,
         Query(pattern="^[0-9a-f]{64}$", description="The id of the statement that has the content."),
@@ -178,7 +178,7 @@ async def open_content(
 )
 async def list_openings(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: OwnCustomsOrAuditor,
     about: Annotated[str, Query(max_length=128, description="Only of this UCR.")] = "",
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,

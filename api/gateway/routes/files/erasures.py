@@ -10,10 +10,10 @@ from fastapi.responses import Response
 from comity._api.gateway.files.erasures import erasure_view
 from comity._api.gateway.files.models import ErasurePage, ErasureTaken
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
+from comity._api.gateway.routes.callers import AnyOfficerOrRegistrar, CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -70,7 +70,7 @@ _EXAMPLE = {
         ),
     },
 )
-async def put_erasure(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def put_erasure(request: Request, gateway: GatewayDep, caller: AnyOfficerOrRegistrar) -> Response:
     raw = await read_body(request, MAX_STATEMENT_BYTES)
     return json_response(await gateway.erasing.take(caller, raw), 200, NO_STORE)
 
@@ -92,7 +92,7 @@ async def put_erasure(request: Request, gateway: GatewayDep, caller: CallerDep) 
 )
 async def list_erasures(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     about: Annotated[str, Query(max_length=128, description="Only about this UCR, MRN or participant id.")] = "",
     open_only: Annotated[bool, Query(alias="open", description="Only requests that nobody has answered yet.")] = False,
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,

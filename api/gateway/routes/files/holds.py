@@ -10,10 +10,10 @@ from fastapi.responses import Response
 from comity._api.gateway.files.legal_holds import hold_view
 from comity._api.gateway.files.models import HoldPage, HoldTaken
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
+from comity._api.gateway.routes.callers import CustomsOrAuditor, OwnOfficerOrRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -66,7 +66,7 @@ _EXAMPLE = {
         ),
     },
 )
-async def put_hold(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def put_hold(request: Request, gateway: GatewayDep, caller: OwnOfficerOrRegistrar) -> Response:
     raw = await read_body(request, MAX_STATEMENT_BYTES)
     return json_response(await gateway.holding.take(caller, raw), 200, NO_STORE)
 
@@ -88,7 +88,7 @@ async def put_hold(request: Request, gateway: GatewayDep, caller: CallerDep) -> 
 )
 async def list_holds(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     about: Annotated[str, Query(max_length=128, description="Only on this UCR, MRN or participant id.")] = "",
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,

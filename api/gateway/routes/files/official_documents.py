@@ -20,10 +20,10 @@ from comity._api.gateway.files.opening import PROBLEMS
 from comity._api.gateway.models.examples import EXAMPLE_UCR
 from comity._api.gateway.models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
 from comity._api.gateway.records.trips import movements_naming
+from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -37,7 +37,7 @@ from comity._api.gateway.routes.files.documents import served_media_type
 from comity._api.gateway.routes.held_trucks import HELD_HERE, hold_on
 from comity._api.gateway.routes.proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
+from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import load_declaration
@@ -168,7 +168,7 @@ async def get_document_kinds(gateway: GatewayDep) -> Response:
     },
     responses={**_COVERAGE_RESPONSES, **problems("bad_request", "too_large", *AUTHENTICATION)},
 )
-async def check_documents(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def check_documents(request: Request, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     try:
         draft = DocumentCheck.model_validate_json(await read_body(request, MAX_CHECK_BYTES))
     except ValidationError as error:
@@ -203,8 +203,7 @@ async def check_documents(request: Request, gateway: GatewayDep, caller: CallerD
     response_model=RequiredDocuments,
     responses=_COVERAGE_RESPONSES,
 )
-async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
+async def get_declaration_documents(ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     time_ms, mrns = _now_ms(gateway), await _movements_of(gateway, ucr)
 
     def cover(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
@@ -258,8 +257,7 @@ def _documents_view(found: list[Coverage], taken: list[WriteOff], time_ms: int) 
     response_model=RequiredDocuments,
     responses=_COVERAGE_RESPONSES,
 )
-async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
+async def get_movement_documents(mrn: MrnInPath, gateway: GatewayDep, caller: MovementViewer) -> Response:
     time_ms = _now_ms(gateway)
 
     def cover(working: WorkingSet, parameters: Parameters) -> tuple[str, list[Coverage], list[WriteOff]]:
@@ -291,8 +289,7 @@ async def _may_see_documents(gateway: Gateway, caller: Principal, ucr: str, carr
     response_model=Obstacles,
     responses={**_COVERAGE_RESPONSES, 200: example({"may_cross": False, "obstacles": [_OBSTACLE]})},
 )
-async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
+async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: MovementViewer) -> Response:
     time_ms = _now_ms(gateway)
     holds = await gateway.lane_board.holds.known()
 
@@ -328,7 +325,7 @@ async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: Ca
     response_class=Response,
     responses=STATUS_PROOF_RESPONSES,
 )
-async def get_document_status_proof(id: _DocumentInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def get_document_status_proof(id: _DocumentInPath, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     validate_identifier(parse_document_id, id)
     if not await gateway.access.may_see_record(caller, "document", id):
         raise Problem("not_found")
@@ -353,7 +350,9 @@ async def get_document_status_proof(id: _DocumentInPath, gateway: GatewayDep, ca
         **problems("bad_identifier", *AUTHENTICATION, *PROBLEMS),
     },
 )
-async def open_document_file(id: _DocumentInPath, sha256: Sha256, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def open_document_file(
+    id: _DocumentInPath, sha256: Sha256, gateway: GatewayDep, caller: AnyParticipant
+) -> Response:
     subject, digest = validate_identifier(parse_document_id, id), attachment_hash(sha256)
     with ExitStack() as slot:
         slot.enter_context(gateway.attaching.downloading(caller))

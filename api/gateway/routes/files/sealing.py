@@ -28,10 +28,10 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity._api.gateway.models.records import CodedMessage, Model
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -158,7 +158,7 @@ async def _store(gateway: Gateway, caller: Principal, kind: kinds.AttachmentKind
 async def post_document(
     request: Request,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     subject: Annotated[str, Query(max_length=64, description="UCR or document id.", examples=[EXAMPLE_UCR])],
     name: Annotated[str, Query(max_length=255, description="Name of the file.", examples=["invoice.pdf"])],
 ) -> Response:
@@ -198,7 +198,7 @@ async def post_document(
     },
     responses={200: example(_ANSWER), **_PROBLEMS},
 )
-async def post_declaration(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     gateway.attaching.admit(caller, kinds.ENVELOPE)
     with gateway.attaching.uploading(caller):
         queue = gateway.work.imports

@@ -10,10 +10,10 @@ from fastapi.responses import Response
 from comity._api.gateway.files.copying import PUSHED_PART_MAX_BYTES, WANTED_PAGE_FILES
 from comity._api.gateway.files.models import ReceivedPart, WantedAttachments
 from comity._api.gateway.models.examples import EXAMPLE_ID
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -54,11 +54,9 @@ _BODY: dict[str, Any] = {
 )
 async def list_wanted_attachments(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     after: Annotated[str | None, Query(description="The last hash of the previous page.")] = None,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     last = b"" if after is None else attachment_hash(after)
     wanted = [] if gateway.copier is None else await gateway.copier.wanted(last)
     return json_response({"wanted": [each.hex() for each in wanted]}, 200, NO_STORE)
@@ -100,12 +98,10 @@ async def put_wanted_attachment(
     request: Request,
     sha256: Sha256,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     size_bytes: Annotated[int, Query(ge=1, lt=2**63, description="The size of the whole file.")],
     offset: Annotated[int, Query(ge=0, lt=2**63, description="Where this part begins.")] = 0,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     copier, digest = gateway.copier, attachment_hash(sha256)
     if copier is None:
         raise Problem("bad_request", "this gateway copies no attachments: it needs [attachments.copy]")

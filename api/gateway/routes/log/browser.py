@@ -15,10 +15,10 @@ from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.periods import END_OF_TIME_MS, Period, PeriodDep
 from comity._api.gateway.records.trip_filter import TripFilter, scan_trips
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -90,7 +90,7 @@ def _filter(description: str) -> Any:
 )
 async def list_entries(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     period: PeriodDep,
     signer: Annotated[str, _filter("Only what this participant signed.")] = "",
     subject: Annotated[str, _filter("Only about this subject.")] = "",
@@ -101,8 +101,6 @@ async def list_entries(
         bool, Query(description="If `subject` is a plate, include the trips of that tractor or trailer.")
     ] = False,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     limit, size = page_size(gateway, limit), gateway.pool.finality.size
     stop = size if before is None else min(before, size)
     start = await _first_at(gateway, period.from_ms, stop)

@@ -15,6 +15,7 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.access.capacity import client_of
 from comity._api.gateway.core import Gateway, StreamEvent
 from comity._api.gateway.models.examples import EXAMPLE_EVENT, EXAMPLE_UCR
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.subjects import escape_plate
@@ -175,7 +176,7 @@ async def _stream(
 )
 async def get_events(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     from_index: Annotated[
         int | None, Query(alias="from", ge=0, le=POSITION_MAX, description="Number of the first entry that you want.")
     ] = None,

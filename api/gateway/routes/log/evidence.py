@@ -9,10 +9,10 @@ from fastapi.responses import Response
 
 from comity._api.gateway.models.examples import EXAMPLE_EVIDENCE, EXAMPLE_ID
 from comity._api.gateway.models.network import EvidenceList
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -36,9 +36,7 @@ router = APIRouter(tags=["evidence"])
     response_model=EvidenceList,
     responses={200: example(EXAMPLE_EVIDENCE), **problems(*AUTHENTICATION, "not_found", "validators_unreachable")},
 )
-async def list_evidence(gateway: GatewayDep, caller: CallerDep) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
+async def list_evidence(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
     found = await gateway.pool.evidence()
     rows = [
         {
@@ -73,12 +71,12 @@ async def list_evidence(gateway: GatewayDep, caller: CallerDep) -> Response:
 )
 async def get_evidence(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     evidence_id: Annotated[
         str, Path(pattern="^[0-9a-f]{64}$", description="SHA-256 of the bundle", examples=[EXAMPLE_ID])
     ],
 ) -> Response:
-    found = (await gateway.pool.evidence()).get(evidence_id) if caller.sees_all else None
+    found = (await gateway.pool.evidence()).get(evidence_id)
     if found is None:
         raise Problem("not_found")
     name = f'attachment; filename="{evidence_id[:16]}{SUFFIX}"'

@@ -20,6 +20,7 @@ from typing import Annotated
 from fastapi import APIRouter, Path, Request
 from fastapi.responses import PlainTextResponse, Response
 
+from comity._api.gateway.access.audiences import CUSTOMS_AND_AUDITORS
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_CHECKPOINT, EXAMPLE_FURTHER
 from comity._api.gateway.models.network import CheckpointDocument, FurtherDocument
@@ -242,9 +243,7 @@ async def get_tile(request: Request, gateway: GatewayDep, path: TilePath) -> Res
     except Malformed as error:
         raise Problem("bad_tile_path", str(error.args[0])) from error
     if level == ENTRIES:
-        caller = await gateway.access.authenticate(request.headers.get("authorization"))
-        if not caller.sees_all:
-            raise Problem("not_found")
+        await CUSTOMS_AND_AUDITORS.admit(gateway.access, request.headers.get("authorization"))
     if width > tile_width(level, index, gateway.pool.finality.size):
         raise _missing_problem(
             gateway, lambda size: width <= tile_width(level, index, size), "beyond the newest final checkpoint"

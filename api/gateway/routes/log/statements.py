@@ -17,12 +17,12 @@ from fastapi.responses import PlainTextResponse, Response
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_RECORD, EXAMPLE_RESULT
 from comity._api.gateway.models.records import SequenceResult, StatementRecord, StatementResult
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     COSE,
     LINEARIZABLE,
     NO_STORE,
-    CallerDep,
     Consistency,
     GatewayDep,
     example,
@@ -316,7 +316,7 @@ StatementId = Annotated[
     },
 )
 async def get_statement(
-    id: StatementId, gateway: GatewayDep, caller: CallerDep, consistency: Consistency = "local"
+    id: StatementId, gateway: GatewayDep, caller: AnyParticipant, consistency: Consistency = "local"
 ) -> Response:
     fresh = consistency == LINEARIZABLE
     info = await gateway.visible_statement(caller, statement_id_of(id), linearizable=fresh)
@@ -363,7 +363,7 @@ async def get_statement(
 async def get_proof(
     id: StatementId,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     further: Annotated[bool, Query(description="Include the extra cosignatures.")] = False,
 ) -> Response:
     reply = await gateway.visible_proof(caller, statement_id_of(id), further=further)

@@ -22,10 +22,10 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.queries import fetch_corridor
+from comity._api.gateway.routes.callers import AnyRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -34,7 +34,6 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.messages import Message, located, message_json
 from comity._api.protocol.problems import Problem
-from comity._contracts.kernel.machine import REGISTRAR
 from comity._contracts.registry.record import decode_participant, key_index_key, participant_key
 
 router = APIRouter(tags=["enrolments"])
@@ -97,11 +96,9 @@ _ROW = {
 async def post_enrolment_list(
     request: Request,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyRegistrar,
     role: Annotated[str, Query(max_length=32, description="The role of rows that name none.")] = "truck",
 ) -> Response:
-    if REGISTRAR not in caller.roles:
-        raise Problem("not_found")
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:

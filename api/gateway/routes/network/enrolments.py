@@ -15,21 +15,20 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.models.records import EnrolmentRequests, Hex32
+from comity._api.gateway.routes.callers import OwnRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
     read_body,
-    require_own_role,
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
-from comity._contracts.kernel.machine import REGISTRAR, ROLES
+from comity._contracts.kernel.machine import ROLES
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed
 
@@ -116,8 +115,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
         **problems(*AUTHENTICATION, "not_found", "overloaded", "storage_unavailable", "validators_unreachable"),
     },
 )
-async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Response:
-    require_own_role(gateway, caller, REGISTRAR)
+async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> Response:
     waiting = await in_storage_thread(gateway.asking.waiting)
     raws = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
     enrolled = gateway.unreadable.map(raws, lambda raw: read_record("registry", raw)[1])

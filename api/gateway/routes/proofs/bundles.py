@@ -8,19 +8,20 @@ from __future__ import annotations
 
 import io
 import zipfile
-from collections.abc import AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query
-from fastapi.responses import Response, StreamingResponse
+from fastapi.responses import Response
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.queries import fetch_corridor
 from comity._api.gateway.records.trip_filter import TripFilterDep, scan_trips
 from comity._api.gateway.records.trips import board_row, view_of
-from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
-from comity._api.gateway.routes.downloads import download_headers
+from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
+from comity._api.gateway.routes.common import AUTHENTICATION, GatewayDep, problems
+from comity._api.gateway.routes.downloads import StreamedDownload, download_headers
 from comity._api.gateway.routes.proofs.bundle_index import BundledTrip, index_csv
 from comity._api.gateway.routes.proofs.certificates import (
     Annex,
@@ -30,6 +31,7 @@ from comity._api.gateway.routes.proofs.certificates import (
     requested_certificate,
 )
 from comity._api.gateway.routes.reports.filters import PostDep
+from comity._api.gateway.routes.subjects import check_sees_movement
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import movement_key
@@ -76,7 +78,7 @@ class _Pipe(io.RawIOBase):
 
 
 def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) -> Response:
-    async def chunks() -> AsyncIterator[bytes]:
+    async def chunks() -> AsyncGenerator[bytes, None]:
         pipe = _Pipe()
         with (
             gateway.attaching.downloading(caller),
@@ -89,7 +91,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
 
     # Refuse now, while a problem can still be sent. The stream takes its slot when it starts.
     with gateway.attaching.downloading(caller):
-        return StreamingResponse(chunks(), 200, download_headers(name), media_type=ZIP)
+        return StreamedDownload(chunks(), ZIP, download_headers(name))
 
 
 @router.get(
@@ -110,7 +112,7 @@ def _zip_response(gateway: Gateway, caller: Principal, name: str, files: Files) 
 )
 async def get_certificates(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     wanted: TripFilterDep,
     post: PostDep,
     index: Annotated[bool, Query(description="Whether to add `index.csv`, with each trip and its verdict.")] = False,
@@ -166,6 +168,7 @@ async def _files_of(
     """Yield a trip's certificate and its PDF. If one cannot be made, note why in the trip."""
     try:
         with gateway.unreadable.skipping(movement_key(trip.mrn)):
+            await check_sees_movement(gateway, caller, trip.mrn)  # the caller may have been replaced meanwhile
             async with gateway.work.documents.slot(caller):
                 certificate = await requested_certificate(gateway, caller, trip.mrn, declarations=True)
                 if is_indexed:
@@ -193,9 +196,9 @@ async def _files_of(
     response_class=Response,
     responses={200: _ZIP_RESPONSE, **_PROBLEMS},
 )
-async def get_archive(gateway: GatewayDep, caller: CallerDep) -> Response:
+async def get_archive(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
     note = gateway.pool.finality.checkpoint
-    if not caller.sees_all or not note:
+    if not note:
         raise Problem("not_found")
     size = parse_checkpoint(parse_note(note).text).size
     if size > MAX_ARCHIVE_ENTRIES:
@@ -251,7 +254,7 @@ async def _archive(gateway: Gateway, size: int, head: dict[str, bytes]) -> Files
 )
 async def _get_state(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     size: Annotated[
         int, Query(ge=0, le=MAX_TREE_SIZE, description="The number that the first page began with; 0 for that page.")
     ] = 0,
@@ -259,8 +262,6 @@ async def _get_state(
         str, Query(pattern="^([0-9a-f]{64})?$", description="The SHA-256 of the last key received, in hex.")
     ] = "",
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     with gateway.attaching.downloading(caller):
         page = await gateway.pool._state_page(size, bytes.fromhex(after))
     if page is None:

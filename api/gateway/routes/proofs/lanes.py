@@ -13,15 +13,15 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
-from comity._api.gateway.records.lists import BATCH_MAX_RECORDS
-from comity._api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, example, problems
+from comity._api.gateway.records.trips import listed_movements
+from comity._api.gateway.routes.callers import AnyCustomsLane, AnyTerminal
+from comity._api.gateway.routes.common import AUTHENTICATION, GatewayDep, example, problems
 from comity._api.gateway.routes.paging import list_response, position_of
 from comity._api.gateway.routes.proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
 from comity._api.gateway.routes.subjects import ParticipantInPath
-from comity._api.gateway.upstream.recent import RecentMovementSource
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.escort.record import Movement, decode_movement
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.proofs.expected_trucks import (
     EXPECTED_STATES,
@@ -30,7 +30,7 @@ from comity._contracts.proofs.expected_trucks import (
     is_on_open_route,
     plate_rows,
 )
-from comity._contracts.queries.lists import ALL, MOVEMENTS, UNDER_WAY, list_query
+from comity._contracts.queries.lists import UNDER_WAY
 from comity._contracts.registry.record import Participant
 
 router = APIRouter(tags=["gates"])
@@ -86,24 +86,10 @@ async def _movements(
 
     Lanes ask often, so no views are built.
     """
-    query = list_query(MOVEMENTS, viewer=ALL, state=states)
-    unlisted: dict[str, bytes] = {}
-    try:
-        reply = await gateway.pool.listed(*query, after=after.encode("latin-1"), limit=BATCH_MAX_RECORDS)
-    except Problem as problem:
-        if problem.code != "index_incomplete":
-            raise
-        recent = await RecentMovementSource(gateway.pool).find("mrn", "", b"", 0)
-        if not recent.found:  # a validator of an earlier release always says so
-            raise
-        raws = await gateway.pool.records([match.key for match in recent.found])
-        following = None
-    else:
-        raws = {row.key: row.value for row in reply.records}
-        following = reply.records[-1].position.decode("latin-1") if reply.more and reply.records else None
-        # A movement that the validator cannot decode is in no list.
-        if not after and (keys := [key for key in reply.set_aside.keys if key.startswith(movement_key(""))]):
-            unlisted = await gateway.pool.records(keys)
+    listed, set_aside, following = await listed_movements(gateway, states, after)
+    raws = {row.key: row.value for row in listed}
+    # A movement that the validator cannot decode is in no list.
+    unlisted = await gateway.pool.records(set_aside) if set_aside and not after else {}
     decoded = gateway.unreadable.map(raws | unlisted, decode_movement)
     found = {key: record for key, record in decoded.items() if key in raws and record.state in states}
     return found, [key for key in raws | unlisted if key not in decoded], following
@@ -119,8 +105,8 @@ def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
     summary="Started trucks that have yet to cross at this terminal",
     description=(
         "A lane polls this list to prepare for an outage. It fetches the crossing pass of each listed truck, in form "
-        "3, which includes the mass, so that it can check the truck offline. Only terminals may ask. A page may be "
-        "empty although more follow, so continue until `next` is null."
+        "3, which includes the mass, so that it can check the truck offline. Only customs lanes may ask. A page may "
+        "be empty although more follow, so continue until `next` is null."
     ),
     response_model=ExpectedTruckPage,
     responses={
@@ -135,7 +121,7 @@ def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
 )
 async def list_expected_trucks(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyCustomsLane,
     step: Annotated[Literal["offer", "accept"], Query(description="What the lane signs.")] = "offer",
     cursor: Cursor = None,
 ) -> Response:
@@ -169,7 +155,7 @@ def _stopped_truck(key: str) -> dict[str, Any]:
     response_model=PlatePage,
     responses={200: example({"plates": [{"id": "KZ/778ABC18"}], "next": None}), **_PROBLEMS},
 )
-async def list_plates_in_use(gateway: GatewayDep, caller: CallerDep, cursor: Cursor = None) -> Response:
+async def list_plates_in_use(gateway: GatewayDep, caller: AnyTerminal, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")
     found, undecoded, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
     if undecoded:
@@ -194,13 +180,12 @@ def _bare_plates(record: Movement) -> list[dict[str, str]]:
     "/v1/lanes/keys/{id:path}",
     operation_id="getLaneStatusProof",
     summary="Proof of a terminal's present keys and post",
-    description="For that terminal, and for those of other authorities, which verify its offers in an outage.",
+    description="For that terminal, and for the other side's customs lanes, which verify its offers in an outage.",
     response_class=Response,
     responses=STATUS_PROOF_RESPONSES,
 )
-async def get_lane_status_proof(id: ParticipantInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    if TERMINAL not in caller.roles or (
-        (await _terminal(gateway, id)).authority == caller.authority and id != caller.id
-    ):
+async def get_lane_status_proof(id: ParticipantInPath, gateway: GatewayDep, caller: AnyTerminal) -> Response:
+    is_across_border = (await _terminal(gateway, id)).authority != caller.authority
+    if id != caller.id and not (is_across_border and caller.is_customs_lane):
         raise Problem("not_found")
     return await status_proof_response(gateway, f"registry/{id}")

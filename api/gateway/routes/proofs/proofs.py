@@ -11,7 +11,8 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity._api.gateway.core import STATUS_PROOF_TYPE
-from comity._api.gateway.routes.common import AUTHENTICATION, COSE, NO_STORE, CallerDep, GatewayDep, problems
+from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
+from comity._api.gateway.routes.common import AUTHENTICATION, COSE, NO_STORE, GatewayDep, problems
 from comity._api.gateway.routes.held_trucks import refuse_pass_if_held
 from comity._api.gateway.routes.log.statements import StatementId, statement_id_of
 from comity._api.gateway.routes.records.records import get_participant
@@ -19,7 +20,6 @@ from comity._api.gateway.routes.subjects import (
     MrnInPath,
     ParticipantInPath,
     UcrInPath,
-    check_sees_declaration,
     check_sees_movement,
     check_sees_participant,
 )
@@ -72,7 +72,7 @@ STATUS_PROOF_RESPONSES = {
 async def get_receipt(
     id: StatementId,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     authority: Annotated[
         str, Query(max_length=64, description="Only the receipt of this authority.", examples=["kz-kgd"])
     ] = "",
@@ -95,9 +95,8 @@ async def get_receipt(
 async def get_declaration_status_proof(
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     return await status_proof_response(gateway, f"declaration/{ucr}")
 
 
@@ -115,9 +114,8 @@ async def get_declaration_status_proof(
 async def get_movement_status_proof(
     mrn: MrnInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: MovementViewer,
 ) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
     return await status_proof_response(gateway, f"escort/{mrn}")
 
 
@@ -134,7 +132,7 @@ async def get_participant_status_proof(
     request: Request,
     id: ParticipantInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
 ) -> Response:
     # A participant id may itself end in "/status-proof". An encoded slash belongs to the id.
     if request.scope.get("raw_path", b"").upper().endswith(b"%2FSTATUS-PROOF"):
@@ -169,7 +167,7 @@ async def status_proof_response(gateway: GatewayDep, key: str) -> Response:
 async def get_pass(
     mrn: MrnInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     form: Annotated[
         int,
         Query(

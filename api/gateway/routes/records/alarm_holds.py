@@ -30,7 +30,6 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.queries.endings import has_ended
-from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS, Standing, standing_of
 
 # A lane must get its answer even if the validators give none.
 _TAKE_OVER_TIMEOUT_S: Final = 3.0
@@ -157,7 +156,7 @@ def _trip_row(trip: Movement) -> dict[str, Any]:
 # ---- a lane that was cut off
 
 
-async def take_over_holds(gateway: Gateway, lane: Principal, step: str, reported: Sequence[ReportedHold]) -> bool:
+async def take_over_holds(gateway: Gateway, lane: Principal, reported: Sequence[ReportedHold]) -> bool:
     """Hold at every lane the trucks of the alarms that were closed at a customs lane. Return whether any is new.
 
     The lane keeps a hold that cannot be taken over now, and reports it again.
@@ -165,21 +164,17 @@ async def take_over_holds(gateway: Gateway, lane: Principal, step: str, reported
     closures = [(hold.closure, hold.names[0]) for hold in reported if hold.closure and len(hold.names) == 1]
     if not closures:
         return False
-    is_customs_lane = not CUSTOMS_STEPS.isdisjoint(lane.steps)
     placed = []
     try:
         async with asyncio.timeout(_TAKE_OVER_TIMEOUT_S):
-            if not lane.steps and step in CUSTOMS_STEPS:
-                standing = await evaluate(gateway, lambda working, _: standing_of(working, lane.id))
-                is_customs_lane = standing is not Standing.YARD
-            for closure, name in closures if is_customs_lane else ():
+            for closure, name in closures:
                 if await _may_place(gateway, lane, closure.id, name):
                     names = await _names_to_take_over(gateway, name, closure.since_ms)
                     await write_for_lanes(gateway.lane_board.holds.place_for_alarm, closure.id, names, lane.id)
                     placed.append(name)
     except (Problem, StorageUnavailable, TimeoutError) as error:
         log.warning("alarm_hold_not_extended", terminal=lane.id, error=type(error).__name__)
-        placed += await _hold_as_reported(gateway, lane, closures) if is_customs_lane else []
+        placed += await _hold_as_reported(gateway, lane, closures)
     return bool(placed)
 
 

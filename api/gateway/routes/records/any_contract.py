@@ -20,10 +20,10 @@ from comity._api.gateway.records.orphaned_crossings import orphaned_crossings
 from comity._api.gateway.records.scales import scales_behind_stop
 from comity._api.gateway.records.summaries import Found, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.trips import count_at_post
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -116,7 +116,7 @@ def _list_query(
 async def list_records(
     contract: ContractInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     state: Annotated[str, Query(max_length=32, description="Only in this state.")] = "",
     category: Annotated[str, Query(max_length=64, description="Only of this category: a kind of document.")] = "",
     cursor: Cursor = None,
@@ -156,7 +156,7 @@ async def list_records(
     response_model=WorkCounts,
     responses={200: example({"work": {"escort": 3, "governance": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},
 )
-async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
+async def count_work(gateway: GatewayDep, caller: AnyParticipant, post: PostDep = "") -> Response:
     queries = (
         count_at_post(gateway, *queue_query(caller, name, post), post if name in AT_POSTS else "", COUNT_LIMIT)
         for name in LISTINGS
@@ -179,7 +179,7 @@ async def count_work(gateway: GatewayDep, caller: CallerDep, post: PostDep = "")
     response_model=StateCounts,
     responses={200: example({"states": {"started": 63, "held": 1}, "counted_to": COUNT_LIMIT}), **_PROBLEMS},
 )
-async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def count_records(contract: ContractInPath, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     _listed_contract(contract)
     if contract == "registry":
         raise Problem("not_found")
@@ -214,7 +214,7 @@ async def view_record(
     contract: ContractInPath,
     subject: Annotated[str, Path(description="What its statements are about.", examples=[EXAMPLE_MRN])],
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     history_from: Annotated[int, Query(ge=0, le=2**53, description="`history_next` of the previous answer.")] = 0,
 ) -> Response:
     declared = _listed_contract(contract)

@@ -13,18 +13,20 @@ from comity._api.gateway.citations.certificates import REASONS, CitedLeg
 from comity._api.gateway.citations.checker import CitationResult
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_MRN, EXAMPLE_UCR
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
+    validate_identifier,
 )
-from comity._api.gateway.routes.subjects import UcrInPath, check_sees_declaration
+from comity._api.gateway.routes.subjects import UcrInPath
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.record import declaration_key, decode_declaration
+from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.proofs.journey.differences import DIFFERENCES, Difference
 
 router = APIRouter(tags=["records"])
@@ -112,10 +114,9 @@ _PROBLEMS = (*AUTHENTICATION, "bad_request", "not_found", "overloaded", "validat
     response_model=Citations,
     responses={200: example(_EXAMPLE), **problems("bad_identifier", *_PROBLEMS)},
 )
-async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
-    key = declaration_key(ucr)
-    raw = (await gateway.pool.records([key])).get(key) if caller.sees_all else None
+async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
+    key = declaration_key(validate_identifier(parse_ucr, ucr))
+    raw = (await gateway.pool.records([key])).get(key)
     if raw is None:
         raise Problem("not_found")
     found = await gateway.citations.check(decode_declaration(raw))
@@ -136,9 +137,7 @@ async def get_citations(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) 
     response_model=CitationQueue,
     responses={200: example({"declarations": [_EXAMPLE], "count": 1}), **problems(*_PROBLEMS)},
 )
-async def list_citations(gateway: GatewayDep, caller: CallerDep) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
+async def list_citations(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response:
     waiting = await gateway.reports.get(
         "citations", _QUEUE_TTL_S, partial(gateway.citations.waiting, gateway.unreadable)
     )

@@ -16,11 +16,11 @@ from fastapi.responses import Response
 
 from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import OfficialDocumentResponse, RecordDocument
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
     NO_STORE,
-    CallerDep,
     Consistency,
     GatewayDep,
     example,
@@ -79,7 +79,7 @@ def outcome_document(outcome: Outcome) -> dict[str, Any]:
 async def _get_official_document(
     id: Annotated[str, Path(description="Its kind, country and number.", examples=["phytosanitary/KZ/2026-004711"])],
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     consistency: Consistency = "local",
 ) -> Response:
     return await get_record("document", id, gateway, caller, consistency)
@@ -103,7 +103,7 @@ async def get_record(
     ],
     subject: Annotated[str, Path(description="What its statements are about.", examples=["19GBCKKCQSXV2FGVA8"])],
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     consistency: Consistency = "local",
 ) -> Response:
     declared = contract_of(contract)

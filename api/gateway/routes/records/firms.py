@@ -8,10 +8,10 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.routes.callers import CustomsAuditorOrAgency
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -19,7 +19,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.kernel.machine import AGENCY, CARRIER, DECLARANT
+from comity._contracts.kernel.machine import CARRIER, DECLARANT
 from comity._contracts.registry.record import participant_key
 from comity._ledger.statement import is_participant_id
 
@@ -47,9 +47,9 @@ class Firm(Model):
 async def get_firm(
     id: Annotated[str, Path(description="Its participant id.", examples=["kz/abai-agro"])],
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsAuditorOrAgency,
 ) -> Response:
-    if not (caller.sees_all or AGENCY in caller.roles) or not is_participant_id(id):
+    if not is_participant_id(id):
         raise Problem("not_found")
     key = participant_key(id)
     raw = (await gateway.pool.records([key])).get(key)

@@ -35,10 +35,10 @@ from comity._api.gateway.files import opening
 from comity._api.gateway.files.storage.threads import in_file_thread, in_storage_thread
 from comity._api.gateway.models.examples import EXAMPLE_UCR
 from comity._api.gateway.models.records import FormatList, GoodsItems, ImportReport, NationalDraft
+from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -48,7 +48,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.final_movement import final_movement
 from comity._api.gateway.routes.records import lists_request as _lists
 from comity._api.gateway.routes.records import onward_request as _onward
-from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
+from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath
 from comity._api.gateway.upstream.feed import FeedPage
 from comity._api.messages import Message, located
 from comity._api.protocol.problems import Problem
@@ -227,9 +227,8 @@ async def declaration_wco(gateway: Gateway, ucr: str, caller: Principal | None =
 async def get_movement_events(
     mrn: MrnInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: MovementViewer,
 ) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
     return await movement_epcis(gateway, mrn, caller=caller)
 
 
@@ -251,9 +250,8 @@ async def get_movement_events(
 async def get_notifications(
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     return await declaration_wco(gateway, ucr, caller)
 
 
@@ -275,9 +273,8 @@ async def get_notifications(
 async def get_goods_items(
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     key = declaration_key(ucr)
     raw = (await gateway.pool.records([key])).get(key)
     if raw is None:
@@ -317,11 +314,10 @@ async def get_goods_items(
 async def get_national_draft(
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
     name: Annotated[str, Query(alias="format", max_length=40, description="One of `GET /v1/formats` with `drafts`.")],
     version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
     return await national_draft(gateway, caller, ucr, name, options)
 
@@ -423,7 +419,7 @@ async def _list_formats() -> Response:
 async def post_import(
     request: Request,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     home: Annotated[str, Query(max_length=64, description="Authority that receives it.", examples=["kz-kgd"])] = "",
     partner: Annotated[str, Query(max_length=64, description="Authority asked to recognise it.")] = "",
     carrier: Annotated[str, Query(max_length=64, description="Participant id of the carrier.")] = "",

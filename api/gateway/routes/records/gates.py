@@ -12,26 +12,24 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field
 from starlette.convertors import StringConvertor, register_url_convertor
 
-from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.routes.callers import OwnOfficerOrSystem, OwnTerminalOrTruck
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
     read_model,
-    require_own_role,
 )
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import decode_movement, movement_key
-from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, TRUCK
+from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.queries.dwell import post_code
 from comity._contracts.queries.figures.posts import posts_of
 from comity._contracts.registry.record import decode_participant, participant_key
@@ -105,12 +103,6 @@ _NEED = {
 }
 
 
-def _is_truck(gateway: Gateway, caller: Principal) -> bool:
-    """Return whether the caller reports as a truck. Refuse all but this authority's terminals and trucks."""
-    require_own_role(gateway, caller, TERMINAL, TRUCK)
-    return TERMINAL not in caller.roles
-
-
 @router.put(
     "/v1/gates/{lane:lane}",
     operation_id="askForPerson",
@@ -140,8 +132,8 @@ def _is_truck(gateway: Gateway, caller: Principal) -> bool:
         ),
     },
 )
-async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    is_truck = _is_truck(gateway, caller)
+async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: OwnTerminalOrTruck) -> Response:
+    is_truck = TERMINAL not in caller.roles
     need = await read_model(request, Need, MAX_BODY_BYTES)
     if is_truck and (not need.device or need.why == "barrier"):
         raise Problem("not_found")
@@ -160,8 +152,8 @@ async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, c
         **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
     },
 )
-async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await write_for_lanes(gateway.attended.settle, caller.id, lane, is_truck=_is_truck(gateway, caller))
+async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: OwnTerminalOrTruck) -> Response:
+    await write_for_lanes(gateway.attended.settle, caller.id, lane, is_truck=TERMINAL not in caller.roles)
     return json_response({"told": True}, 200, NO_STORE)
 
 
@@ -182,8 +174,7 @@ async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -
         ),
     },
 )
-async def list_gates(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
-    require_own_role(gateway, caller, OFFICER, SYSTEM)
+async def list_gates(gateway: GatewayDep, caller: OwnOfficerOrSystem, post: PostDep = "") -> Response:
     gates = await read_for_lanes(gateway.attended.rows)
     gates += await read_for_lanes(gateway.lane_board.silence_alerts)
     gates.sort(key=lambda gate: (gate["why"] != "alarm", gate["since_ms"]))

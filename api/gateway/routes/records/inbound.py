@@ -14,16 +14,16 @@ from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_UCR
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.routes.callers import DeclarationViewer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
 )
-from comity._api.gateway.routes.subjects import UcrInPath, check_sees_declaration
+from comity._api.gateway.routes.subjects import UcrInPath
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.additions import ImportDeclaration
@@ -105,8 +105,7 @@ _EXAMPLE = {
         **problems("bad_identifier", *AUTHENTICATION, "not_found", "overloaded", "validators_unreachable"),
     },
 )
-async def compare_imports(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
+async def compare_imports(ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     key = declaration_key(ucr)
     raw = (await gateway.pool.records([key])).get(key)
     if raw is None:

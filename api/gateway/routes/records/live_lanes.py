@@ -13,42 +13,44 @@ from fastapi.responses import Response
 from pydantic import BaseModel
 
 from comity._api.documents.attachments.kinds import PHOTO, check_photo
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.audiences import OWN_OFFICERS
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
+from comity._api.gateway.routes.callers import MovementViewer, OwnOfficer, OwnTerminal
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
     read_body,
     read_model,
-    require_own_role,
+    validate_identifier,
 )
 from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
 from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
+from comity._api.gateway.routes.records.yard_reports import take_yard_report
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
-from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity._api.gateway.routes.subjects import MrnInPath
 from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, names_of
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.record import Movement, load_movement
-from comity._contracts.kernel.identifiers import IdentifierError
-from comity._contracts.kernel.machine import OFFICER, TERMINAL, Issuer
+from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.machine import Issuer
 from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
 from comity._contracts.queries.lists import UNDER_WAY
 from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.errors import Malformed
 
 MAX_STATUS_BYTES = 256 * 1024
@@ -90,7 +92,10 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
     "/v1/lanes/status",
     operation_id="reportLaneStatus",
     summary="Report a lane's state, and fetch its orders",
-    description="For terminals of this gateway's authority. It changes nothing on the ledger.",
+    description=(
+        "For terminals of this gateway's authority. It changes nothing on the ledger. A yard gets only the holds on "
+        "the trips that it may see."
+    ),
     openapi_extra=_body(models.LaneStatus, {"lane": _LANE["lane"], "now_ms": 1_795_312_830_000, **_STATE}),
     response_model=models.LaneAnswer,
     responses={
@@ -98,12 +103,15 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
         **problems(*_WRITING),
     },
 )
-async def report_lane_status(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    require_own_role(gateway, caller, TERMINAL)
+async def report_lane_status(request: Request, gateway: GatewayDep, caller: OwnTerminal) -> Response:
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
+    if caller.is_yard:
+        return json_response(await take_yard_report(gateway, caller, status), 200, NO_STORE)
     answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
     unknown_here = [hold for hold in status.other_holds if hold.id not in answer["lifted"]]
-    if await take_over_holds(gateway, caller, status.step, unknown_here):
+    # A terminal without steps counts as customs. If it says itself that it takes no step of theirs, it is believed.
+    may_hold_everywhere = bool(caller.steps) or status.step in CUSTOMS_STEPS
+    if may_hold_everywhere and await take_over_holds(gateway, caller, unknown_here):
         # The truck may stand in this very lane, behind another tractor.
         answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
     return json_response(answer, 200, NO_STORE)
@@ -124,8 +132,7 @@ async def report_lane_status(request: Request, gateway: GatewayDep, caller: Call
         **problems(*_READING, "bad_identifier"),
     },
 )
-async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
-    require_own_role(gateway, caller, OFFICER)
+async def list_live_lanes(gateway: GatewayDep, caller: OwnOfficer, post: PostDep = "") -> Response:
     lanes = await read_for_lanes(gateway.lane_board.lanes)
     return json_response({"lanes": await at_post(gateway, lanes, post) if post else lanes}, 200, NO_STORE)
 
@@ -148,10 +155,9 @@ async def list_live_lanes(gateway: GatewayDep, caller: CallerDep, post: PostDep 
 async def order_lane(
     request: Request,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: OwnOfficer,
     idempotency_key: Annotated[str, Header(max_length=128, description="A random text that names this order.")] = "",
 ) -> Response:
-    require_own_role(gateway, caller, OFFICER)
     given = await read_model(request, models.OrderRequest, MAX_ORDER_BYTES)
     order = given.model_dump(include={"visit", "movement", "order"}) | {"by": caller.id}
     if given.reason:
@@ -220,9 +226,8 @@ async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
     return []
 
 
-async def _movement_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> Movement:
-    require_own_role(gateway, caller, OFFICER)
-    await check_sees_movement(gateway, caller, mrn)
+async def _movement_to_hold(gateway: Gateway, mrn: str) -> Movement:
+    validate_identifier(parse_mrn, mrn)
     record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
     if record is None:
         raise Problem("not_found")
@@ -243,8 +248,8 @@ async def _movement_to_hold(gateway: Gateway, caller: Principal, mrn: str) -> Mo
     response_model=models.HoldState,
     responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier")},
 )
-async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    record = await _movement_to_hold(gateway, caller, mrn)
+async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: OwnOfficer) -> Response:
+    record = await _movement_to_hold(gateway, mrn)
     wanted = await read_model(request, models.HoldRequest, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
     if wanted.held:
@@ -265,8 +270,7 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     response_model=Told,
     responses={200: example({"told": True}), **problems(*_WRITING, "bad_attachment", "attachment_differs")},
 )
-async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    require_own_role(gateway, caller, TERMINAL)
+async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: GatewayDep, caller: OwnTerminal) -> Response:
     photo = await read_body(request, MAX_LIVE_PHOTO_BYTES)
     try:
         check_photo(photo)
@@ -284,8 +288,7 @@ async def put_lane_photo(sha256: PhotoInPath, request: Request, gateway: Gateway
     response_class=Response,
     responses={200: {"description": "OK", "content": _JPEG}, **problems(*_READING)},
 )
-async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    require_own_role(gateway, caller, OFFICER)
+async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: OwnOfficer) -> Response:
     photo = await read_for_lanes(gateway.lane_board.photo, sha256)
     return Response(photo, 200, {**NO_STORE, "X-Content-Type-Options": "nosniff"}, media_type=PHOTO.media_type)
 
@@ -305,8 +308,7 @@ async def get_lane_photo(sha256: PhotoInPath, gateway: GatewayDep, caller: Calle
         **problems(*_READING, "bad_identifier"),
     },
 )
-async def list_instructions(mrn: MrnInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
+async def list_instructions(mrn: MrnInPath, gateway: GatewayDep, caller: MovementViewer) -> Response:
     lanes = await read_for_lanes(gateway.lane_board.lanes)
 
     def instructions(working: WorkingSet, _: object) -> list[dict[str, Any]]:
@@ -314,7 +316,7 @@ async def list_instructions(mrn: MrnInPath, gateway: GatewayDep, caller: CallerD
         if record is None:
             raise Problem("not_found")
         if caller.id not in (record.plan.carrier, record.plan.receiver, record.truck):
-            require_own_role(gateway, caller, OFFICER)
+            OWN_OFFICERS.require(caller, gateway.config.authority)
         return [
             {name: lane[name] for name in ("terminal", "lane", "age_ms")}
             | {"action": truck["action"], "place": truck["place"] if truck["action"] == "aside" else ""}

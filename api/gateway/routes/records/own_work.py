@@ -31,16 +31,15 @@ from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.summaries import Found
+from comity._api.gateway.routes.callers import OwnSystem
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
     read_model,
-    require_own_role,
 )
 from comity._api.gateway.routes.records.gates import Told
 from comity._api.gateway.routes.remote_state import evaluate
@@ -51,7 +50,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary.next_steps import SECOND_ANSWER
-from comity._contracts.kernel.machine import OFFICER, SYSTEM, Issuer
+from comity._contracts.kernel.machine import OFFICER, Issuer
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.registry.record import decode_participant, participant_key
 
@@ -115,8 +114,7 @@ _BODY = {
         ),
     },
 )
-async def report_routine(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    require_own_role(gateway, caller, SYSTEM)
+async def report_routine(request: Request, gateway: GatewayDep, caller: OwnSystem) -> Response:
     report = await read_model(request, RoutineReport, MAX_ROUTINE_REPORT_BYTES)
     notice = Notice(caller.id, caller.id, gateway.access.now_s, report.model_dump())
     await in_storage_thread(gateway.notices.put, ROUTINE_REPORTS, notice)

@@ -17,10 +17,10 @@ from comity._api.documents.formats.profile_file import MAX_PROFILE_BYTES, parse_
 from comity._api.documents.formats.profile_learning import learn_profile
 from comity._api.gateway.files import opening
 from comity._api.gateway.models.records import ImporterProfile, NationalDraft, ProfileRequest
+from comity._api.gateway.routes.callers import DeclarationViewer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -28,7 +28,7 @@ from comity._api.gateway.routes.common import (
     read_body,
 )
 from comity._api.gateway.routes.records.formats import EXAMPLE_DRAFT, national_draft
-from comity._api.gateway.routes.subjects import UcrInPath, check_sees_declaration
+from comity._api.gateway.routes.subjects import UcrInPath
 from comity._api.messages import located, message_json
 from comity._api.protocol.problems import Problem
 
@@ -74,12 +74,11 @@ async def post_national_draft(
     request: Request,
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
     name: Annotated[str, Query(alias="format", max_length=40, description="One of `GET /v1/formats` with `drafts`.")],
     version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
     file: Annotated[str, Query(max_length=255, description="The profile's name, for messages.")] = "importer.toml",
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     with gateway.attaching.uploading(caller):
         raw = await read_body(request, MAX_PROFILE_BYTES)
         try:
@@ -112,8 +111,7 @@ async def post_national_draft(
         **_PROBLEMS,
     },
 )
-async def post_profile(request: Request, ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
+async def post_profile(request: Request, ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     with gateway.attaching.uploading(caller):
         try:
             given = ProfileRequest.model_validate_json(await read_body(request, MAX_FILE_BYTES))

@@ -14,10 +14,10 @@ from comity._api.gateway.records.lists import listed_records, viewers_of
 from comity._api.gateway.records.periods import PeriodOrDaysDep
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.gateway.records.summaries import found_by_key, visible_to
+from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -74,14 +74,12 @@ def _page(gateway: Gateway, rows: list[dict[str, Any]], following: bytes | None,
 )
 async def list_reliance(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     period: PeriodOrDaysDep,
     signer: Annotated[str, Query(min_length=1, max_length=64, description="The participant's id.")],
     kid: Annotated[str, Query(max_length=64, description="Only the key whose hexadecimal id begins like this.")] = "",
     cursor: Cursor = None,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     query = RelianceQuery(signer, kid.lower(), *period)
     filters = "\n".join((gateway.config.origin, caller.id, repr(query)))
     after = bytes.fromhex(position_of(cursor, filters, gateway.cursors))
@@ -120,7 +118,7 @@ async def _describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
 )
 async def get_recall(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     recall_id: Annotated[
         str, Path(alias="id", pattern="^[0-9a-f]{64}$", description="Its statement's id.", examples=[EXAMPLE_ID])
     ],
@@ -129,8 +127,6 @@ async def get_recall(
     ] = "",
     cursor: Cursor = None,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     recall = bytes.fromhex(recall_id)
     described = await _describe_recall(gateway, recall)
     filters = "\n".join((gateway.config.origin, caller.id, recall_id))
@@ -159,7 +155,7 @@ async def get_recall(
     responses={200: example({"trips": [], "next": "M6hTTl1L5hplc2NvcnQv"}), **_PROBLEMS},
 )
 async def list_recalled_trips(
-    gateway: GatewayDep, caller: CallerDep, cursor: Cursor = None, limit: Limit = None
+    gateway: GatewayDep, caller: AnyParticipant, cursor: Cursor = None, limit: Limit = None
 ) -> Response:
     filters = "\n".join((gateway.config.origin, caller.id, RECALLED))
     after = position_of(cursor, filters, gateway.cursors)

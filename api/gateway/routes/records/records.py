@@ -16,8 +16,7 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 from pydantic import StringConstraints
 
-from comity._api.gateway.access.access import Principal
-from comity._api.gateway.access.viewers import former_devices
+from comity._api.gateway.access.access import Principal, named_by_movement
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import (
@@ -31,11 +30,11 @@ from comity._api.gateway.records.lists import NO_LISTS, ListedPage, listed_page,
 from comity._api.gateway.records.summaries import visible_to
 from comity._api.gateway.records.trip_filter import ALL_TRIPS, TripFilterDep, trip_page
 from comity._api.gateway.records.trips import by_key
+from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     LINEARIZABLE,
     NO_STORE,
-    CallerDep,
     Consistency,
     GatewayDep,
     example,
@@ -60,13 +59,11 @@ from comity._api.gateway.routes.subjects import (
     MrnInPath,
     ParticipantInPath,
     UcrInPath,
-    check_sees_declaration,
-    check_sees_movement,
     check_sees_participant,
 )
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.record import Movement, decode_movement, movement_authors
+from comity._contracts.escort.record import Movement, decode_movement, movement_parties
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, ROLES
 from comity._contracts.queries.figures.posts import concerns_post
 from comity._contracts.queries.lists import (
@@ -123,10 +120,9 @@ async def get_declaration(
     request: Request,
     ucr: UcrInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: DeclarationViewer,
     consistency: Consistency = "local",
 ) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
     if preferred_media_type(request.headers.get("accept", ""), (JSON, XML)) == XML:
         return await declaration_wco(gateway, ucr, caller)
     key = f"declaration/{ucr}"
@@ -149,10 +145,9 @@ async def get_movement(
     request: Request,
     mrn: MrnInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: MovementViewer,
     consistency: Consistency = "local",
 ) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
     media_type = preferred_media_type(request.headers.get("accept", ""), (JSON, EPCIS, JSON_LD))
     if media_type != JSON:
         return await movement_epcis(gateway, mrn, media_type, caller)
@@ -178,7 +173,7 @@ async def get_movement(
 )
 async def list_movements(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     state: Annotated[
         list[Annotated[str, StringConstraints(max_length=32)]] | None,
         Query(description="Only in this state; repeat it for several.", examples=["started"]),
@@ -253,12 +248,13 @@ async def _still_visible_views(
 ) -> list[dict[str, Any]]:
     """Return the views of the listed movements that the caller may still see.
 
-    Lists are built from records alone, so they include movements that a former officer signed about, and those that
-    ended before a truck got its current key.
+    Lists are built from records alone. They include the movements that a caller has only written about or was replaced
+    on, those that ended before a truck got its current key, and those that wait for other terminals of a yard's side.
     """
 
     def is_doubtful(movement: Movement) -> bool:
-        return caller.id in movement_authors(movement) or caller.id in former_devices(movement)
+        may_be_listed_wrongly = caller.is_yard or caller.id in movement_parties(movement)
+        return may_be_listed_wrongly and not named_by_movement(movement).include(caller)
 
     if caller.sees_all:
         return [view for _, _, view in found]
@@ -352,7 +348,7 @@ async def _visible(gateway: Gateway, caller: Principal, movements: list[Movement
 )
 async def list_participants(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     flagged_min: Annotated[int, Query(ge=0, le=2**53, description="Only those flagged at least so often.")] = 0,
     role: Annotated[str, Query(max_length=32, description="Only with this role.", examples=["truck"])] = "",
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
@@ -395,7 +391,7 @@ async def list_participants(
 async def get_participant(
     id: ParticipantInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     consistency: Consistency = "local",
 ) -> Response:
     check_sees_participant(caller, id)

@@ -12,10 +12,10 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.models.records import CodedMessage, Model
+from comity._api.gateway.routes.callers import AnyOfficer, CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -24,13 +24,13 @@ from comity._api.gateway.routes.common import (
     validate_identifier,
 )
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity._api.gateway.routes.subjects import MrnInPath
 from comity._api.messages import Message, located, message_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.record import Equipment, RegisterEntry
 from comity._contracts.escort.record import load_movement
 from comity._contracts.governance.changes import contract_version
-from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.registered_tares import tare_after_exchange_g
@@ -80,9 +80,7 @@ _PROBLEMS = ("bad_request", *AUTHENTICATION, "not_found", "validators_unreachabl
         **problems(*_PROBLEMS, "bad_document", "too_large", "body_too_slow", "overloaded"),
     },
 )
-async def post_tare_list(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    if OFFICER not in caller.roles:
-        raise Problem("not_found")
+async def post_tare_list(request: Request, gateway: GatewayDep, caller: AnyOfficer) -> Response:
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:
@@ -159,17 +157,17 @@ def _faulty(problem: Message) -> dict[str, Any]:
 async def get_attested_tare(
     mrn: MrnInPath,
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     vehicle: Annotated[str, Query(max_length=64, description="The new tractor, if it changes.")] = "",
     trailer: Annotated[str, Query(max_length=64, description="The new trailer, if it changes.")] = "",
 ) -> Response:
-    await check_sees_movement(gateway, caller, mrn)
+    validate_identifier(parse_mrn, mrn)
     for plate in filter(None, (vehicle, trailer)):
         validate_identifier(parse_any_vehicle, plate)
 
     def tare_g(working: WorkingSet, _: object) -> int | None:
         record = load_movement(working, mrn)
-        if record is None or not caller.sees_all:
+        if record is None:
             raise Problem("not_found")
         return tare_after_exchange_g(working, record, vehicle, trailer)
 

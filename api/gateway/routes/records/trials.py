@@ -24,10 +24,10 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DescribedRecord, Model, StepObstacle
 from comity._api.gateway.records.summaries import list_row
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -154,7 +154,7 @@ _SCHEMA["properties"]["statements"]["items"] = _SCHEMA.pop("$defs")[UnsignedStat
         **problems("bad_request", *AUTHENTICATION, "too_large", "body_too_slow", "validators_unreachable"),
     },
 )
-async def try_statements(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     body = await read_body(request, MAX_TRIAL_BYTES)
     async with gateway.work.trials.slot(caller):
         statements = await _statements(gateway, caller, body)

@@ -16,15 +16,14 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import in_storage_thread, read_for_lanes
 from comity._api.gateway.models.truck_holds import TruckHoldList
 from comity._api.gateway.records.trip_filter import plates_meant
+from comity._api.gateway.routes.callers import OwnOfficer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
     problems,
-    require_own_role,
 )
 from comity._api.gateway.routes.held_trucks import holds_on, open_alarm_findings
 from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
@@ -272,11 +271,10 @@ def _matching_stops(lanes: Iterable[dict[str, Any]], text: str) -> list[dict[str
 )
 async def list_truck_holds(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: OwnOfficer,
     q: Annotated[str, Query(max_length=200, description="A plate, container or MRN, or a part of one.")] = "",
     lifted_days: Annotated[int, Query(ge=0, le=366, description="Also list the lifts of so many days.")] = 0,
 ) -> Response:
-    require_own_role(gateway, caller, OFFICER)
     overview = await read_for_lanes(gateway.lane_board.hold_overview)
     lifts = await in_storage_thread(gateway.lane_board.holds.lifts, lifted_days * 86_400) if lifted_days else []
     finder = TripFinder(gateway)

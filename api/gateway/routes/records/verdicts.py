@@ -20,10 +20,10 @@ from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trips import visible_movements
 from comity._api.gateway.records.verdicts import TripVerdict, verdict_in
+from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -83,7 +83,7 @@ async def verdicts_of(
 )
 async def get_verdicts(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     mrn: Annotated[
         list[str],
         Query(

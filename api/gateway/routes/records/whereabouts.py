@@ -11,8 +11,9 @@ from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.records import Model
 from comity._api.gateway.records.trips import movements_naming
-from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, example, problems
-from comity._api.gateway.routes.subjects import UcrInPath, check_sees_declaration
+from comity._api.gateway.routes.callers import DeclarationViewer
+from comity._api.gateway.routes.common import AUTHENTICATION, NO_STORE, GatewayDep, example, problems
+from comity._api.gateway.routes.subjects import UcrInPath
 from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.consignment import remaining_g
 from comity._contracts.declaration.record import RELEASED, declaration_key, decode_declaration
@@ -53,8 +54,7 @@ class DeclarationWhereabouts(Model):
         ),
     },
 )
-async def get_declaration_summary(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    await check_sees_declaration(gateway, caller, ucr)
+async def get_declaration_summary(ucr: UcrInPath, gateway: GatewayDep, caller: DeclarationViewer) -> Response:
     content = await gateway.reports.get(("whereabouts", ucr), SUMMARY_TTL_S, lambda: _summary(gateway, ucr))
     return Response(content, 200, NO_STORE, media_type="application/json")
 

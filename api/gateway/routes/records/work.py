@@ -32,10 +32,10 @@ from comity._api.gateway.records.orphaned_crossings import orphan_task, orphaned
 from comity._api.gateway.records.summaries import Found, bare_row, describe, found_by_key, scales_to_check, visible_to
 from comity._api.gateway.records.totals import onward_loads_of
 from comity._api.gateway.records.trips import count_at_post, last_movement_ms
+from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -151,7 +151,7 @@ Cursor = Annotated[str | None, Query(max_length=512, description="`next` of the 
 )
 async def list_declarations(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     status: Annotated[Status | None, Query(description="Only of this status.")] = None,
     recognition: Annotated[
         RecognitionState | None, Query(description="Only with this state of the partner's recognition.")
@@ -269,7 +269,7 @@ def _months(first: str, last: str) -> tuple[str, ...]:
 )
 async def get_work(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
     contract: Annotated[
         str | None, Query(max_length=MAX_CONTRACT_CHARS, description="Only records of this contract.")
     ] = None,
@@ -367,7 +367,7 @@ def queue_query(caller: Principal, contract: str | None, post: str) -> ListQuery
         **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
     },
 )
-async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: AnyParticipant) -> Response:
     if contract_of(contract) is None:
         raise Problem("not_found")
     actions = await AllowedActions.of(gateway, caller)
@@ -393,7 +393,7 @@ async def get_possible(
     contract: ContractInPath,
     subject: Annotated[str, Path(description="What its statements are about.", examples=[EXAMPLE_MRN])],
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: AnyParticipant,
 ) -> Response:
     declared = contract_of(contract)
     if declared is None:
@@ -439,9 +439,7 @@ async def get_possible(
     },
     dependencies=[FIGURE_REQUEST],
 )
-async def get_counts(gateway: GatewayDep, caller: CallerDep, post: PostDep = "") -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
+async def get_counts(gateway: GatewayDep, caller: CustomsOrAuditor, post: PostDep = "") -> Response:
     counts = await gateway.counts.now()
 
     async def at_post() -> dict[str, int]:

@@ -10,6 +10,7 @@ from fastapi import Depends, Query, Request
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.periods import DayBound, UtcOffsetMin, requested_days
 from comity._api.gateway.records.totals import known_routes
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import CallerDep, GatewayDep
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.spelling import parameter_names, refuse_misspelt_parameters
@@ -23,9 +24,7 @@ MAX_PLACE_CHARS = 64
 MAX_TRAFFIC_DAYS = 366
 
 
-async def _check_request(request: Request, caller: CallerDep) -> None:
-    if not caller.sees_all:
-        raise Problem("not_found")
+async def _check_request(request: Request, _caller: CustomsOrAuditor) -> None:
     refuse_misspelt_parameters(request)
     known = sorted(set(parameter_names(request.scope["route"].dependant)))
     for name in request.query_params:

@@ -17,10 +17,10 @@ from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DwellTimes, Model, PassageTimes, TradeStatistics
 from comity._api.gateway.records.periods import DayBound, UtcOffsetMin, requested_days
 from comity._api.gateway.records.totals import trade_totals
+from comity._api.gateway.routes.callers import CustomsOrAuditor
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
-    CallerDep,
     GatewayDep,
     example,
     json_response,
@@ -167,9 +167,7 @@ Interval = Literal[
         **_DWELL_PROBLEMS,
     },
 )
-async def get_dwell_times(gateway: GatewayDep, caller: CallerDep, within: WithinDep) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
+async def get_dwell_times(gateway: GatewayDep, caller: CustomsOrAuditor, within: WithinDep) -> Response:
     reply = await gateway.pool.dwell(within)
     found = [
         dwell.DwellStatistic(
@@ -210,7 +208,7 @@ async def get_dwell_times(gateway: GatewayDep, caller: CallerDep, within: Within
 )
 async def get_passages(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     within: WithinDep,
     interval: Annotated[Interval, Query(description="docs/reference/figures.md defines each.")],
     side: Annotated[
@@ -219,8 +217,6 @@ async def get_passages(
     skip: Annotated[int, Query(ge=0, le=2**31, description="Skip this many of the longest.")] = 0,
     limit: Limit = None,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     limit = page_size(gateway, limit)
     query = wire.PassagesQuery(within=within, side=side or "", interval=interval, skip=skip, limit=limit)
     reply = await gateway.pool.passages(query)
@@ -306,7 +302,7 @@ def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int,
 )
 async def get_trade(
     gateway: GatewayDep,
-    caller: CallerDep,
+    caller: CustomsOrAuditor,
     first: Annotated[
         str | None, Query(alias="from", pattern=MONTH, description="First month, `2026-01`; this year if not given.")
     ] = None,
@@ -314,8 +310,6 @@ async def get_trade(
     post: PostDep = "",
     flow: FlowDep = BILATERAL,
 ) -> Response:
-    if not caller.sees_all:
-        raise Problem("not_found")
     if (first is None) != (to is None):
         raise Problem("bad_request", "from and to must be given together")
     year = datetime.datetime.now(datetime.UTC).year

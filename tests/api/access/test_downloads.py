@@ -1,0 +1,71 @@
+"""A long download ends when its caller loses its rights."""
+
+import pytest
+
+from comity._api.gateway.routes import downloads
+from tests.support.access import outsiders
+from tests.support.access import story as s
+from tests.support.access.table import leave
+from tests.support.harnesses.both_gateways import both_gateways
+
+OFFICER = "kz-kgd/officer"
+CHANGES = {
+    "nothing": None,
+    "revocation": ("registry.revoke_all", {"reason": "stolen"}),
+    "another role": ("registry.change_roles", {"roles": ["declarant"], "reason": "has left"}),
+}
+
+
+async def download(tmp_path, path, change):
+    """Return the messages of an answer, during whose first part the officer's record changes."""
+    story = s.in_memory()
+    outsiders.extend(story)
+    async with both_gateways(story, tmp_path) as gateways:
+        await leave(gateways, story)
+        probe = gateways["kz-kgd"]
+        gateway, app = probe.gateway, probe.app
+        gateway.shown_recheck_s = 0.0
+        if change:
+            story.say((change[0], "kz-kgd/registrar", OFFICER, change[1]))
+        changed = {f"registry/{OFFICER}": story.book.state.get(f"registry/{OFFICER}")}
+        records, messages = gateway.access._records, []
+
+        async def records_after_change(keys):
+            found = await records(keys)
+            return found | {key: raw for key, raw in changed.items() if key in found}
+
+        async def watching(scope, receive, send):
+            async def watch(message):
+                messages.append(message)
+                if message.get("body"):
+                    gateway.access._records = records_after_change
+                await send(message)
+
+            await app(scope, receive, watch)
+
+        probe.app = watching
+        await probe.ask("GET", path(story), probe.token(OFFICER))
+        assert gateway.attaching._downloading.total() == 0
+    return messages[1:]
+
+
+def document(story):
+    return (
+        f"/v1/declarations/{s.UCR}/documents/{story.last('declaration.attach', s.UCR).payload['attachments'][0].hex()}"
+    )
+
+
+@pytest.mark.parametrize("change", CHANGES)
+@pytest.mark.parametrize(
+    "path",
+    [lambda _: "/v1/certificates", lambda _: "/v1/archive", document],
+    ids=["certificates", "archive", "document"],
+)
+async def test_a_download_breaks_off_after_a_change_of_its_callers_rights(tmp_path, monkeypatch, path, change):
+    monkeypatch.setattr(downloads, "_CHUNK_BYTES", 4)
+
+    parts = await download(tmp_path, path, CHANGES[change])
+
+    is_complete = not parts[-1].get("more_body")
+    assert is_complete is (change == "nothing")
+    assert (len(parts) == 1) is (change != "nothing")

@@ -1,0 +1,52 @@
+"""A statement has no effect at the gateway unless its signer may send it now."""
+
+import pytest
+
+from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
+from tests.support.access.yards import ESCORT_VERSIONS, LOADING_YARD, enrol, gateway_with_yards, send, submit
+from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, WHY
+
+CONFIRMATION = {"findings": [1], "verdict": "confirmed", **WHY}
+
+
+@pytest.fixture(params=ESCORT_VERSIONS, ids=lambda version: f"escort {version}")
+def gateway(request):
+    with gateway_with_yards(request.param) as gateway:
+        post = gateway.border
+        gateway.mrn = post.trip(post.declare(30), until="started")
+        yield gateway
+
+
+def officer_after(gateway, event):
+    officer = enrol(gateway.border, f"kz-kgd/{event}", "customs.officer")
+    gateway.border.do(f"registry.{event}_all", KZ_REGISTRAR, officer, {"reason": "stolen"})
+    return officer
+
+
+def test_only_a_signer_who_may_confirm_an_alarm_gets_its_truck_held(gateway):
+    gateway.border.do("read", GATE, gateway.mrn, {"found": ["alarm of portal"]})
+    without_right = (officer_after(gateway, "revoke"), officer_after(gateway, "suspend"), GATE, LOADING_YARD)
+    for who in (*without_right, "kz/auditor"):
+        for kind in sorted(RELEASING_KINDS):
+            assert send(gateway, who, kind.removeprefix("escort."), gateway.mrn, **CONFIRMATION) != "accepted"
+    for who in (KZ_SYSTEM, CN, enrol(gateway.border, "kz-kgd/deputy", "customs.registrar")):
+        assert send(gateway, who, "answer", gateway.mrn, **CONFIRMATION) != "accepted"
+    assert not gateway.is_held(gateway.mrn)
+
+    assert send(gateway, KZ, "answer", gateway.mrn, **CONFIRMATION) == "accepted"
+    assert gateway.is_held(gateway.mrn)
+
+
+@pytest.mark.parametrize("is_revoked", [False, True])
+def test_a_repeated_hold_is_stored_only_while_its_officer_may_still_sign(gateway, is_revoked, monkeypatch):
+    officer = enrol(gateway.border, "kz-kgd/colleague", "customs.officer")
+    hold = gateway.sign("incident", gateway.mrn, officer, code="customs_hold")
+    with monkeypatch.context() as patch:  # as if another gateway had taken it
+        patch.setattr(gateway.gateway, "submit", gateway.gateway.refusals.submit)
+        gateway.submit(hold)
+    if is_revoked:
+        gateway.border.do("registry.revoke_all", KZ_REGISTRAR, officer, {"reason": "stolen"})
+
+    assert submit(gateway, hold.raw) == "accepted"
+
+    assert gateway.is_held(gateway.mrn) is not is_revoked
