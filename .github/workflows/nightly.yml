@@ -34,6 +34,7 @@ jobs:
           - processes
           - nodes
           - installation
+          - networks
           - second-year
           - guides
           - languages

@@ -13,10 +13,10 @@ import httpx
 from comity._api.client.exchange import (
     Retry,
 )
-from comity._api.client.httpx_transport import request_timeout, tls_verification
+from comity._api.client.httpx_transport import request_timeout
 from comity._api.client.operations import AsyncOperations
 from comity._api.client.request_driver import RequestDriver, TokenSigner
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 
 T = TypeVar("T")
 
@@ -41,13 +41,13 @@ class AsyncClient(AsyncOperations):
         self._driver = RequestDriver(signer, retry or Retry(), rng)
         self._sleep = _sleep
         limits = httpx.Limits(max_connections=connections_max, max_keepalive_connections=connections_max)
-        self._http = http_client(
+        self._http = remote_client(
             httpx.AsyncClient,
             base_url,
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=tls_verification(verify, base_url),
+            verify=verify,
             limits=limits,
         )
 

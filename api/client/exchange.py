@@ -55,6 +55,7 @@ from comity._api.client.responses import (
 )
 from comity._api.protocol.problems import CONTENT_TYPE, type_of
 from comity._api.runtime.backoff import FULL_JITTER, Backoff
+from comity._api.runtime.name_lookup import reason_of
 
 __all__ = [
     "ClientError",
@@ -93,6 +94,10 @@ SEQUENCE_MAX_STATEMENTS = 512
 SEQUENCE_MAX_BYTES = 1024 * 1024
 REQUEST_TIMEOUT = 408
 SHORT_BODY_BYTES = 64 * 1024
+_WEB_PAGE = (
+    "answer is not json or a file, but a web page: is this the address of a gateway? "
+    "A proxy or the network may want you to sign in"
+)
 # Errors that call for splitting a sequence: an item is not a statement, or the gateway has a lower limit.
 _SPLIT_SEQUENCE_CODES = ("empty_body", "too_many")
 
@@ -172,7 +177,7 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
         if isinstance(reply, Reply):
             if 200 <= reply.status < 300:
                 if media_type_of(reply.headers) == "text/html" and "content-disposition" not in reply.headers:
-                    raise WebPage("answer is not json or a file, but a web page: is this the address of a gateway?")
+                    raise WebPage(_WEB_PAGE)
                 return reply
             error = problem_of(reply)
             # A short body that timed out was delayed in transit; a long one would time out again.
@@ -183,7 +188,8 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
             asked_s = error.retry_after_s or 0.0
         else:
             cause = reply.cause if isinstance(reply, NoReply) else None
-            failure = Unreachable(f"no answer to {request.method} {request.path}: {cause}")
+            reason = "" if cause is None else str(cause) or reason_of(cause)
+            failure = Unreachable(f"no answer to {request.method} {request.path}: {reason}")
             failure.__cause__ = cause
         # Honour Retry-After, and add jitter so that refused clients do not all return together.
         pause_s = asked_s + backoff.next_s()

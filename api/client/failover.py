@@ -14,10 +14,9 @@ import httpx
 from comity._api.client import blocking_operations, operations
 from comity._api.client.exchange import Reply, media_type_of, problem_of
 from comity._api.client.http import AsyncClient, Client
-from comity._api.client.httpx_transport import tls_verification
 from comity._api.client.sender.gateways import Gateways
 from comity._api.client.sender.verdicts import Verdict, classify, is_from_gateway
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 
 # A gateway that works gives these answers too.
 _ORDINARY_CODES = ("not_found", "not_final", "token_expired")
@@ -31,19 +30,15 @@ def client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> As
     """Return a client that uses the first gateway that works, and returns to an earlier one once that is ready."""
     if len(urls) == 1:
         return AsyncClient(urls[0], verify=ca or True, **options)
-    clients = [http_client(httpx.AsyncClient, url, **_link_options(url, ca)) for url in urls]
+    clients = [remote_client(httpx.AsyncClient, url, base_url=url, verify=ca or True) for url in urls]
     return AsyncClient("http://gateway.invalid", transport=Failover(clients), **options)
 
 
 def blocking_client_of(urls: Sequence[str], ca: Path | None = None, **options: Any) -> Client:
     if len(urls) == 1:
         return Client(urls[0], verify=ca or True, **options)
-    clients = [http_client(httpx.Client, url, **_link_options(url, ca)) for url in urls]
+    clients = [remote_client(httpx.Client, url, base_url=url, verify=ca or True) for url in urls]
     return Client("http://gateway.invalid", transport=BlockingFailover(clients), **options)
-
-
-def _link_options(url: str, ca: Path | None) -> dict[str, Any]:
-    return {"base_url": url, "verify": tls_verification(ca or True, url)}
 
 
 class _Preference(Gateways):

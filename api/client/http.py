@@ -51,10 +51,9 @@ from comity._api.client.httpx_transport import (
     EVENTS_SILENCE_MAX_S,
     REQUEST_TIMEOUT_S,
     request_timeout,
-    tls_verification,
 )
 from comity._api.client.request_driver import RequestDriver, TokenSigner
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 
 __all__ = [
     "CONNECT_TIMEOUT_S",
@@ -119,13 +118,13 @@ class Client(Operations):
         rng: random.Random | None = None,
     ) -> None:
         self._driver = RequestDriver(signer, retry or Retry(), rng)
-        self._http = http_client(
+        self._http = remote_client(
             httpx.Client,
             base_url,
             base_url=base_url,
             timeout=request_timeout(),
             transport=transport,
-            verify=tls_verification(verify, base_url),
+            verify=verify,
         )
         self._sleep = sleep
 

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import os
 import ssl
-from pathlib import Path
-from typing import Any
 
 import httpx
 
@@ -15,22 +12,6 @@ from comity._api.client.exchange import NoReply, Reply, UnexpectedAnswer, Unreac
 REQUEST_TIMEOUT_S = 75.0
 CONNECT_TIMEOUT_S = 5.0
 EVENTS_SILENCE_MAX_S = 60.0
-
-
-def tls_verification(verify: Any, base_url: str) -> Any:
-    """Return httpx's `verify`. It takes any other object for a context, and then fails at each request."""
-    if verify is True and httpx.URL(base_url).scheme == "http":
-        # Loading the usual CAs takes longer than most requests, and this address needs none.
-        return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    if verify and isinstance(verify, str | os.PathLike):
-        try:
-            if Path(verify).is_dir():
-                return ssl.create_default_context(capath=verify)
-            return ssl.create_default_context(cafile=verify)
-        except OSError as error:
-            error.filename = os.fspath(verify)
-            raise
-    return verify
 
 
 def request_timeout() -> httpx.Timeout:

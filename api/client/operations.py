@@ -32,6 +32,7 @@ from comity._api.client.request_driver import RequestDriver
 from comity._api.client.responses import StreamedEnding, member
 from comity._api.client.sender.runtime import check_deadline
 from comity._api.documents.attachments.documents import Document
+from comity._api.runtime.name_lookup import reason_of
 from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.queries.endings import ENDED
 from comity._ledger.errors import Misuse
@@ -550,7 +551,7 @@ class AsyncOperations:
                         failures, is_corrected = 0, False
             except httpx.HTTPError as cause:
                 no_reply_of(cause)
-                error = Unreachable(f"the event stream broke: {cause}")
+                error = Unreachable(f"the event stream broke: {str(cause) or reason_of(cause)}")
             except ClientError as problem:
                 error = problem
             resume_at = parser.resume_at

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import http.client
 import json
+import re
 import time
 import urllib.error
 import urllib.request
@@ -26,6 +27,7 @@ TIMEOUT_S = 30.0
 MAX_FILE_S = 300.0
 _PIECE_BYTES = 64 * 1024
 _PROBLEM_BYTES = 2048
+_MARKUP = re.compile(rb"<(!doctype html|html|head|body|meta|script)[\s>]", re.IGNORECASE)
 
 
 class ArchiveUnreachable(Exception):
@@ -91,6 +93,9 @@ class ArchiveSite:
         try:
             with open_url(urllib.request.Request(url, body, headers), TIMEOUT_S) as answer:
                 while piece := answer.read1(_PIECE_BYTES):
+                    # A plain web server may give an archive's files any type, so the content must look like a page too.
+                    if not data and answer.headers.get_content_type() == "text/html" and _MARKUP.search(piece):
+                        raise ArchiveUnreachable(f"{url}: a web page answers: does a proxy want you to sign in?")
                     data += piece
                     if len(data) > max_bytes:
                         raise Malformed("bad_archive", f"{url}: too large: expected at most {max_bytes} bytes")

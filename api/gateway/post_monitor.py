@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import ssl
 import time
 from collections.abc import Callable
 
@@ -14,10 +13,10 @@ from prometheus_client.samples import Sample
 from comity._api.gateway.config import GatewayConfig, WatchedProgram
 from comity._api.gateway.metric_rules import MetricHistory, observe_metrics
 from comity._api.protocol.conditions import Observation
+from comity._api.runtime.http_clients import local_client
 
 _INTERVAL_S = 10.0
 _TIMEOUT_S = 5.0
-_NO_CAS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 _PAGE_BYTES = 4 * 1024 * 1024
 
 
@@ -70,12 +69,12 @@ class PostMonitor:
     async def _read(self, program: WatchedProgram) -> str:
         """Return why its metrics cannot be read, without its address, or an empty text."""
         page = bytearray()
+        url = f"http://{program.metrics}/metrics"
         try:
             async with (
                 asyncio.timeout(_TIMEOUT_S),
-                # Metrics are plain HTTP, so loading the system's CAs each time would be wasted.
-                httpx.AsyncClient(trust_env=False, verify=_NO_CAS, timeout=None) as http,
-                http.stream("GET", f"http://{program.metrics}/metrics") as response,
+                local_client(url, timeout=None) as http,
+                http.stream("GET", url) as response,
             ):
                 async for chunk in response.raise_for_status().aiter_bytes():
                     page += chunk

@@ -23,11 +23,18 @@ _CLOSED_AT_ONCE: Final = (
     "it closes connections immediately: it is stopping, is down behind a relay, "
     "or does not trust this node's certificate"
 )
-_SILENT: Final = "the connection fell silent: the link is down, or a firewall or relay has dropped it"
+_NO_ANSWER: Final = (
+    "no answer from its address: a firewall on the way, or a wrong address, or a link that loses large packets (MTU)"
+)
+_SILENT: Final = (
+    "the connection fell silent: the link is down, or a firewall or relay has dropped it, "
+    "or the link loses large packets (MTU)"
+)
 # Substrings of gRPC's text, and their explanations. The first match wins.
 _MEANINGS: Final = (
     ("Connection refused", "connection refused: nothing listens at its address"),
     ("UNIMPLEMENTED", "the port is for another service: a validator has one for peers, and one for gateways"),
+    ("Temporary failure in name resolution", "its host name does not resolve: no name server answers"),
     ("errors resolving", "its host name does not resolve"),
     ("certificate was renewed", "this node is connecting again with its renewed certificate"),
     ("certificate has expired", "its certificate has expired"),
@@ -47,10 +54,10 @@ _MEANINGS: Final = (
     ("Connection reset", _CLOSED_AT_ONCE),
     ("unreachable", "there is no route to its address"),
     ("No route to host", "there is no route to its address"),
-    ("handshaker shutdown", "no answer from its address: a firewall on the way, or a wrong address"),
-    ("timed out", "no answer from its address: a firewall on the way, or a wrong address"),
+    ("handshaker shutdown", _NO_ANSWER),
+    ("timed out", _NO_ANSWER),
     ("Deadline Exceeded", "it does not answer in time"),
-    ("Timeout", "no answer from its address: a firewall on the way, or a wrong address"),
+    ("Timeout", _NO_ANSWER),
 )
 # With these status codes, the text is a Comity node's own explanation.
 _REFUSALS: Final = ("UNAUTHENTICATED", "PERMISSION_DENIED", "FAILED_PRECONDITION")

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import socket
+import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from wsgiref.simple_server import WSGIRequestHandler
 
-from prometheus_client import CollectorRegistry, Gauge, start_http_server
+from prometheus_client import CollectorRegistry, Gauge, make_wsgi_app
+from prometheus_client.exposition import ThreadingWSGIServer
 
+from comity._api.runtime.listeners import bind_listeners
 from comity._contracts.release_history import current_release
 
 RELEASE_METRIC = "comity_program_release"
@@ -32,9 +37,25 @@ def serving_metrics(host: str, port: int, registry: CollectorRegistry | None = N
     export_release(registry)
     registry.register(_SIGNERS)
     registry.register(LANE_OFFLINE)
-    server, _ = start_http_server(port, host, registry)
-    try:
+    with ExitStack() as stack:
+        for listener in bind_listeners(host, port):
+            server = _metrics_server(listener, registry)
+            stack.callback(server.server_close)
+            threading.Thread(target=server.serve_forever, name="metrics", daemon=True).start()
+            stack.callback(server.shutdown)
         yield
-    finally:
-        server.shutdown()
-        server.server_close()
+
+
+class _QuietHandler(WSGIRequestHandler):
+    def log_message(self, *_: object) -> None:
+        """Keep every scrape out of the program's log."""
+
+
+def _metrics_server(listener: socket.socket, registry: CollectorRegistry) -> ThreadingWSGIServer:
+    server = ThreadingWSGIServer(listener.getsockname(), _QuietHandler, bind_and_activate=False)
+    server.socket.close()
+    server.socket = listener
+    server.server_name, server.server_port = listener.getsockname()[:2]
+    server.setup_environ()
+    server.set_app(make_wsgi_app(registry))
+    return server

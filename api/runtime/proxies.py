@@ -1,19 +1,36 @@
-"""Decides which connections may use the HTTP proxy of a machine (`http_proxy`, `https_proxy`).
+"""Decides which connections use the HTTP proxy of a machine (`http_proxy`, `https_proxy`), and which CAs they trust.
 
-Connections to the machine itself never do, and neither does gRPC between nodes. For all others, the user decides with
-`no_proxy`, as usual.
+Connections to the machine itself never use it, and neither does gRPC between nodes. For all others, the user decides
+with `no_proxy`. This module needs only the standard library, so that an auditor's commands follow the same rules.
 """
 
 from __future__ import annotations
 
 import ipaddress
+import os
+import ssl
+import urllib.error
 import urllib.request
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cache
 from typing import Any, Final
 from urllib.parse import urlsplit
 
+from comity._api.runtime.name_lookup import reason_of
+
 # A gRPC channel option. By default gRPC uses `http_proxy` even for 127.0.0.1.
 WITHOUT_PROXY: Final = (("grpc.enable_http_proxy", 0),)
-_DIRECT: Final = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+@dataclass(frozen=True, slots=True)
+class Proxy:
+    variable: str
+    url: str = field(repr=False)
+
+    def __str__(self) -> str:
+        """Name it without its password."""
+        return f"the proxy {self.url.rpartition('@')[2].split('://')[-1].rstrip('/')} ({self.variable})"
 
 
 def is_loopback(address: str) -> bool:
@@ -25,13 +42,73 @@ def is_loopback(address: str) -> bool:
         return False
 
 
+def proxy_for(url: str) -> Proxy | None:
+    """Return the environment's proxy for a URL, or None if it is reached directly."""
+    proxies = urllib.request.getproxies()
+    scheme = url.partition(":")[0].lower()
+    scheme = scheme if scheme in proxies else "all"
+    if scheme not in proxies or is_loopback(url) or _is_exempt(url, proxies.get("no", "")):
+        return None
+    variable = f"{scheme}_proxy" if f"{scheme}_proxy" in os.environ else f"{scheme.upper()}_PROXY"
+    return Proxy(variable, proxies[scheme] if "://" in proxies[scheme] else f"http://{proxies[scheme]}")
+
+
+def _is_exempt(url: str, no_proxy: str) -> bool:
+    """Return whether `no_proxy` has the URL's host, a domain above it, a subnet with it, or `*`."""
+    address = urlsplit(url)
+    entries = [each.strip().split("://")[-1].removeprefix("*.") for each in no_proxy.split(",")]
+    for entry in entries:
+        with suppress(ValueError):
+            if ipaddress.ip_address(address.hostname or "") in ipaddress.ip_network(entry.strip("[]"), strict=False):
+                return True
+    host_and_port = address.netloc.rpartition("@")[2]
+    is_named = urllib.request.proxy_bypass_environment(host_and_port, {"no": ",".join(entries)})  # type: ignore[attr-defined]
+    return "*" in entries or bool(is_named)
+
+
+def tls_context(ca: str | os.PathLike[str] | None = None) -> ssl.SSLContext:
+    """Trust a file or a folder of CAs. Without one, trust `SSL_CERT_FILE`, or else the system's CAs and Mozilla's."""
+    if ca := ca or os.environ.get("SSL_CERT_FILE") or None:
+        try:
+            if os.path.isdir(ca):
+                return ssl.create_default_context(capath=ca)
+            return ssl.create_default_context(cafile=ca)
+        except OSError as error:
+            error.filename = os.fspath(ca)
+            raise
+    if folders := os.environ.get("SSL_CERT_DIR"):
+        return ssl.create_default_context(capath=folders)
+    context = ssl.create_default_context()
+    with suppress(ImportError):  # an auditor's install lacks it
+        import certifi
+
+        context.load_verify_locations(certifi.where())
+    return context
+
+
 def httpx_mounts(url: str) -> dict[str, None]:
     """Return the httpx `mounts` that bypass the environment's proxies if `url` is on this machine."""
     return {"http://": None, "https://": None, "all://": None} if is_loopback(url) else {}
 
 
 def open_url(request: urllib.request.Request, timeout_s: float) -> Any:
-    """Open a URL like `urllib.request.urlopen`, but without a proxy if it is on this machine."""
-    if is_loopback(request.full_url):
-        return _DIRECT.open(request, timeout=timeout_s)
-    return urllib.request.urlopen(request, timeout=timeout_s)
+    """Open a URL like `urllib.request.urlopen`, by the rules of this module. A failure names the proxy."""
+    proxy = proxy_for(request.full_url)
+    if proxy is not None and not proxy.url.startswith(("http://", "https://")):
+        proxy = None  # urllib speaks no SOCKS
+    proxies = {} if proxy is None else urllib.request.getproxies() | {request.type: proxy.url}
+    context = _shared_context(os.environ.get("SSL_CERT_FILE")) if request.type == "https" else None
+    handlers = (urllib.request.ProxyHandler(proxies), urllib.request.HTTPSHandler(context=context))
+    try:
+        return urllib.request.build_opener(*handlers).open(request, timeout=timeout_s)
+    except urllib.error.HTTPError:
+        raise
+    except urllib.error.URLError as error:
+        reason = reason_of(error.reason) if isinstance(error.reason, OSError) else error.reason
+        raise urllib.error.URLError(reason if proxy is None else f"through {proxy}: {reason}") from error
+
+
+@cache
+def _shared_context(ca: str | None) -> ssl.SSLContext:
+    """An archive is downloaded in thousands of requests, and loading the CAs takes longer than one."""
+    return tls_context(ca)

@@ -13,6 +13,7 @@ from __future__ import annotations
 import errno
 import importlib
 import importlib.util
+import os
 import sys
 import traceback
 import warnings
@@ -190,6 +191,9 @@ def main() -> None:
     """Run the command line. Expected failures, such as a missing extra, give a message instead of a traceback."""
     from comity._nodes.terminal import escaping_streams
 
+    # gRPC's own resolver never finds a name with only an IPv6 address once the first name server is dead. With the
+    # system's, all connections of a program also see the same addresses.
+    os.environ.setdefault("GRPC_DNS_RESOLVER", "native")
     defer_first_collection()
     skip_final_collection()
     warnings.showwarning = _show_warning

@@ -122,11 +122,12 @@ def _further_checkpoint(client: Client, note: bytes) -> bytes:
 def open_client(url: str, participant_id: str | None = None, key: KeyLocation | None = None) -> Iterator[Client]:
     """Yield a gateway client like `connect`, but turn its errors into a message and an exit status."""
     from comity._api.client import http
+    from comity._api.client.errors import WebPage
 
     try:
         with connect(url, participant_id, key) as client:
             yield client
-    except (http.Unreachable, http.Unavailable, http.Overloaded) as error:
+    except (http.Unreachable, http.Unavailable, http.Overloaded, WebPage) as error:
         stop(f"{url}: {error}{unknown_ca_hint(error)}", EXIT_UNAVAILABLE)
     except http.NotCopied as error:
         stop(f"{url}: {error}; try again later", EXIT_UNAVAILABLE)

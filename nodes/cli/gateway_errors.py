@@ -17,9 +17,10 @@ def is_proxy_error(error: Any) -> bool:
 def is_retryable(error: Exception) -> bool:
     """Return whether the gateway did not decide on the request, so that it may be retried."""
     from comity._api.client import http
+    from comity._api.client.errors import WebPage
     from comity._api.client.exchange import is_temporary_error
 
-    proxy = isinstance(error, http.ProblemError) and is_proxy_error(error)
+    proxy = isinstance(error, WebPage) or (isinstance(error, http.ProblemError) and is_proxy_error(error))
     return proxy or (isinstance(error, http.ClientError) and is_temporary_error(error))
 
 

@@ -454,6 +454,8 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
     """
     with open_client(gateway, participant_id, key) as client:
         document = client._run(client._driver.document("/v1/status", authenticated=True)) if key else client.status()
+    if "origin" not in document:
+        stop(f"{gateway}: another service answers at this address: expected a gateway's status", EXIT_UNAVAILABLE)
     conditions = _conditions_in(document)
     if as_json:
         click.echo(json.dumps(document, indent=2))

@@ -12,6 +12,7 @@ from typing import Any, Final
 import httpx
 
 from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
+from comity._api.runtime.http_clients import local_client
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.tlog.checkpoint import parse_checkpoint
 from comity._ledger.tlog.note import parse_note
@@ -48,7 +49,7 @@ class RunningNetwork:
             ports = _ports(gateway.http_address, gateway.grpc_address)
             nodes.append(NodeProcess(gateway.name, command, logs / f"{gateway.name}.log", ports))
         self.processes = NodeProcesses(nodes)
-        self._http = httpx.AsyncClient(timeout=REQUEST_TIMEOUT_S, trust_env=False)
+        self._http = local_client("http://127.0.0.1", timeout=REQUEST_TIMEOUT_S)
         # Devices retry by themselves, from their outboxes.
         self.submitters = {
             authority.name: AsyncClient(

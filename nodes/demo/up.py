@@ -25,7 +25,7 @@ from rich.console import Console
 from comity._api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity._api.documents.attachments.kinds import ENVELOPE
 from comity._api.protocol.tokens import sign_token
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
@@ -433,7 +433,7 @@ async def _enrol_visitors(
 ) -> None:
     """Act as the demo's registrar: approve every enrolment request without review."""
     registrar = f"{authority}/registrar"
-    async with http_client(httpx.AsyncClient, url, base_url=url, timeout=5.0) as http:
+    async with remote_client(httpx.AsyncClient, url, base_url=url, timeout=5.0) as http:
 
         async def ask(path: str) -> dict[str, Any]:
             """Fetch a JSON object as the registrar; an empty one if the request fails."""

@@ -13,6 +13,7 @@
 | `check_url` | an address that moves nothing, at which `comity bridge check` tries the login |
 | `go`, `wait`, `aside`, `back_out` | for a sign: the words that replace `{state}` in `url` and `body` |
 
+- **A device is reached directly**, whatever proxy the machine has.
 - **A refused login** is tried once more, and then alerts the officers. The lane sends nothing for ten minutes, because
   cameras lock an account after a few failures. Correct the password file, and restart the lane.
 - **A command whose answer was lost** is never repeated, because a second opening could let the next truck through. The
@@ -32,19 +33,22 @@ import asyncio
 import re
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import Annotated, Final
+from functools import partial
+from typing import Annotated, Any, Final
 from urllib.parse import urlsplit
 
 import httpx
 
 from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed, LoginRefused
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import local_client
+from comity._api.runtime.name_lookup import LOOKUP_TIMEOUT_S, connect_by_name, reason_of
+from comity._api.runtime.proxies import tls_context
 from comity._api.runtime.redaction import redact
 from comity._api.runtime.settings import Matches, OneOf
 
 RESPONSE_TIMEOUT_S: Final = 5.0
 _ANSWER_BYTES_READ: Final = 64 * 1024
-_NOT_SENT: Final = (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError, httpx.InvalidURL)
+_NOT_SENT: Final = (httpx.ConnectError, httpx.ConnectTimeout, httpx.InvalidURL)
 _UNCERTAIN: Final = (httpx.codes.INTERNAL_SERVER_ERROR, httpx.codes.BAD_GATEWAY, httpx.codes.GATEWAY_TIMEOUT)
 _STALE: Final = re.compile(r'\bstale\s*=\s*"?true', re.IGNORECASE)
 
@@ -78,7 +82,7 @@ class HttpCommand:
     async def _send_once(self) -> None:
         requests: list[httpx.Request] = []
         try:
-            async with asyncio.timeout(3 * RESPONSE_TIMEOUT_S):  # a login takes two requests
+            async with asyncio.timeout(LOOKUP_TIMEOUT_S + 3 * RESPONSE_TIMEOUT_S):  # a login takes two requests
                 response, answer = await self._exchange(requests)
         except _NOT_SENT as error:
             raise BarrierFailed(self._about(f"cannot be reached: {str(error) or 'no answer'}")) from error
@@ -116,11 +120,9 @@ class HttpCommand:
         headers = {"Content-Type": self.content_type} if self.content_type else {}
         content, answer = None if self.method == "GET" else self.body, b""
         try:
-            client = http_client(
-                httpx.AsyncClient, self.url, auth=auth, timeout=RESPONSE_TIMEOUT_S, event_hooks={"request": [note]}
-            )
-        except OSError as error:
-            raise httpx.ConnectError(str(error)) from error  # nothing has been sent
+            client = local_client(self.url, auth=auth, timeout=RESPONSE_TIMEOUT_S, event_hooks={"request": [note]})
+        except OSError as error:  # the file of `SSL_CERT_FILE` cannot be read
+            raise httpx.ConnectError(str(error)) from error
         async with (
             client,
             client.stream(self.method, self.url, content=content, headers=headers) as response,
@@ -147,12 +149,14 @@ class HttpCommand:
                 return True
             return False
         url = urlsplit(self.url)
-        tls = httpx.create_ssl_context() if url.scheme == "https" else None
+        host = url.hostname or ""
+        is_tls = url.scheme == "https"
         try:
-            async with asyncio.timeout(RESPONSE_TIMEOUT_S):
-                _, writer = await asyncio.open_connection(url.hostname, url.port or (443 if tls else 80), ssl=tls)
+            tls: dict[str, Any] = {"ssl": tls_context(), "server_hostname": host} if is_tls else {}
+            connect = partial(asyncio.open_connection, port=url.port or (443 if is_tls else 80), **tls)
+            _, writer = await connect_by_name(host, connect, RESPONSE_TIMEOUT_S)
         except OSError as error:
-            raise BarrierFailed(self._about(f"cannot be reached: {str(error) or 'no answer'}")) from error
+            raise BarrierFailed(self._about(f"cannot be reached: {reason_of(error)}")) from error
         writer.close()
         with suppress(OSError):
             await writer.wait_closed()

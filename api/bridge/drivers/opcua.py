@@ -6,9 +6,11 @@ import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, Final
 from urllib.parse import unquote
 
+from comity._api.runtime.name_lookup import connect_by_name
 from comity._api.runtime.redaction import redact
 
 # The security policies of OPC 10000-7 that are not deprecated, and asyncua's classes for them.
@@ -77,6 +79,9 @@ async def session(url: str, access: OpcUaAccess | None, timeout_s: float) -> Asy
     from asyncua.crypto import security_policies
 
     client = Client(url, timeout=timeout_s)
+    # The library's own time limit for connecting would include the look-up.
+    connect = partial(client.uaclient.connect_socket, port=client.server_url.port or 0)
+    client.connect_socket = partial(connect_by_name, client.server_url.hostname or "", connect, timeout_s)  # type: ignore[method-assign]
     client.session_timeout = _SESSION_TIMEOUT_MS
     if access is not None and access.username:
         client.set_user(access.username)

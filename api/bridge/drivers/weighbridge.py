@@ -18,6 +18,7 @@ import socket
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import Annotated, Any, Final
 
 from comity._api.bridge.drivers.indicators import DRIVERS, FrameReader
@@ -25,6 +26,7 @@ from comity._api.bridge.drivers.indicators.described import FrameFormat
 from comity._api.bridge.drivers.indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing, parse_mass_g
 from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, session
 from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
+from comity._api.runtime.name_lookup import connect_by_name
 from comity._api.runtime.redaction import redact
 from comity._api.runtime.settings import OneOf, Range
 
@@ -275,7 +277,8 @@ class Weighbridge:
             self.judged.set()
 
     async def _read_indicator(self, source: TcpLineSource) -> None:
-        reader, writer = await asyncio.wait_for(asyncio.open_connection(source.host, source.port), RESPONSE_TIMEOUT_S)
+        connect = partial(asyncio.open_connection, port=source.port)
+        reader, writer = await connect_by_name(source.host, connect, RESPONSE_TIMEOUT_S)
         _enable_keepalive(writer)
         self._log_status("connected")
         frames = _frame_reader(source)

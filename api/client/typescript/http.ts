@@ -138,7 +138,9 @@ export class Http {
     if (failures >= attempts || pause_ms >= this.left_ms)
       throw error instanceof Unavailable
         ? error
-        : new Unreachable(`no answer from ${this.gateway.url}`, { cause: error });
+        : new Unreachable(`no answer from ${this.gateway.url}: ${reasonOf(error)}${proxyAdvice(this.gateway)}`, {
+            cause: error,
+          });
     await this.sleep(pause_ms);
   }
 
@@ -285,4 +287,18 @@ async function* serverSentEvents(parts: AsyncIterable<Uint8Array>) {
       yield { id: field("id"), event: field("event"), data: field("data") };
     }
   }
+}
+
+/** Node.js reports every failure as "fetch failed", with the reason as its cause. */
+function reasonOf(error: unknown): string {
+  const { cause, message, code } = Object(error);
+  return cause ? reasonOf(cause) : message || code || String(error);
+}
+
+function proxyAdvice({ url, fetcher }: { url: string; fetcher: typeof fetch }): string {
+  const environment = Object(globalThis).process?.env ?? {};
+  const name = url.startsWith("https:") ? "https_proxy" : "http_proxy";
+  const variable = [name, name.toUpperCase()].find((each) => environment[each]);
+  if (!variable || fetcher !== fetch || environment.NODE_USE_ENV_PROXY) return "";
+  return `; Node.js ignores ${variable}, so pass a \`fetch\` that uses the proxy if this address needs it`;
 }

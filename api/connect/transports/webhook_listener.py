@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import socket
 import sqlite3
 import threading
 from collections.abc import Callable
@@ -20,6 +19,7 @@ from comity._api.connect.config import Listener
 from comity._api.connect.inputs.inbox import SenderIds
 from comity._api.documents.formats.interface import MAX_FILE_BYTES
 from comity._api.runtime.limited_connection import LimitedConnection
+from comity._api.runtime.listeners import bind_listeners, close_listeners
 
 MAX_WEBHOOK_CONNECTIONS = 32
 _TIMEOUT_S = 30.0
@@ -60,9 +60,8 @@ class WebhookListener:
         )
         config.load()
         self._server = uvicorn.Server(config)
-        family = socket.AF_INET6 if ":" in listener.host else socket.AF_INET
-        self._socket = socket.create_server((listener.host, listener.port), family=family)
-        self._thread = threading.Thread(target=self._server.run, args=([self._socket],), daemon=True)
+        self._sockets = bind_listeners(listener.host, listener.port)
+        self._thread = threading.Thread(target=self._server.run, args=(self._sockets,), daemon=True)
 
     def start(self) -> None:
         self._thread.start()
@@ -71,7 +70,7 @@ class WebhookListener:
         self._server.should_exit = True
         if self._thread.is_alive():
             self._thread.join()
-        self._socket.close()
+        close_listeners(self._sockets)
 
     async def _receive(self, request: Request) -> Response:
         if "webhook-signature" not in request.headers:

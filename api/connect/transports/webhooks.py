@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import datetime
-import ssl
 import time
 from contextlib import suppress
 from email.utils import parsedate_to_datetime
@@ -15,7 +14,7 @@ import standardwebhooks
 from comity._api.connect.config import Webhook
 from comity._api.connect.errors import GoneError, NotTakenError, RefusedError, RetryAfterError
 from comity._api.connect.message import Message
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 
 _TIMEOUT_S = 30.0
 _ANSWER_BYTES = 4096
@@ -48,8 +47,7 @@ class WebhookSender:
         self._url = webhook.url
         self._delivered_on_409 = webhook.delivered_on_409
         self._signers = [standardwebhooks.Webhook(secret) for secret in webhook.secrets]
-        verify = True if webhook.ca_certificate is None else ssl.create_default_context(cafile=webhook.ca_certificate)
-        self._http = http_client(httpx.Client, webhook.url, timeout=_TIMEOUT_S, verify=verify)
+        self._http = remote_client(httpx.Client, webhook.url, timeout=_TIMEOUT_S, verify=webhook.ca_certificate or True)
 
     def send(self, message: Message) -> None:
         now = datetime.datetime.now(datetime.UTC)

@@ -68,6 +68,7 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.backoff import Backoff
+from comity._api.runtime.proxies import tls_context
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import parse_statement
@@ -530,7 +531,7 @@ def _tls_context(source: CopySource) -> ssl.SSLContext:
     if source.url.startswith("http://"):
         return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # never used, so no certificates are loaded
     try:
-        return ssl.create_default_context(cafile=source.ca_certificate)
+        return tls_context(source.ca_certificate)
     except OSError as error:
         raise OSError(f"{source.ca_certificate}: cannot be read as a CA certificate: {error}") from error
 

@@ -248,6 +248,8 @@ def create_app(gateway: Gateway) -> FastAPI:
         docs_url=None,
         redoc_url=None,
         openapi_url="/openapi.json",
+        # Behind a proxy, its redirect would lose the scheme, the port and the prefix.
+        redirect_slashes=False,
     )
     app.state.gateway = gateway
     app.add_middleware(response_notes.ResponseNotesMiddleware, gateway=gateway)

@@ -47,6 +47,7 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import gateway_pb2
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.gc import freeze_gc
+from comity._api.runtime.listeners import bind_listeners, close_listeners, grpc_listening_address, with_mapped_networks
 from comity._api.runtime.renewal import RenewableCertificate, server_credentials
 from comity._api.runtime.stop_signals import stop_signals
 from comity._api.runtime.store_record import StoreRecord
@@ -124,7 +125,7 @@ async def serve_gateway(
         grpc_server, grpc_port = await _grpc_server(config, gateway)
     except BaseException:
         for front in fronts:
-            front.sock.close()
+            close_listeners(front.sockets)
         raise
     loop = asyncio.get_running_loop()
     signals = stop_signals() if handle_signals else ()
@@ -180,7 +181,7 @@ async def serve_gateway(
             tracer.close()
         for front in fronts:
             front.server.should_exit = True
-            front.sock.close()
+            close_listeners(front.sockets)
     log.info("gateway_stopped", gateway=config.name)
 
 
@@ -192,43 +193,29 @@ def run_gateway(config: GatewayConfig, *, _store_record: StoreRecord | None = No
     uvloop.run(serve_gateway(config, on_listening=lambda _: freeze_gc(), _store_record=_store_record))
 
 
-def _bind(host: str, port: int) -> socket.socket:
-    """Bind a socket, so that its port is known before it is reported."""
-    family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    # Specify TCP explicitly, or asyncio leaves Nagle's algorithm on and each response is delayed by 40 ms.
-    sock = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)
-    try:
-        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        sock.bind((host, port))
-    except OSError:
-        sock.close()
-        raise
-    return sock
-
-
 class _HttpListener(NamedTuple):
-    """An HTTP server and its listening socket."""
+    """An HTTP server and its listening sockets."""
 
     server: _HttpServer
-    sock: socket.socket
+    sockets: list[socket.socket]
 
 
 def _http_listeners(config: GatewayConfig, gateway: Gateway) -> list[_HttpListener]:
     """Bind the public listener and, if configured, the metrics listener. On OSError nothing stays bound."""
     server = _http_server(create_app(gateway), config.public_tls, _connections_limit(config), config.trusted_proxies)
-    public = _HttpListener(server, _bind(config.http_host, config.http_port))
+    public = _HttpListener(server, bind_listeners(config.http_host, config.http_port, listen=False))
     if config.metrics_port is None:
         return [public]
     try:
-        sock = _bind(config.metrics_host, config.metrics_port)
+        sockets = bind_listeners(config.metrics_host, config.metrics_port, listen=False)
     except OSError:
-        public.sock.close()
+        close_listeners(public.sockets)
         raise
-    return [public, _HttpListener(_http_server(create_metrics_app(gateway), None), sock)]
+    return [public, _HttpListener(_http_server(create_metrics_app(gateway), None), sockets)]
 
 
 def _listening(config: GatewayConfig, fronts: list[_HttpListener], grpc_port: int) -> ListenAddresses:
-    public, *metrics = (front.sock.getsockname()[1] for front in fronts)
+    public, *metrics = (front.sockets[0].getsockname()[1] for front in fronts)
     listening = ListenAddresses(config.http_host, public, config.grpc_host, grpc_port)
     return listening._replace(metrics_host=config.metrics_host, metrics_port=metrics[0]) if metrics else listening
 
@@ -258,7 +245,7 @@ def _http_server(
             server_header=False,
             # Only trusted proxies may name the client's address.
             proxy_headers=True,
-            forwarded_allow_ips=list(proxies),
+            forwarded_allow_ips=with_mapped_networks(proxies),
             backlog=BACKLOG,
             timeout_keep_alive=KEEP_ALIVE_S,
             timeout_graceful_shutdown=int(GRACE_S),
@@ -271,7 +258,7 @@ def _http_server(
 async def _serve_http(front: _HttpListener) -> None:
     # uvicorn raises SystemExit when it cannot start.
     with suppress(SystemExit):
-        await front.server.serve([front.sock])
+        await front.server.serve(front.sockets)
 
 
 async def _started(server: uvicorn.Server, serving: asyncio.Task[None]) -> None:
@@ -302,8 +289,7 @@ async def _grpc_server(config: GatewayConfig, gateway: Gateway) -> tuple[grpc.ai
     server = grpc.aio.server(options=grpc_options(config.limits.event_streams_max))
     add_bounded_service(server, gateway_pb2.DESCRIPTOR.services_by_name["Gateway"], DeviceService(gateway))
     add_reflection(server)
-    address = f"[{config.grpc_host}]:{config.grpc_port}" if ":" in config.grpc_host else None
-    address = address or f"{config.grpc_host}:{config.grpc_port}"
+    address = grpc_listening_address(config.grpc_host, config.grpc_port)
     try:
         if config.public_tls is None:
             port = server.add_insecure_port(address)

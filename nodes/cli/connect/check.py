@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import socket
 import sqlite3
 import ssl
 from collections.abc import Iterator
@@ -28,6 +27,7 @@ from comity._api.connect.session import Secrets, Session
 from comity._api.connect.store import FILE_NAME, DataMismatchError, Store
 from comity._api.connect.transports import amqp as _amqp
 from comity._api.connect.transports.webhooks import WebhookSender
+from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.tables.database import TablesDatabase
 from comity._contracts.catalogue import contract_of, kind_parts
 from comity._contracts.kernel.machine import OFFICER, SYSTEM
@@ -92,8 +92,7 @@ def _ports(config: ConnectorConfig) -> Iterator[Result]:
         for name, (host, port) in addresses.items():
             trouble = ""
             try:
-                family = socket.AF_INET6 if ":" in host else socket.AF_INET
-                stack.enter_context(socket.create_server((host, port), family=family))
+                stack.callback(close_listeners, bind_listeners(host, port))
             except OSError as error:
                 trouble = "" if _is_running(config.data) else error.strerror or str(error)
             yield Result(f"{name}: listening at port {port}", trouble)

@@ -109,11 +109,11 @@ def first_ready(gateways: tuple[str, ...]) -> str:
         return "".join(gateways)
     import httpx
 
-    from comity._api.runtime.http_clients import http_client
+    from comity._api.runtime.http_clients import remote_client
 
     responding = []
     for url in gateways:
-        with suppress(httpx.HTTPError, httpx.InvalidURL), http_client(httpx.Client, url) as http:
+        with suppress(httpx.HTTPError, httpx.InvalidURL), remote_client(httpx.Client, url) as http:
             if http.get(f"{url.rstrip('/')}/readyz", timeout=_PROBE_S).is_success:
                 return url
             responding.append(url)

@@ -11,6 +11,7 @@ from typing import Final
 
 import httpx
 
+from comity._api.runtime.http_clients import local_client
 from comity._nodes.demo.participants import Participants, eventually
 from comity._nodes.demo.pictures import picture
 from comity._nodes.demo.ports import free_port
@@ -105,7 +106,7 @@ async def running_lane(
     (folder / "lane.key").touch(0o600)
     (folder / "lane.key").write_bytes(cast.keys[who].to_pem())
     async with AsyncExitStack() as stack:
-        devices = LaneDevices(await stack.enter_async_context(httpx.AsyncClient(trust_env=False, timeout=30)))
+        devices = LaneDevices(await stack.enter_async_context(local_client(f"http://{_HOST}", timeout=30)))
         servers = [await asyncio.start_server(each, _HOST, 0) for each in (devices.serve_scale, devices.serve_barrier)]
         for server in servers:
             stack.callback(server.close)

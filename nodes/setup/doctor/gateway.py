@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import ssl
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
@@ -22,7 +21,7 @@ from comity._api.gateway.upstream.channel import channel_to
 from comity._api.proto import validator_pb2, validator_pb2_grpc
 from comity._api.protocol.conditions import Condition, Observation
 from comity._api.runtime.connection_errors import detail_of, explain_connection_error
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import remote_client
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.corridors.in_force import corridor_gaps, corridor_of
 from comity._nodes.config import Address, load_gateway_config
@@ -153,8 +152,8 @@ async def _check_source(source: CopySource) -> list[Finding]:
     """Check a gateway from which attachments are copied, and compare clocks, to the second, by its `Date` header."""
     subject = f"gateway of {source.authority}"
     try:
-        trust = ssl.create_default_context(cafile=source.ca_certificate)
-        async with http_client(httpx.AsyncClient, source.url, verify=trust, timeout=link.CALL_TIMEOUT_S) as client:
+        trust = source.ca_certificate or True
+        async with remote_client(httpx.AsyncClient, source.url, verify=trust, timeout=link.CALL_TIMEOUT_S) as client:
             response = (await client.get(f"{source.url.rstrip('/')}/healthz")).raise_for_status()
     except (httpx.HTTPError, OSError) as error:
         advice = "Its documents cannot be copied. Check [[attachments.copy.sources]] and both firewalls."

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import errno
+import ipaddress
 import os
 import platform
 import resource
 import shutil
-import socket
 import sqlite3
 import statistics
 import sys
@@ -16,6 +16,9 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from comity._api.runtime.listeners import bind_listeners, close_listeners, listening_addresses
+from comity._api.runtime.name_lookup import is_ip_address
+from comity._api.runtime.proxies import is_loopback
 from comity._nodes.config import Address
 from comity._nodes.setup.doctor.findings import Finding, failed, ok, warning
 from comity._nodes.validator.ordering.disk_health import SLOW_SYNC_S
@@ -115,8 +118,7 @@ def check_open_files(limit_of_node: int | None) -> Finding:
 def bind_error(address: Address) -> OSError | None:
     """Return why a server cannot listen on an address, or None."""
     try:
-        family, _, _, _, where = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM)[0]
-        socket.create_server(where[:2], family=family).close()
+        close_listeners(bind_listeners(address.host, address.port))
     except OSError as error:
         return error
     return None
@@ -129,10 +131,10 @@ def check_port(setting: str, address: Address, *, running: bool) -> Finding:
         detail = f"the node does not listen on {address}"
         return failed("port", setting, detail, "Restart the node: it was started with another configuration.")
     if error is None:
-        return ok("port", setting, f"{address} is free")
+        return _judge_reach(setting, address, f"{address} is free")
     if error.errno == errno.EADDRINUSE:
         if running:
-            return ok("port", setting, f"listening on {address}")
+            return _judge_reach(setting, address, f"listening on {address}")
         advice = (
             f"Find it with ss -ltnp 'sport = :{address.port}'. If it is this node, it hangs: kill it, and start it "
             f"again. Otherwise stop that program, or change {setting}."
@@ -140,6 +142,18 @@ def check_port(setting: str, address: Address, *, running: bool) -> Finding:
         return failed("port", setting, f"a program listens on {address}, and does not answer as this node", advice)
     advice = f"Set {setting} to an address of this machine, such as 0.0.0.0 behind NAT, and a port above 1023."
     return failed("port", setting, f"cannot listen on {address}: {error.strerror or error}", advice)
+
+
+def _judge_reach(setting: str, address: Address, detail: str) -> Finding:
+    """Show what a name stands for on this machine, which may not be what it stands for on others."""
+    if is_ip_address(address.host) or is_loopback(str(address)):
+        return ok("port", setting, detail)
+    hosts = listening_addresses(address.host)
+    detail = f"{detail}, at {', '.join(hosts)}"
+    if all(ipaddress.ip_address(host).is_loopback for host in hosts):
+        advice = f"No other machine can reach it. Correct {address.host} in /etc/hosts, or listen at [::]."
+        return warning("port", setting, detail, advice)
+    return ok("port", setting, detail)
 
 
 def local_address(address: Address) -> Address:

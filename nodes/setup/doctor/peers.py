@@ -15,6 +15,7 @@ from typing import Any
 import grpc
 
 from comity._api.runtime.connection_errors import detail_of, explain_connection_error
+from comity._api.runtime.listeners import grpc_listening_address
 from comity._api.runtime.proxies import WITHOUT_PROXY
 from comity._nodes.config import Address, PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2_grpc, probe_pb2, probe_pb2_grpc
@@ -82,7 +83,8 @@ class PeerChecker:
         ProbeService(self._network, self._note_probe).add_to(server)
         peer_pb2_grpc.add_PeerServicer_to_server(_NotStarted(self._note_caller), server)
         credentials = grpc.ssl_server_credentials([(self._key, self._certificate)], b"".join(self._cas.values()), True)
-        server.add_secure_port(str(self._config.peer_address), credentials)
+        address = self._config.peer_address
+        server.add_secure_port(grpc_listening_address(address.host, address.port), credentials)
         await server.start()
         try:
             yield

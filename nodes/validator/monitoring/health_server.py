@@ -31,6 +31,7 @@ from dataclasses import asdict
 from typing import Any
 
 from comity._api.protocol.conditions import Condition
+from comity._api.runtime.listeners import bind_listeners
 from comity._nodes.config import Address
 
 MAX_REQUEST_LINE_BYTES = 4096
@@ -55,18 +56,17 @@ class HealthServer:
         self._readiness = readiness
         self._metrics = metrics
         self._storage = storage
-        self._server: asyncio.Server | None = None
+        self._servers: list[asyncio.Server] = []
         self._open = 0
 
     async def start(self) -> None:
         """Start listening. Raises OSError if the port is in use."""
-        self._server = await asyncio.start_server(
-            self._serve, self._address.host, self._address.port, limit=MAX_REQUEST_LINE_BYTES
-        )
+        for listener in bind_listeners(self._address.host, self._address.port):
+            self._servers.append(await asyncio.start_server(self._serve, sock=listener, limit=MAX_REQUEST_LINE_BYTES))
 
     async def stop(self) -> None:
-        if self._server:
-            self._server.close()
+        for server in self._servers:
+            server.close()
 
     def answer(self, target: str) -> tuple[str, str, bytes]:
         """Return the status line, content type and body for a path."""

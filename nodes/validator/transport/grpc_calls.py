@@ -24,6 +24,9 @@ from comity._nodes.validator.transport.protocol_versions import IncompatibleVers
 PEER_SERVICE = peer_pb2.DESCRIPTOR.services_by_name["Peer"]
 # TCP, TLS, HTTP/2 and our own greeting take up to five round trips.
 WELCOME_TIMEOUT_S = 10.0
+# This includes the look-up, in which gRPC waits for a name server that ignores one family. Its own limits end sooner,
+# and name the cause.
+CONNECT_TIMEOUT_S = 45.0
 # A relay acknowledges TCP for a peer that is gone, so only an unanswered ping reveals it. A snapshot's connection has
 # no such limit, because its pings wait behind its data.
 PING_TIMEOUT = ("grpc.http2.ping_timeout_ms", 5000)

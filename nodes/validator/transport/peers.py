@@ -29,6 +29,7 @@ from comity._api.gateway.supervisor import task_is_cancelled
 from comity._api.runtime.backoff import Backoff
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.connection_errors import ReachabilityTracker, detail_of
+from comity._api.runtime.listeners import grpc_listening_address
 from comity._api.runtime.renewal import RENEWAL_CHECK_S, RenewableCertificate, server_credentials
 from comity._nodes.config import PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2, peer_pb2_grpc
@@ -45,6 +46,7 @@ from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
 from comity._nodes.validator.transport.greeting import Greeting
 from comity._nodes.validator.transport.greeting import MembershipExchange as MembershipExchange
 from comity._nodes.validator.transport.grpc_calls import (
+    CONNECT_TIMEOUT_S,
     PEER_SERVICE,
     PING_TIMEOUT,
     STREAM_ENDS,
@@ -193,7 +195,7 @@ class PeerTransport:
         self._server = grpc.aio.server(options=SERVER_OPTIONS)
         add_bounded_service(self._server, PEER_SERVICE, _Servicer(self))
         ProbeService(self._network, lambda context: self._directory.identify(context)).add_to(self._server)
-        address = str(self._config.peer_address)
+        address = grpc_listening_address(self._config.peer_address.host, self._config.peer_address.port)
         try:
             bound = self._server.add_secure_port(address, credentials)
         except RuntimeError as error:
@@ -362,14 +364,17 @@ class PeerTransport:
     async def _greet(self, peer: Peer, call: Any) -> Link | PlainQueue:
         name, membership = peer.entry.name, self._membership
         notes = membership.notes(0) if peer.unknown_there else ()
-        async with asyncio.timeout(WELCOME_TIMEOUT_S):
-            await call.write(self._greeting.first_batch(membership.number(), notes, self.last_signed(name)))
-            written_s = self._clock.monotonic_s()
-            try:
+        try:
+            async with asyncio.timeout(CONNECT_TIMEOUT_S):
+                await call.wait_for_connection()
+            async with asyncio.timeout(WELCOME_TIMEOUT_S):
+                await call.write(self._greeting.first_batch(membership.number(), notes, self.last_signed(name)))
+                written_s = self._clock.monotonic_s()
                 welcome = await call.read()
-            except grpc.aio.AioRpcError as error:
+        except grpc.aio.AioRpcError as error:
+            if error.code() is not grpc.StatusCode.UNAVAILABLE:  # only the peer can say whether it knows us
                 peer.unknown_there = error.code() is grpc.StatusCode.UNAUTHENTICATED
-                raise
+            raise
         now_s = self._clock.monotonic_s()
         peer.unknown_there = False
         if welcome is grpc.aio.EOF:

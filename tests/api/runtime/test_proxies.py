@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 import socket
 import threading
 import urllib.request
@@ -11,9 +12,10 @@ from collections.abc import Iterator
 from types import SimpleNamespace
 
 import pytest
+from uvicorn.middleware.proxy_headers import _TrustedHosts
 
-from comity._api.bridge.drivers.http_device import BarrierFailed, HttpCommand
-from comity._api.bridge.lane.shell.offers import OfferRelay, try_entry_lane
+from comity._api.bridge.drivers.http_device import HttpCommand
+from comity._api.bridge.lane.shell.offers import try_entry_lane
 from comity._api.client.failover import blocking_client_of, client_of
 from comity._api.client.grpc import DeviceClient
 from comity._api.client.http import AsyncClient, Client, Retry, Unreachable
@@ -21,12 +23,14 @@ from comity._api.gateway.config import ValidatorEndpoint
 from comity._api.gateway.upstream.channel import channel_to
 from comity._api.proto import validator_pb2 as wire
 from comity._api.proto import validator_pb2_grpc as service
-from comity._api.runtime.proxies import is_loopback, open_url
+from comity._api.runtime.listeners import with_mapped_networks
+from comity._api.runtime.proxies import is_loopback, open_url, proxy_for
 from comity._nodes.setup.doctor.gateway import _check_source
 from comity._nodes.validator.transport.grpc_calls import _CHANNEL_OPTIONS
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses.served_gateway import ServedGateway
-from tests.support.waiting import PATIENCE_S, until
+from tests.support.paths import ROOT
+from tests.support.waiting import PATIENCE_S
 
 FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
@@ -34,8 +38,6 @@ FORBIDDEN = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r
 @pytest.fixture
 def proxied(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     """What a proxy is asked for, which the whole environment names and which lets nobody through."""
-    # Made once for a process, with the environment of then.
-    monkeypatch.setattr(urllib.request, "_opener", None)
     asked: list[str] = []
     listener = socket.create_server(("127.0.0.1", 0))
 
@@ -131,17 +133,55 @@ async def test_loopback_ignores_a_socks_proxy(running, proxied, monkeypatch, sch
     assert proxied == []
 
 
-async def test_a_lane_names_an_unusable_proxy_and_keeps_running(running, proxied, monkeypatch, tmp_path):
+async def test_a_lanes_equipment_ignores_an_unusable_proxy(running, proxied, monkeypatch):
     monkeypatch.setenv("http_proxy", os.environ["http_proxy"].replace("http", "socks"))
-    monkeypatch.setattr("comity._api.runtime.http_clients.is_loopback", lambda _: False)
-    with pytest.raises(BarrierFailed, match=r"cannot be reached.*http_proxy"):
-        await HttpCommand(running.url, answers=False).send()
-    assert "http_proxy" in await asyncio.to_thread(try_entry_lane, running.url)
-    lines = []
-    relay = asyncio.create_task(OfferRelay(tmp_path, [running.url], lines.append).run())
-    await until(lambda: lines or relay.done())
-    assert relay.cancel()
-    assert "http_proxy" in lines[0]
+    monkeypatch.setattr("comity._api.runtime.proxies.is_loopback", lambda _: False)
+    await HttpCommand(f"{running.url}/healthz", "GET").send()
+    assert "it answers" in await asyncio.to_thread(try_entry_lane, f"{running.url}/healthz")
+
+
+@pytest.mark.parametrize(
+    ("no_proxy", "url", "is_direct"),
+    [
+        ("192.0.2.0/24", "http://192.0.2.9:8080/", True),
+        ("192.0.2.0/24", "http://192.0.3.9/", False),
+        ("a.invalid, 2001:db8::/32", "http://[2001:db8::1]/", True),
+        ("[2001:db8::1]", "http://[2001:db8::1]:80/", True),
+        ("*.post.invalid", "http://gateway.post.invalid/", True),
+        (".post.invalid", "http://GATEWAY.post.invalid:80/", True),
+        ("post.invalid", "http://outpost.invalid/", False),
+        ("http://post.invalid", "http://me@post.invalid/", True),
+        ("post.invalid:81", "http://post.invalid:80/", False),
+        ("a.invalid,*", "http://post.invalid/", True),
+        ("", "http://post.invalid/", False),
+    ],
+)
+def test_no_proxy_takes_names_domains_and_subnets(proxied, monkeypatch, no_proxy, url, is_direct):
+    monkeypatch.setenv("no_proxy", no_proxy)
+    assert (proxy_for(url) is None) is is_direct
+
+
+def test_only_one_module_makes_http_clients_and_only_one_binds_listeners():
+    rules = {
+        r"httpx\.(Async)?(Client|HTTPTransport)\(|httpx\.(get|post|put|stream|request)\(": set(),
+        r"urlopen\(|build_opener\(": {"api/runtime/proxies.py"},
+        r"create_server\(|start_http_server\(|socket\.socket\(": {
+            "api/runtime/listeners.py",
+            # These two only look for free ports.
+            "nodes/demo/ports.py",
+            "nodes/setup/provisioning/rehearsal_network.py",
+        },
+    }
+    paths = [path for folder in ("api", "nodes") for path in (ROOT / folder).rglob("*.py")]
+    sources = {str(path.relative_to(ROOT)): path.read_text() for path in paths}
+    for pattern, allowed in rules.items():
+        assert {name for name, text in sources.items() if re.search(pattern, text)} == allowed
+
+
+def test_a_proxy_at_an_ipv4_address_is_trusted_on_a_socket_of_both_families():
+    trusted = _TrustedHosts(with_mapped_networks(["127.0.0.1", "10.1.0.0/16", "::1"]))
+    hosts = ("127.0.0.1", "::ffff:127.0.0.1", "::ffff:10.1.2.3", "::1", "::ffff:10.2.0.1", "::ffff:127.0.0.2")
+    assert [host in trusted for host in hosts] == [True, True, True, True, False, False]
 
 
 def test_an_unusable_proxy_is_named_only_where_it_applies(proxied, monkeypatch):

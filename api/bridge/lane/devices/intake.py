@@ -6,7 +6,6 @@ A device gets its response only after the reading is on disk. If a reading is un
 from __future__ import annotations
 
 import asyncio
-import socket
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -28,6 +27,7 @@ from comity._api.bridge.lane.devices.listeners import MAX_CONNECTIONS, BodyReade
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
 from comity._api.bridge.report import Unreadable
 from comity._api.documents.attachments.kinds import MAX_PHOTO_BYTES
+from comity._api.runtime.listeners import bind_listeners
 
 NO_CONTENT, BAD_REQUEST, NOT_FOUND, TOO_LARGE, SERVICE_UNAVAILABLE = 204, 400, 404, 413, 503
 # A device counts as faulty after this many unusable messages in a row. A single one may be a dirty plate.
@@ -171,8 +171,8 @@ class ReadingServer(uvicorn.Server):
             timeout_graceful_shutdown=2,
         )
         super().__init__(config)
-        self._socket = socket.create_server((host, port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
-        self.port = int(self._socket.getsockname()[1])
+        self._sockets = bind_listeners(host, port)
+        self.port = int(self._sockets[0].getsockname()[1])
 
     @contextmanager
     def capture_signals(self) -> Iterator[None]:
@@ -180,7 +180,7 @@ class ReadingServer(uvicorn.Server):
 
     async def run_until(self, stop: asyncio.Event) -> None:
         """Serve until `stop` is set, then finish the requests in progress."""
-        serving = asyncio.create_task(self.serve([self._socket]))
+        serving = asyncio.create_task(self.serve(self._sockets))
         await stop.wait()
         self.should_exit = True
         await serving

@@ -19,7 +19,7 @@ from starlette.routing import Route
 from comity._api.bridge.alerts import RESPONSE_TIMEOUT_S
 from comity._api.bridge.lane.devices.listeners import BodyReader
 from comity._api.bridge.report import Unreadable
-from comity._api.runtime.http_clients import http_client
+from comity._api.runtime.http_clients import local_client
 from comity._api.runtime.redaction import redact
 from comity._contracts.proofs.crossing_pass import MAX_PASS_BYTES
 from comity._contracts.proofs.pass_code import encode_pass_code
@@ -27,6 +27,8 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 
 _KEPT: Final = 500
 _RETRY_S: Final = 2.0
+# Any other success comes from another server, such as a sign-in page.
+_TAKEN: Final = httpx.codes.NO_CONTENT
 _GREETING: Final = "This lane takes offers."
 
 
@@ -61,7 +63,7 @@ class OfferRelay:
     async def _deliver(self, url: str) -> None:
         unsent, reported = self._unsent[url], ""
         try:
-            client = http_client(httpx.AsyncClient, url, timeout=RESPONSE_TIMEOUT_S)
+            client = local_client(url, timeout=RESPONSE_TIMEOUT_S)
         except (OSError, httpx.InvalidURL) as error:
             self._log(redact(f"{url} will get no offers: {error}"))
             await asyncio.Event().wait()  # the lane must keep working, and only a restart changes its settings
@@ -74,8 +76,9 @@ class OfferRelay:
                 mrn, data = next(reversed(unsent.items()))  # the newest truck is the one that still waits
                 try:
                     response = await client.post(url, content=data)
-                    is_answered = response.is_success or response.status_code == httpx.codes.UNPROCESSABLE_ENTITY
-                    fault = "" if response.is_success else f"{response.status_code} {response.text[:200]!r}"
+                    is_answered = response.status_code in (_TAKEN, httpx.codes.UNPROCESSABLE_ENTITY)
+                    is_taken = response.status_code == _TAKEN
+                    fault = "" if is_taken else f"{response.status_code} {response.text[:200]!r}"
                 except (httpx.HTTPError, httpx.InvalidURL) as error:
                     is_answered, fault = False, str(error) or type(error).__name__
                 if fault and not reported:
@@ -91,7 +94,7 @@ def try_entry_lane(url: str) -> str:
     """Return why `url` would not take offers, or "". A POST to a wrong address could open a barrier."""
 
     async def get() -> httpx.Response:
-        async with http_client(httpx.AsyncClient, url, timeout=RESPONSE_TIMEOUT_S) as client:
+        async with local_client(url, timeout=RESPONSE_TIMEOUT_S) as client:
             return await client.get(url)
 
     try:
@@ -112,7 +115,7 @@ def offer_app(receive: Callable[[bytes], None]) -> Starlette:
             return PlainTextResponse(str(error), httpx.codes.UNPROCESSABLE_ENTITY)
         except OSError as error:
             return PlainTextResponse(f"offer not stored: {error.strerror}", httpx.codes.SERVICE_UNAVAILABLE)
-        return Response(status_code=httpx.codes.NO_CONTENT)
+        return Response(status_code=_TAKEN)
 
     async def greet(_: Request) -> Response:
         return PlainTextResponse(_GREETING)

@@ -39,10 +39,16 @@ def shell(script, *prefix, **options):
     return done.stdout
 
 
+def add_address(address, link):
+    return (
+        f"ip address add {address}/64 dev {link} nodad" if ":" in address else f"ip address add {address}/16 dev {link}"
+    )
+
+
 def create_switch(*own_addresses):
     shell("ip link set lo up; ip link add name switch type bridge; ip link set switch up")
     for each in own_addresses:
-        shell(f"ip address add {each}/16 dev switch")
+        shell(add_address(each, "switch"))
 
 
 class Machine:
@@ -74,7 +80,7 @@ class Machine:
         shell(
             f"ip link add name {port} type veth peer name eth0 netns {holder.pid}; ip link set {port} master switch up"
         )
-        self.run(f"ip link set lo up; ip address add {address}/16 dev eth0; ip link set eth0 up")
+        self.run(f"ip link set lo up; {add_address(address, 'eth0')}; ip link set eth0 up")
         self.run(f"for each in etc opt var; do mount --bind {disk}/$each /$each; done")
 
     def use_checkout(self):

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shlex
+import socket
 import socketserver
 import ssl
 import sys
@@ -35,12 +36,20 @@ class Side:
         self.name, self.desk, self.commands = name, folder / name, 2  # `comity examples` and `cp`
         self.desk.mkdir()
         self.file = self.desk / f"{name}.toml"
-        text = (EXAMPLES / f"{name}.toml").read_text().replace("127.0.", "10.0.")
+        text = self.localised((EXAMPLES / f"{name}.toml").read_text())
         assert len(text.splitlines()) <= 80
         self.file.write_text(re.sub("# bundle.*", f'bundle = "{bundle}"' if bundle else "", text))
         self.site = load_installation(self.file)
-        self.machines = {each: Machine(folder / f"{name}-{each}", at) for each, at in self.site.machines.items()}
+        self.machines = {
+            each: Machine(folder / f"{name}-{each}", self.address_of(host)) for each, host in self.site.machines.items()
+        }
         self.comity("keys new firm.key")
+
+    def localised(self, text):
+        return text.replace("127.0.", "10.0.")
+
+    def address_of(self, host):
+        return host
 
     def comity(self, line):
         self.commands += 1
@@ -120,13 +129,21 @@ class RoadDevices:
         self.lanes = [each.settings for side in (russia, china) for each in side.site.of_kind("lanes")]
         self.russia = russia
         self.occupied, self.opened, self.crossed = None, set(), 0
+        self.scales = {}
+        for lane in self.lanes:
+            host, _, port = lane["weighbridge"]["lines"].rpartition(":")
+            self.scales[russia.address_of(host), int(port)] = lane["weighbridge"]["lines"]
         road = self
+
+        class Server(ThreadingHTTPServer):
+            address_family = socket.AF_INET6
 
         class Scale(socketserver.BaseRequestHandler):
             def handle(self):
                 with suppress(OSError):
                     while True:
-                        mass_kg = 15_000 * (road.occupied == "{}:{}".format(*self.request.getsockname()))
+                        host, port, *_ = self.request.getsockname()
+                        mass_kg = 15_000 * (road.occupied == road.scales.get((host.removeprefix("::ffff:"), port), ""))
                         self.request.sendall(b"ST,GS,+%07dkg\r\n" % mass_kg)
                         time.sleep(0.3)
 
@@ -137,7 +154,7 @@ class RoadDevices:
                 self.end_headers()
 
         for port, handler in ((4000, Scale), (4001, Scale), (4002, Scale), (9000, Barrier)):
-            threading.Thread(target=ThreadingHTTPServer(("", port), handler).serve_forever, daemon=True).start()
+            threading.Thread(target=Server(("::", port), handler).serve_forever, daemon=True).start()
 
     def cross(self):
         with self.russia.connect("ru/amur-soy", self.russia.desk / "firm.key") as self.carrier:
