@@ -32,8 +32,11 @@ LABEL org.opencontainers.image.title="comity" \
 # A fixed UID and GID, so that volumes can be assigned to them and a cluster can enforce them.
 RUN groupadd --gid 10001 comity \
     && useradd --uid 10001 --gid 10001 --no-create-home --shell /usr/sbin/nologin comity
+# The base image has no bytecode and the root is read-only, so every start would compile the standard library again.
+RUN python -c "import compileall, sysconfig; compileall.compile_dir(sysconfig.get_path('stdlib'), quiet=2)"
 COPY --from=build /opt/comity /opt/comity
-COPY docker/run-node.sh /opt/comity/bin/run-node
+COPY --chmod=755 docker/run-node.sh /opt/comity/bin/run-node
+COPY --chmod=755 docker/check-health.sh /opt/comity/bin/check-health
 ENV PATH=/opt/comity/bin:$PATH \
     PYTHONUNBUFFERED=1 \
     PYTHONDONTWRITEBYTECODE=1

@@ -7,11 +7,14 @@
 #   comity gateway init docker/network/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 \
 #     --like $first/gateway.toml --ca docker/network/authorities/kz-kgd \
 #     --host kz-kgd-gateway-2 --listen-host 0.0.0.0 --base-port 7006
+#   sed -i '1i certificate_evidence = true' docker/network/gateways/kz-kgd-gateway-2/gateway.toml
 #   sed -i 's/^gateways = \[/&"kz-kgd-gateway-2", /' docker/network/validators/kz-kgd-*/validator.toml
-#   export DATABASE_PASSWORD=$(cat $first/database-password.key) BUCKET_SECRET=$(cat $first/bucket-secret.key)
 #   docker compose -f docker/compose.yaml -f docker/compose.shared.yaml up --build
 #
 # Each server runs once here. In production, replicate both (docs/guides/gateways.md).
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 20m, max-file: "5"}
 x-health: &health
   interval: 15s
   timeout: 5s
@@ -25,14 +28,10 @@ services:
     pull_policy: never
     entrypoint: [run-node]
     restart: unless-stopped
+    logging: *logging
     healthcheck:
       <<: *health
-      test:
-        - CMD
-        - python
-        - -c
-        - "import sys, urllib.request as u; u.build_opener(u.ProxyHandler({})).open(sys.argv[1], timeout=4)"
-        - http://127.0.0.1:7006/healthz
+      test: [CMD, check-health, "7006"]
     stop_grace_period: 20s
     read_only: true
     cap_drop: [ALL]
@@ -52,6 +51,7 @@ services:
     networks: [kz-kgd]
     ports: ["127.0.0.1:8084:8080"]
     restart: unless-stopped
+    logging: *logging
     healthcheck:
       <<: *health
       test: [CMD, curl, --fail, --silent, --noproxy, "*", "http://127.0.0.1:8080/healthz"]
@@ -60,61 +60,72 @@ services:
     image: postgres:17
     environment:
       POSTGRES_USER: comity
-      POSTGRES_PASSWORD: ${DATABASE_PASSWORD:?see the top of compose.shared.yaml}
+      POSTGRES_PASSWORD_FILE: /run/secrets/database-password
+    secrets: [database-password]
     volumes: ["kz-kgd-database:/var/lib/postgresql/data"]
     networks: [kz-kgd-storage]
     restart: unless-stopped
+    logging: *logging
     healthcheck:
       <<: *health
       test: [CMD, pg_isready, --host=127.0.0.1, --username=comity]
-  # SeaweedFS asks for a key only on its S3 port. So it listens on loopback, and this proxy passes on that port alone.
+  # SeaweedFS asks for a key only on its S3 port. So only this proxy shares a network with it, and passes on that port.
   kz-kgd-bucket:
     image: nginx:stable
     volumes: ["./shared/bucket.conf:/etc/nginx/conf.d/default.conf:ro"]
     restart: unless-stopped
+    logging: *logging
     healthcheck:
       <<: *health
       test: [CMD, curl, --fail, --silent, --noproxy, "*", "http://127.0.0.1:9000/healthz"]
-    networks: [kz-kgd-storage]
+    networks: [kz-kgd-storage, kz-kgd-seaweedfs]
   kz-kgd-seaweedfs:
     image: chrislusf/seaweedfs:4.18
     # This version syncs no S3 upload, whatever `fs.configure -fsync` says. The attribute S, which new files inherit on
     # ext4 and XFS, makes the kernel sync each write of its volumes and its metadata.
-    entrypoint: [sh, -c, 'chattr -R +S /data && exec weed "$$@"', weed]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        chattr -R +S /data
+        until printf 's3.bucket.create -name comity\ns3.bucket.list\n' |
+          weed shell -master 127.0.0.1:9333 | grep -q 'comity.*size:'; do sleep 2; done &
+        AWS_SECRET_ACCESS_KEY=$$(cat /run/secrets/bucket-secret) exec weed "$$@"
+      - weed
     command:
       - server
       - -dir=/data
       - -ip=127.0.0.1
       - -ip.bind=127.0.0.1
       - -s3
+      - -s3.ip.bind=0.0.0.0
       - -master.telemetry=false
       # Erased bytes stay in a volume until it is rewritten. The periodic vacuum then rewrites any that has some.
       - -master.garbageThreshold=0.000000001
       - -master.volumeSizeLimitMB=1024
       - -volume.max=0
     restart: unless-stopped
+    logging: *logging
     healthcheck:
       <<: *health
       test: [CMD, wget, -q, -Y, "off", -O, /dev/null, "http://127.0.0.1:8333/healthz"]
     environment:
       AWS_ACCESS_KEY_ID: gateways
-      AWS_SECRET_ACCESS_KEY: ${BUCKET_SECRET:?see the top of compose.shared.yaml}
+    secrets: [bucket-secret]
     volumes: ["kz-kgd-bucket:/data"]
-    network_mode: service:kz-kgd-bucket
-  kz-kgd-create-bucket:
-    image: chrislusf/seaweedfs:4.18
-    entrypoint: [sh, -c]
-    command:
-      - |
-        until printf 's3.bucket.create -name comity\ns3.bucket.list\n' |
-          weed shell -master 127.0.0.1:9333 | grep -q 'comity.*size:'; do sleep 2; done
-    network_mode: service:kz-kgd-bucket
-    restart: on-failure
-    depends_on: [kz-kgd-seaweedfs]
+    networks: [kz-kgd-seaweedfs]
 
 networks:
   kz-kgd-storage:
     internal: true
+  kz-kgd-seaweedfs:
+    internal: true
+
+secrets:
+  database-password:
+    file: ./network/gateways/kz-kgd-gateway-1/database-password.key
+  bucket-secret:
+    file: ./network/gateways/kz-kgd-gateway-1/bucket-secret.key
 
 volumes:
   kz-kgd-database: {}

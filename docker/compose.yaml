@@ -6,7 +6,9 @@
 # own machines. compose.shared.yaml adds a second gateway on shared storage.
 name: comity
 
-x-probe: &probe "import sys, urllib.request as u; u.build_opener(u.ProxyHandler({})).open(sys.argv[1], timeout=4)"
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 20m, max-file: "5"}
 x-health: &health
   interval: 15s
   timeout: 5s
@@ -19,6 +21,7 @@ x-node: &node
   # After an exit status that needs an operator, run-node leaves the container unhealthy, and it is not restarted.
   entrypoint: [run-node]
   restart: unless-stopped
+  logging: *logging
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -42,6 +45,7 @@ services:
     command: [network, trial, /network, --owner, "10001"]
     volumes: ["./network:/network"]
     network_mode: none
+    logging: *logging
     read_only: true
     cap_drop: [ALL]
     cap_add: [CHOWN, DAC_OVERRIDE]
@@ -58,7 +62,7 @@ services:
     volumes: ["./network/validators/kz-kgd-1:/network"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7002/healthz"]
+      test: [CMD, check-health, "7002"]
     networks: [border, kz-kgd]
   kz-kgd-2:
     <<: *node
@@ -66,7 +70,7 @@ services:
     volumes: ["./network/validators/kz-kgd-2:/network"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7005/healthz"]
+      test: [CMD, check-health, "7005"]
     networks: [border, kz-kgd]
   cn-gacc-1:
     <<: *node
@@ -74,7 +78,7 @@ services:
     volumes: ["./network/validators/cn-gacc-1:/network"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7010/healthz"]
+      test: [CMD, check-health, "7010"]
     networks: [border, cn-gacc]
   cn-gacc-2:
     <<: *node
@@ -82,7 +86,7 @@ services:
     volumes: ["./network/validators/cn-gacc-2:/network"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7013/healthz"]
+      test: [CMD, check-health, "7013"]
     networks: [border, cn-gacc]
   kz-kgd-gateway-1:
     <<: *node
@@ -95,7 +99,7 @@ services:
     ports: ["127.0.0.1:8080:7006", "127.0.0.1:8081:7007"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7006/healthz"]
+      test: [CMD, check-health, "7006"]
   cn-gacc-gateway-1:
     <<: *node
     command: [gateway, run, --config, /network/gateway.toml]
@@ -107,7 +111,7 @@ services:
     ports: ["127.0.0.1:8082:7014", "127.0.0.1:8083:7015"]
     healthcheck:
       <<: *health
-      test: [CMD, python, -c, *probe, "http://127.0.0.1:7014/healthz"]
+      test: [CMD, check-health, "7014"]
 
 networks:
   # Connects both sides' validators, with mutual TLS. Gateways never join this network.

@@ -461,7 +461,10 @@ ADVICE: dict[Outcome, Advice] = {
         "The goods are on another vehicle, but the statement does not name it.",
         "Add `vehicle`. If the new vehicle has its own computer, add `truck` too.",
     ),
-    O.LEG_LIMIT_MISSING: Advice("A late movement can continue only with a new time limit.", "Add `limit_s`."),
+    O.LEG_LIMIT_MISSING: Advice(
+        "A plan with goods needs a time limit for each leg, and a late or rerouted movement needs a new one.",
+        "Add `limit_to_destination_s` to a plan, or `limit_s` to a later step.",
+    ),
     O.INCIDENT_REPORTER_NOT_ALLOWED: Advice(
         "This participant may not report incidents with this code.",
         "The table of incidents says who may. An officer can report what somebody else has observed.",

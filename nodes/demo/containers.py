@@ -14,16 +14,27 @@ from typing import Any
 
 from comity._api.client.errors import ClientError, RejectedStatement
 from comity._api.client.sdk.blocking_connection import Connection, connect
+from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._ledger import cbor
+from comity._ledger.algorithms import PrivateKey
+from comity._ledger.keys.loader import private_key
 from comity._nodes.config import ConfigError
-from comity._nodes.setup.provisioning.rehearsal_network import Network, document_statements, init_network
+from comity._nodes.config.contexts import Context, ContextFolder
+from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
+from comity._nodes.demo.authoring.scenario_file import load_scenario
+from comity._nodes.demo.contexts import first_of_each_role
+from comity._nodes.setup.provisioning.node_folders import write_new
+from comity._nodes.setup.provisioning.rehearsal_network import Network, contracts_of, document_statements, init_network
 
 # Only a trial has this file, so the registrars of a real network cannot be made to grant every request by mistake.
 _SIDES = "trial.cbor"
 _UNFINISHED = "unfinished"
+# The ports that compose.yaml publishes.
+_PUBLISHED_URLS = {"kz-kgd": "http://127.0.0.1:8080", "cn-gacc": "http://127.0.0.1:8082"}
 
 
 def create_trial(directory: Path, owner: int) -> None:
@@ -32,16 +43,19 @@ def create_trial(directory: Path, owner: int) -> None:
     if unfinished.exists() or not any(each.is_file() for each in directory.rglob("*")):
         directory.mkdir(parents=True, exist_ok=True)
         unfinished.touch()
+        scenario = load_scenario(shipped_scenario())
+        chosen = {**scenario.parameters, "corridor": pilot_corridor().text()}
         with TemporaryDirectory() as draft:
             network = init_network(
                 draft,
-                origin="comity.example/bakhty-baketu",
-                authorities=[("kz-kgd", "KZ"), ("cn-gacc", "CN")],
+                origin=scenario.origin,
+                authorities=[(each.name, each.country) for each in scenario.authorities],
+                parameters=with_recommended_values(chosen, contracts_of(scenario.contracts)),
                 host="{name}",
                 base_port=7000,
                 documents=True,
             )
-            _write_registrars(network)
+            _write_registrars(network, _write_contexts(network, scenario))
             for path in sorted(network.directory.rglob("*")):
                 target = directory / path.relative_to(network.directory)
                 target.mkdir(exist_ok=True) if path.is_dir() else shutil.copy(path, target)
@@ -55,20 +69,39 @@ def create_trial(directory: Path, owner: int) -> None:
                     os.lchown(path, owner, owner)
 
 
-def _write_registrars(network: Network) -> None:
+def _write_contexts(network: Network, scenario: Scenario) -> list[tuple[str, str, str, dict[str, Any]]]:
+    """Give the tutorial's roles contexts, with their keys beside them. Return the enrolments that they need."""
+    folder = ContextFolder(network.directory / "contexts")
+    enrolments = []
+    for side in network.authorities:
+        officer = scenario.participants[f"{side.name}/officer"]
+        url = _PUBLISHED_URLS[side.name]
+        for role, participant in {"officer": officer, **first_of_each_role(scenario, side.name)}.items():
+            key = private_key(side.key(role)) if participant is officer else PrivateKey.generate()
+            name = f"{side.country.lower()}-{role}"
+            folder.save(Context(name, (url,), participant.id, f"{name}.key", f"{side.name}.trust"))
+            write_new(folder.path / f"{name}.key", key.to_pem())
+            payload = {"key": key.public.cose_key, **scenario.enrolment_of(participant)}
+            enrolments.append((side.name, "registry.enrol", participant.id, payload))
+        shutil.copy(side.policy.with_suffix(".trust"), folder.path)
+    folder.use("kz-officer")
+    return enrolments
+
+
+def _write_registrars(network: Network, enrolments: list[tuple[str, str, str, dict[str, Any]]]) -> None:
     folder = network.directory / "registrars"
     folder.mkdir()
     sides: Any = {}
     for authority, gateway in zip(network.authorities, network.gateways, strict=True):
         shutil.copy(authority.key("registrar"), folder / f"{authority.name}.key")
         shutil.copy(authority.policy.with_suffix(".trust"), folder)
-        first = [list(each[1:]) for each in document_statements(network) if each[0] == authority.name]
+        first = [list(each[1:]) for each in (*document_statements(network), *enrolments) if each[0] == authority.name]
         sides[authority.name] = [f"http://{gateway.http_address}", first]
     (folder / _SIDES).write_bytes(cbor.encode(sides))
 
 
 def act_as_registrars(folder: Path, say: Callable[[str], None]) -> None:
-    """Publish the envelope keys, enrol the gateways, and then grant every request. It returns only by an error."""
+    """Publish the envelope keys, enrol the gateways and the contexts, and then grant every request, until an error."""
     if not (folder / _SIDES).exists():
         raise ConfigError(f"{folder}: is not the folder `registrars` of a trial network, so nobody is enrolled")
     sides: Any = cbor.decode((folder / _SIDES).read_bytes())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity._nodes.config.contexts import Context, ContextFolder
-from comity._nodes.demo.authoring.scenario import Scenario
+from comity._nodes.demo.authoring.scenario import Participant, Scenario
 from comity._nodes.demo.network import RunningNetwork
 from comity._nodes.demo.traffic import spare_trucks
 
@@ -16,14 +16,23 @@ def key_file(root: Path, participant: str) -> Path:
     return root / "people" / f"{participant.replace('/', '_')}.key"
 
 
+def first_of_each_role(scenario: Scenario, authority: str) -> dict[str, Participant]:
+    """Return the firms and the gate that get a context, by the last part of its name."""
+    chosen: dict[str, Participant] = {}
+    for each in scenario.participants.values():
+        for role in each.roles if each.authority == authority else ():
+            if role in _NAME_OF_ROLE:
+                chosen.setdefault(_NAME_OF_ROLE[role], each)
+    return chosen
+
+
 def write_contexts(root: Path, scenario: Scenario, running: RunningNetwork) -> Path:
     """Write contexts such as `kz-officer`, and return their folder."""
     folder = ContextFolder(running.network.directory / "contexts")
     for side in running.network.authorities:
         signers = {role: (f"{side.name}/{role}", side.key(role)) for role in ("officer", "registrar", "system")}
-        for each in scenario.participants.values():
-            for role in _NAME_OF_ROLE.keys() & each.roles if each.authority == side.name else ():
-                signers.setdefault(_NAME_OF_ROLE[role], (each.id, key_file(root, each.id)))
+        for role, each in first_of_each_role(scenario, side.name).items():
+            signers[role] = (each.id, key_file(root, each.id))
         for truck in spare_trucks(scenario):
             if scenario.participants[truck.id].authority == side.name:
                 signers["truck"] = (truck.id, key_file(root, truck.id))

@@ -107,7 +107,8 @@ def test_the_image_runs_as_a_numbered_user_who_is_not_root() -> None:
 
 def copied_into_the_image():
     lines = (DOCKER / "Dockerfile").read_text().splitlines()
-    return [line.split()[1:] for line in lines if line.startswith("COPY") and "--from" not in line]
+    copies = [line.split()[1:] for line in lines if line.startswith("COPY") and "--from" not in line]
+    return [[word for word in words if not word.startswith("--")] for words in copies]
 
 
 def test_the_builder_gets_what_the_dockerfile_copies_and_nothing_else() -> None:
@@ -216,11 +217,13 @@ def test_every_address_that_a_service_dials_is_on_one_of_its_networks(tmp_path, 
         name for name, service in services.items() if service["image"] == "comity" and "healthcheck" in service
     ):
         dialled[name], ports[name], http_port = addresses_of(name)
-        assert services[name]["healthcheck"]["test"][-1] == f"http://127.0.0.1:{http_port}/healthz"
+        assert services[name]["healthcheck"]["test"] == ["CMD", "check-health", str(http_port)]
     assert ("cn-gacc-gateway-1", 7014) in dialled["kz-kgd-gateway-1"]
     if len(files) > 1:
-        upstream = re.findall(r"server (\S+):(\d+);", (DOCKER / "shared/nginx.conf").read_text())
+        upstream = re.findall(r"server (\S+):(\d+) resolve;", (DOCKER / "shared/nginx.conf").read_text())
         dialled["kz-kgd-balancer"] = [(host, int(port)) for host, port in upstream]
+        evidence = [load_gateway_config(Path(f"docker/network/gateways/{host}/gateway.toml")) for host, _ in upstream]
+        assert [each.certificate_evidence for each in evidence] == [True, True]
         allowed = load_validator_config(Path("docker/network/validators/kz-kgd-2/validator.toml")).gateways
         assert {host for host, _ in upstream} == set(allowed) == {"kz-kgd-gateway-1", "kz-kgd-gateway-2"}
     for name, addresses in dialled.items():
@@ -232,16 +235,25 @@ def test_every_address_that_a_service_dials_is_on_one_of_its_networks(tmp_path, 
 def test_one_service_builds_the_image_and_every_server_is_checked_and_restarted():
     services = services_of("compose.yaml", "compose.shared.yaml")
     assert [name for name, service in services.items() if "build" in service] == ["setup"]
-    del services["kz-kgd-create-bucket"], services["setup"], services["registrars"]  # they serve nothing
+    del services["setup"], services["registrars"]  # they serve nothing
     for service in services.values():
         assert (service["restart"], service["healthcheck"]["test"][0]) == ("unless-stopped", "CMD")
         assert service["image"] != "comity" or service["entrypoint"] == ["run-node"]
 
 
-def test_seaweedfs_listens_only_on_loopback_and_sends_no_telemetry():
-    compose = yaml.safe_load((DOCKER / "compose.shared.yaml").read_text())
-    seaweed, proxy = (compose["services"][name] for name in ("kz-kgd-seaweedfs", "kz-kgd-bucket"))
+def test_only_its_proxy_reaches_seaweedfs_which_sends_no_telemetry():
+    services = services_of("compose.yaml", "compose.shared.yaml")
+    networks = yaml.safe_load((DOCKER / "compose.shared.yaml").read_text())["networks"]
+    seaweed, proxy = services["kz-kgd-seaweedfs"], services["kz-kgd-bucket"]
     assert {"-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"} <= set(seaweed["command"])
-    assert seaweed["network_mode"] == "service:kz-kgd-bucket"
+    neighbours = {name for name, each in services.items() if set(each["networks"]) & set(seaweed["networks"])}
+    assert neighbours == {"kz-kgd-seaweedfs", "kz-kgd-bucket"}
     assert "ports" not in proxy
-    assert all(compose["networks"][name]["internal"] for name in proxy["networks"])
+    assert all(networks[name]["internal"] for name in proxy["networks"])
+
+
+def test_no_container_has_an_endless_log_a_secret_in_its_settings_or_anothers_network():
+    for service in services_of("compose.yaml", "compose.shared.yaml").values():
+        assert service["logging"]["options"]["max-size"]
+        assert not re.search(r"\$\{", str(service))
+        assert not service.get("network_mode", "").startswith("service:")

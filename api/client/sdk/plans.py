@@ -72,7 +72,7 @@ def completed_plan(participant: str, arguments: Payload, client: Client) -> dict
     except PostError as error:
         if not error.choices:
             raise PayloadError(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, error.path, error.reason) from error
-        others = (each for each in _missing(payload) if each not in _OF_THE_ROUTE)
+        others = (each for each in _missing(payload) if each not in (*_OF_THE_ROUTE, "limit_to_destination_s"))
         refuse_missing([error.path, *others], f"; {error.path} is one of {error.choices}")
     refuse_missing(_missing(payload))
     return payload
@@ -101,7 +101,10 @@ def _check_types(arguments: Payload) -> None:
 
 def _missing(payload: Payload) -> list[str]:
     crew = [] if payload.keys() & {"truck", "manned"} else ["truck or manned"]
-    return [*missing_fields(SCHEMAS[PLAN], payload), *crew]
+    # The schema makes it optional, because an empty truck has no second leg.
+    has_second_limit = payload.get("empty") or "limit_to_destination_s" in payload
+    second_limit = [] if has_second_limit else ["limit_to_destination_s"]
+    return [*missing_fields(SCHEMAS[PLAN], payload), *second_limit, *crew]
 
 
 def mrn_for(identity: Identity, key: str | None, queued: Collection[str], client: Client) -> str:

@@ -95,9 +95,11 @@ def small_mtu(folder):
     china = Machine(folder / "china", "10.0.0.2")
     for path, text in office.resolver_files(RESOLVER).items():
         (china.disk / path[1:]).write_text(text)
-    # The switch drops a larger frame without a word. Offloading would let it pass in one piece.
-    shell("ip link set port0 mtu 1400; ip link set switch mtu 1499; ip link set switch mtu 1500 gso_max_segs 1")
-    china.run("ip link set eth0 gso_max_segs 1")
+    # Both ends drop a large packet as it arrives, without a word. Offloading would join small ones into large ones.
+    for run, link in ((shell, "switch"), (china.run, "eth0")):
+        run(f"ip link set {link} gso_max_segs 1")
+        run("nft 'add table ip lossy; add chain ip lossy arriving { type filter hook input priority 0; }'")
+        run(f"nft add rule ip lossy arriving iifname {link} meta length gt 1400 drop")
     start(network.validators[0])
     start(network.validators[1], *china.enter)
     wait_for_text(network.validators[0], "(MTU)")

@@ -286,8 +286,8 @@ async def test_a_connection_to_an_indicator_without_power_is_detected_as_dead(mo
     """It says nothing, not even that it has gone; and we only listen."""
     connect, writers = asyncio.open_connection, []
 
-    async def connected(*where: Any) -> Any:
-        reader, writer = await connect(*where)
+    async def connected(host: str, port: int) -> Any:
+        reader, writer = await connect(host, port)
         writers.append(writer)
         return reader, writer
 

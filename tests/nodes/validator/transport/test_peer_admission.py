@@ -95,6 +95,7 @@ async def test_a_new_colleague_is_always_dialled_and_the_other_side_only_if_allo
 
 async def test_a_port_that_was_not_bound_is_an_error(transport, monkeypatch):
     monkeypatch.setattr(peers, "server_credentials", Mock())
+    monkeypatch.setattr(peers, "grpc_listening_address", Mock())
     monkeypatch.setattr(grpc.aio, "server", lambda **_: Mock(add_secure_port=lambda *_: 0))
     with pytest.raises(OSError, match="cannot listen"):
         await transport.start()
@@ -194,9 +195,8 @@ async def test_a_cancelled_task_does_not_dial_again_whatever_grpc_raises(transpo
 
 
 async def test_a_misuse_of_a_running_call_is_not_taken_for_its_end(transport, peer, monkeypatch):
-    monkeypatch.setattr(
-        peers, "open_exchange", lambda _: Mock(done=bool, write=Mock(side_effect=asyncio.InvalidStateError))
-    )
+    call = Mock(done=bool, wait_for_connection=AsyncMock(), write=Mock(side_effect=asyncio.InvalidStateError))
+    monkeypatch.setattr(peers, "open_exchange", lambda _: call)
     with pytest.raises(asyncio.InvalidStateError):
         await transport._stream(peer, None)
 
