@@ -7,10 +7,10 @@
   var BROWSERS = "Firefox 115, Chrome 109, Edge 109, Safari 17";
   var TEXTS = {
     file: {
-      en: "This page cannot run from a file, and has checked nothing. Open it at the customs service's https:// address, or use comity verify.",
-      ru: "Эта страница не работает из файла и ничего не проверила. Откройте её по адресу таможенной службы (https://) или используйте comity verify.",
-      kk: "Бұл бет файлдан жұмыс істемейді және ештеңе тексерген жоқ. Оны кеден қызметінің https:// мекенжайынан ашыңыз немесе comity verify қолданыңыз.",
-      zh: "本页面无法从本地文件运行，未作任何核验。请通过海关的 https:// 地址打开，或使用 comity verify。",
+      en: "This page cannot run from a file, and has checked nothing. Open it at the customs service's HTTPS address, or use comity verify.",
+      ru: "Эта страница не работает из файла и ничего не проверила. Откройте её по адресу таможенной службы (HTTPS) или используйте comity verify.",
+      kk: "Бұл бет файлдан жұмыс істемейді және ештеңе тексерген жоқ. Оны кеден қызметінің HTTPS мекенжайынан ашыңыз немесе comity verify қолданыңыз.",
+      zh: "本页面无法从本地文件运行，未作任何核验。请通过海关的 HTTPS 地址打开，或使用 comity verify。",
     },
     browser: {
       en: "This page could not start, and has checked nothing. Reload it. If that does not help, use one of these browsers, or a later version: ",

@@ -1,7 +1,7 @@
 """Serves the in-browser verification page (`api/verify`) as public static files.
 
-The page is plain JavaScript with WebCrypto, so that anyone can read what runs. Its one library only takes the
-attachments out of a PDF, in a worker.
+The page is plain JavaScript with WebCrypto, so that anyone can read what runs. Its libraries check Ed25519
+keys and signatures, read QR codes, and take the attachments out of a PDF.
 """
 
 from __future__ import annotations
