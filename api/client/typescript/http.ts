@@ -295,9 +295,9 @@ function reasonOf(error: unknown): string {
   return cause ? reasonOf(cause) : message || code || String(error);
 }
 
-function proxyAdvice({ url, fetcher }: { url: string; fetcher: typeof fetch }): string {
+function proxyAdvice({ url, fetcher }: Gateway): string {
   const environment = Object(globalThis).process?.env ?? {};
-  const name = url.startsWith("https:") ? "https_proxy" : "http_proxy";
+  const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
   const variable = [name, name.toUpperCase()].find((each) => environment[each]);
   if (!variable || fetcher !== fetch || environment.NODE_USE_ENV_PROXY) return "";
   return `; Node.js ignores ${variable}, so pass a \`fetch\` that uses the proxy if this address needs it`;
