@@ -15,6 +15,7 @@ from comity._nodes.cli.connection import open_client
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import sign_and_send
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -120,7 +121,7 @@ def report(results: list[dict[str, Any]], as_json: bool) -> None:
     else:
         for each in results:
             if "detail" in each:
-                click.echo(f"row {each['row']}, {each['id']}: {each['detail']}")
+                click.echo(printable_line(f"row {each['row']}, {each['id']}: {each['detail']}"))
             elif each["privileged"] and each["state"] == "enrolled":
                 click.secho(f"row {each['row']}, {each['id']}: ENROLLED AS {', '.join(each['roles'])}", bold=True)
         done, unchanged = states.count("enrolled"), states.count("unchanged")

@@ -38,6 +38,7 @@ from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import STATEMENT_SUFFIX, likely_time_unit, progress_bar, read_policy, stop
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_all, send_one
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import TIME_MS, Duration, either_spelling
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -217,7 +218,7 @@ def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> N
         for result in shown:
             again = ["duplicate: the ledger had it already"] if result.get("duplicate") else []
             text = [str(value) for name, value in result.items() if name not in ("do", "duplicate")]
-            click.echo(" ".join([*text, *again]))
+            click.echo(printable_line(" ".join([*text, *again])))
             if "do" in result:
                 click.echo(f"  what to do: {result['do']}")
     problems = [result for result in results if isinstance(result, ProblemError)]

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from comity._api.messages.formatting import mass
 
 _MIN_WIDTH = 20
+_NO_BREAK_SPACES = "\N{NO-BREAK SPACE}\N{NARROW NO-BREAK SPACE}"  # they group the digits of a number
 # The columns that a narrow terminal may cut. A time keeps its minutes.
 _SHORT_WIDTHS = {"SINCE": 17, "RECORDED": 17, "DECLARATIONS": 24}
 
@@ -83,4 +84,4 @@ def _indented(text: str, room: int) -> list[str]:
 
 def printable_line(text: str) -> str:
     """Escape the characters with which an untrusted text could imitate another line or control the terminal."""
-    return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
+    return "".join(char if char.isprintable() or char in _NO_BREAK_SPACES else json.dumps(char)[1:-1] for char in text)

@@ -28,6 +28,7 @@ from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
 from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import hold_warnings
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
@@ -277,12 +278,16 @@ def _print(each: dict[str, Any], certificate: Path | None) -> None:
     by = each["found_by"]
     click.echo(f"{plain_subject(each['contract'], each['key'])}: {each['state']}")
     click.echo(f"  {_times(each)}")
-    click.echo(f"  found by {by['kind']} {by['identifier']}, entries {each['first_entry']} to {each['last_entry']}")
+    click.echo(
+        printable_line(
+            f"  found by {by['kind']} {by['identifier']}, entries {each['first_entry']} to {each['last_entry']}"
+        )
+    )
     if certificate is not None:
         click.echo(f"  certificate written to {certificate}")
     for name, value in each["identifiers"].items():
         for text in _texts(value):
-            click.echo(f"  {name} {text}")
+            click.echo(printable_line(f"  {name} {text}"))
 
 
 def _texts(value: Any) -> list[str]:

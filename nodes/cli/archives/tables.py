@@ -31,6 +31,7 @@ from comity._ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity._nodes.cli.archives.coverage import Coverage
 from comity._nodes.cli.archives.later_release import exit_on_later_format
 from comity._nodes.cli.offline import follow_membership, progress_bar, read_policy, read_small_file, stop
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _LIBRARIES = {"xlsx": "openpyxl", "parquet": "pyarrow"}
@@ -138,7 +139,7 @@ def export_tables(
 
 def warn_of_set_aside(missing: Sequence[MissingPart]) -> None:
     for each in missing:
-        click.echo(f"warning: the tables lack {each.record} ({each.part}): {each.reason}", err=True)
+        click.echo(printable_line(f"warning: the tables lack {each.record} ({each.part}): {each.reason}"), err=True)
 
 
 def _print(request: TableRequest, result: TableResult, as_json: bool) -> None:

@@ -17,6 +17,7 @@ from comity._nodes.cli.bridges.lane_data import local_lane, saved_state, user_na
 from comity._nodes.cli.connection import gateway_option, signer_options
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import open_session
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
     NO_REASON,
     confirm_unlisted,
@@ -257,7 +258,7 @@ def passes(file: Path, as_json: bool) -> None:
             state = ": ".join(filter(None, (each["state"], each["why"])))
             click.echo(f"  {each['mrn']}  {each['vehicle']}  until {time_text(each['until_s'])}  {state}")
         for identifier, reason in stops.items():
-            click.echo(f"  stops {identifier}: {reason}")
+            click.echo(printable_line(f"  stops {identifier}: {reason}"))
     if not is_running(config):
         click.echo("warning: the lane is not running, so it renews no pass and opens no barrier", err=True)
     if fault:

@@ -29,7 +29,7 @@ from comity._ledger.statement import parse_statement
 from comity._nodes.cli.connection import gateway_option, open_client, signer_options
 from comity._nodes.cli.declarations.inbound_recorder import typed_ucr
 from comity._nodes.cli.keys import read_pem
-from comity._nodes.cli.text import kilograms
+from comity._nodes.cli.text import kilograms, printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 _RESULTS = {
@@ -155,14 +155,16 @@ def _print(report: Mapping[str, Any]) -> None:
     for each in report["differences"]:
         unit = each["unit"]
         figures = f": export {each['exported']} {unit}, import {each['imported']} {unit}" if unit else ""
-        click.echo(f"  DIFFERENCE in {_subject(each)}{figures} ({_KINDS[each['kind']]})")
+        click.echo(printable_line(f"  DIFFERENCE in {_subject(each)}{figures} ({_KINDS[each['kind']]})"))
         if "tolerance_g" in each:
             relation = "within" if each["within_tolerance"] else "beyond"
             click.echo(f"    this is {relation} the tolerance of {kilograms(each['tolerance_g'])}")
     for each in report["not_compared"]:
         sides = [f"{side} {each[side + 'ed']}" for side in ("export", "import") if each[side + "ed"]]
         subject = "" if each["field"] == "all" else f"{_subject(each)}: "
-        click.echo(f"  not compared: {subject}{each['detail']}" + (f" ({', '.join(sides)})" if sides else ""))
+        click.echo(
+            printable_line(f"  not compared: {subject}{each['detail']}" + (f" ({', '.join(sides)})" if sides else ""))
+        )
 
 
 def _subject(finding: Mapping[str, Any]) -> str:

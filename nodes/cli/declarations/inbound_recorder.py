@@ -71,6 +71,7 @@ from comity._nodes.cli.declarations.inbound_questions import (
 )
 from comity._nodes.cli.offline import read_small_file, stop
 from comity._nodes.cli.sending import send_one
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _View = Mapping[str, Any]
@@ -432,7 +433,7 @@ class Recorder:
         """Print it before anything is signed, because a dry run ends at the first statement."""
         self.warnings.append(warning)
         if not self._quiet:
-            click.echo(f"warning: {warning}", err=True)
+            click.echo(printable_line(f"warning: {warning}"), err=True)
 
     def _export_with_number(self, number: str) -> _View | None:
         """A search also finds an export that once had the number by mistake."""
@@ -507,4 +508,6 @@ class Recorder:
         )
         if not self._quiet:
             about = f" [{number} of {ucr}]" if ucr and step.file else f" [export {ucr}]" if ucr else ""
-            click.echo(f"{step.file or number}: {step.result.value.replace('_', ' ')}: {step.detail}{about}")
+            click.echo(
+                printable_line(f"{step.file or number}: {step.result.value.replace('_', ' ')}: {step.detail}{about}")
+            )

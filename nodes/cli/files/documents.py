@@ -22,6 +22,7 @@ from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_pem, write_new
 from comity._nodes.cli.offline import read_policy, read_small_file, stop
 from comity._nodes.cli.sending import send_one
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
@@ -280,7 +281,9 @@ def document_get(
         _print_json({"subject": ucr, "documents": results})
     else:
         for each in results:
-            click.echo(each["file"] or f"{each['sha256'][:12]}: {each['problem']}", err=each["file"] is None)
+            click.echo(
+                printable_line(each["file"] or f"{each['sha256'][:12]}: {each['problem']}"), err=each["file"] is None
+            )
         if not results:
             click.echo(f"{ucr} has no documents")
     raise SystemExit(min((each["status"] for each in results if each["status"]), default=0))

@@ -506,7 +506,7 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
     else:
         click.echo(f"{file}: {verdict}")
         for check in report.checks:
-            click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {check.detail}")
+            click.echo(printable_line(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {check.detail}"))
         if report.holds:
             _print_fields(report.fields)
         click.echo("not checked:")

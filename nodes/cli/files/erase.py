@@ -53,6 +53,7 @@ from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -371,7 +372,7 @@ def _show_requests(subject: str, gateway: str, who: str, key: KeyLocation, as_js
             what = what if refused is None else "refused"
             why = "" if refused is None else f": {refused}"
             doubt = "" if each["holds"] else "; NOT WHAT WAS SIGNED, or signed by an unknown key"
-            click.echo(f"{day}  {what:12} {each['subject']}  by {each['by']}{why}{doubt}")
+            click.echo(printable_line(f"{day}  {what:12} {each['subject']}  by {each['by']}{why}{doubt}"))
         todo = "; run `comity erase SUBJECT` to carry them out" if waiting else ""
         click.echo(f"{len(rows)} found, {waiting} open{todo}")
     if waiting or not all(each["holds"] for each in rows):

@@ -22,6 +22,7 @@ from comity._nodes.cli.files.erase import is_signed
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.subjects import is_plate
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -128,7 +129,7 @@ def _show(client: Client, subject: str, as_json: bool) -> None:
 def _line(each: dict[str, Any]) -> str:
     day = time_text(each["time_ms"] // 1000, DAY)
     what = "lifted" if each["lifts"] is not None else "held" if each["stands"] else "was held"
-    return f"{day}  {what:10} {each['subject']}  by {each['by']}: {each['reason']}"
+    return f"{day}  {what:10} {each['subject']}  by {each['by']}: {printable_line(each['reason'])}"
 
 
 def _is_authentic(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:

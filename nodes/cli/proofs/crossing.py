@@ -23,6 +23,7 @@ from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.ledger import command_parameter
 from comity._nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
 from comity._nodes.cli.proofs import printing
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
@@ -147,7 +148,7 @@ def show_certificate(out: Path, policy: bytes, raw: bytes, as_json: bool) -> Non
         }
         click.echo(json.dumps(shown, indent=2))
     else:
-        click.echo(f"{out}: {report.summary}")
+        click.echo(printable_line(f"{out}: {report.summary}"))
         _, in_order, _ = answers(assessment)
         echo_answer(in_order)
 

@@ -15,6 +15,7 @@ from comity._nodes.cli.connection import gateway_option, open_client, signer_opt
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.offline import canonical_identifier, policy_option, read_policy, read_scanned, stop
 from comity._nodes.cli.proofs.verify import report
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Quantity, time_ms
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -107,20 +108,24 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
     else:
         click.echo(f"{file}: NOT VERIFIED, {len(data)} bytes")
         if crossing.facts.dangerous:
-            click.echo(f"  DANGEROUS GOODS: {dangers_text(crossing.facts)}")
-        click.echo(f"  movement {view['mrn']}, {view['state']}, in the custody of {view['custody']}")
-        click.echo(f"  {view['exit_post']} to {view['entry_post']}")
-        click.echo(f"  vehicle {view['vehicle']}, with the key of {view['truck']}")
+            click.echo(printable_line(f"  DANGEROUS GOODS: {dangers_text(crossing.facts)}"))
+        click.echo(printable_line(f"  movement {view['mrn']}, {view['state']}, in the custody of {view['custody']}"))
+        click.echo(printable_line(f"  {view['exit_post']} to {view['entry_post']}"))
+        click.echo(printable_line(f"  vehicle {view['vehicle']}, with the key of {view['truck']}"))
         click.echo(
-            f"  containers {', '.join(view['containers']) or 'none'}; seals {', '.join(view['seals']) or 'none'}"
+            printable_line(
+                f"  containers {', '.join(view['containers']) or 'none'}; seals {', '.join(view['seals']) or 'none'}"
+            )
         )
         if "tolerances" in view:
             goods, tare = ("unknown" if view[n] is None else f"{view[n] // 1000} kg" for n in ("goods_g", "tare_g"))
-            click.echo(f"  trailer {view['trailer'] or 'none'}; goods {goods}; tare {tare}")
+            click.echo(printable_line(f"  trailer {view['trailer'] or 'none'}; goods {goods}; tare {tare}"))
         for each in view["declarations"]:
             click.echo(
-                f"  declaration {each['ucr']} version {each['version']}: {each['status']}, {each['recognition']}"
-                + (", of a trusted trader" if each["ucr"] in view.get("trusted", ()) else "")
+                printable_line(
+                    f"  declaration {each['ucr']} version {each['version']}: {each['status']}, {each['recognition']}"
+                    + (", of a trusted trader" if each["ucr"] in view.get("trusted", ()) else "")
+                )
             )
         click.echo(f"  as of {time_text(view['as_of_s'])}, valid until {time_text(view['until_s'])}")
     if qr is not None:

@@ -18,6 +18,7 @@ from comity._nodes.cli.connection import gateway_option, open_client, signer_opt
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_policy, read_small_file, stop
+from comity._nodes.cli.text import printable_line
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
@@ -111,7 +112,7 @@ def show(file: Path, as_json: bool) -> None:
         for line in _shown(head)["lines"]:
             click.echo(f"    signature of {line}")
         for entry in _shown(head)["entries"]:
-            click.echo(f"    entry {entry['index']}: {entry['what']}")
+            click.echo(printable_line(f"    entry {entry['index']}: {entry['what']}"))
     click.echo(f"nothing was verified: {command('evidence', 'verify', '--policy', 'POLICY', file)}")
 
 

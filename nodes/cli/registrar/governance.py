@@ -60,6 +60,7 @@ from comity._nodes.cli.registrar.handover import announce_handover
 from comity._nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
 from comity._nodes.cli.registrar.require_binding import require_binding
 from comity._nodes.cli.sending import send_one
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -400,9 +401,12 @@ def _echo_changes(changes: list[dict[str, Any]]) -> None:
     for change in changes:
         for kind, fields in change.items():
             if kind == "parameter" and fields["name"] == "corridor":
-                click.echo("\n    ".join(("  corridor:", *corridor_change_lines(fields["from"], fields["to"]))))
+                lines = map(printable_line, corridor_change_lines(fields["from"], fields["to"]))
+                click.echo("\n    ".join(("  corridor:", *lines)))
             else:
-                click.echo(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
+                click.echo(
+                    printable_line(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
+                )
 
 
 def _summary_line(record: dict[str, Any]) -> str:
@@ -414,7 +418,7 @@ def _summary_line(record: dict[str, Any]) -> str:
         "in_force": f"in force since height {record['effect_height']}",
     }
     reason = f" ({record['reason']})" if record["reason"] else ""
-    line = f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
+    line = printable_line(f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}")
     kinds = {kind for change in record.get("changes", ()) for kind in change}
     if record["state"] == "approved" and kinds & {"registrar_key", "log_key", "ca"}:
         line += (
@@ -452,7 +456,7 @@ def list_proposals(gateway: str, as_json: bool) -> None:
             each["effective"] + (f" until {each['until']}" if each["until"] else "") for each in basis.get("dates", ())
         ]
         period = ", ".join(dates) or basis["effective"] or "removed"
-        click.echo(f"legal basis {basis['agreement']}, article {basis['article']}: {period}")
+        click.echo(printable_line(f"legal basis {basis['agreement']}, article {basis['article']}: {period}"))
     further = document.get("further_cosigners")
     if further is not None:
         names = ", ".join(further["cosigners"])
