@@ -3,10 +3,13 @@
 import pytest
 from playwright.sync_api import expect
 
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope, parse_envelope
 from comity._api.documents.attachments.kinds import ENVELOPE
+from comity._api.documents.attachments.sealing import unseal_figures
 from comity._api.documents.inbound.figures import seal_figures
 from comity._api.messages.formatting import translate
 from comity._contracts.catalogue import contract_of
+from comity._ledger.statement import parse_statement
 from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
 from tests.browser.scenes import address, client_of, record_of, say
 from tests.support.browser.console import PHONE, accessibility_faults, confirm, downloaded, give_reason, go, overflows
@@ -156,6 +159,72 @@ def test_the_queue_asks_whose_goods_were_destroyed(computers, corridor):
     page.get_by_label(lot.plates[1]).check()
     give_reason(page, "health")
     lot.sign(page, ["yes", "no"])
+
+
+def test_sealed_values_follow_their_items_and_a_typed_value_is_sealed_too(computers, corridor):
+    lot = Lot(corridor, 1)
+    number = import_number(corridor)
+    codes = ("100199", "100390", "100590")
+    goods = [{"hs": hs, "mass_g": 1_000_000, "value": {"amount": int(hs), "currency": "USD"}} for hs in codes]
+    total = {"amount": 777_00, "currency": "USD"}
+    with client_of(corridor, f"{CN}/system", CN) as client:
+        published = client.envelope_keys()["authorities"]
+        keys = {each["authority"]: bytes.fromhex(each["keys"][-1]["public"]) for each in published}
+        figures, envelope = seal_figures(lot.ucr, {"goods": goods, "value": total}, keys)
+        client.put_attachment(ENVELOPE.media_type, envelope.encode())
+    lot.report(number, "declare", figures=figures)
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("declaration", lot.ucr))
+    page.click("#imports [data-action='declaration.amend_import']")
+    page.get_by_label("Remove 1").click()
+    type_value(page, "figures.goods.1.value", "4321")
+
+    without_key = {"type": "urn:comity:problem:envelope_key_not_held", "title": "no key"}
+    page.route("**/v1/seal/declaration", lambda route: route.fulfill(status=409, json=without_key), times=1)
+    page.click("[data-review]")
+    expect(page.locator("#decision")).to_contain_text("this change would lose them")
+
+    page.click("[data-review]")
+    expect(page.locator("#decision .changes")).to_contain_text("4,321")
+    confirm(page)
+    typed = {"amount": 4321_00, "currency": "USD"}
+    assert opened_figures(lot) == {"goods": [goods[1], goods[2] | {"value": typed}], "value": total}
+
+
+def test_the_value_of_a_new_import_is_sealed(computers, corridor):
+    lot = Lot(corridor, 1)
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("sign", "declaration.declare_import", lot.ucr))
+    page.fill("[name=number]", import_number(corridor))
+    unfold(page)
+    page.click("[data-add='figures.goods']")
+    page.fill("[name='figures.goods.0.hs']", "100199")
+    type_value(page, "figures.value", "4321")
+    page.click("[data-review]")
+    expect(page.locator(".review")).to_contain_text("4,321")
+    confirm(page)
+    assert opened_figures(lot)["value"] == {"amount": 4321_00, "currency": "USD"}
+
+
+def unfold(page):
+    page.evaluate("document.querySelectorAll('#decision details').forEach((each) => { each.open = true; })")
+
+
+def type_value(page, name, dollars):
+    unfold(page)
+    page.fill(f"[name='{name}.currency']", "USD")
+    page.fill(f"[name='{name}.amount']", dollars)
+
+
+def opened_figures(lot):
+    """Return the figures of a lot's import, opened with China's key. The ledger must have no value in the open."""
+    (declared,) = lot.record()["imports"]
+    assert "USD" not in str(declared)
+    key = EnvelopePrivateKey.from_pem(next(lot.corridor.folder.rglob(f"authorities/{CN}/envelope.key")).read_bytes())
+    with client_of(lot.corridor, f"{CN}/system", CN) as client:
+        signed = parse_statement(client.statement(declared["figures_statement"]).raw).payload["figures"]
+        envelope = parse_envelope(client.attachment(signed["envelope_sha256"].hex()))
+    return unseal_figures(signed, open_envelope(envelope, key))
 
 
 def test_an_officer_says_what_an_unknown_procedure_means(computers, corridor):

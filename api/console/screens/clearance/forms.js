@@ -13,7 +13,7 @@ import { ASSIGNMENT } from "./assignment.js";
 import { loadChanges } from "./changes.js";
 import { importOption, NationalNumber, onlyOne } from "./import-fields.js";
 import { importsFor } from "./import-steps.js";
-import { FIGURES_FORM } from "./procedure.js";
+import { FIGURES_FORM, FiguresTable, withSealedValues } from "./procedure.js";
 import { CANCELLATION } from "./refusal.js";
 
 const BASIS_KEY = "legal-basis";
@@ -125,7 +125,12 @@ export const FORMS = {
   },
   correct_number: { fields: { wrong: { pattern: ASCII_IDENTIFIER }, number: NationalNumber } },
   request_invalidation: { omit: ["declarant"] },
-  declare_import: { fields: { number: NationalNumber, shared: {}, note: {} }, omit: ["receipt"] },
+  declare_import: {
+    fields: { number: NationalNumber, shared: {}, note: {} },
+    omit: ["receipt"],
+    complete: withSealedValues,
+    review: () => ({ figures: ({ figures }) => html`<${FiguresTable} figures=${figures} />` }),
+  },
   amend_import: FIGURES_FORM,
   control_import: aboutImport("control_import", { control: {}, note: {} }),
   release_import: aboutImport("release_import", { guarantee: {}, note: {} }),

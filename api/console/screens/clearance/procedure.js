@@ -1,9 +1,10 @@
 // The forms that write an import's figures. Its procedure is stored as a mark among them, which officers never see.
 
 import { PROCEDURE_MARKS } from "../../../verify/tables.js";
-import { fromHex } from "../../core/bytes.js";
+import { fromHex, withBytes, withHex } from "../../core/bytes.js";
+import { get } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
-import { Card, html, Notice, RadioField, SelectField } from "../../ui/index.js";
+import { Card, FormError, html, Notice, RadioField, SelectField } from "../../ui/index.js";
 import { SchemaFields } from "../records/schema-fields.js";
 import { ChangesTable } from "./changes.js";
 import { matchItems } from "./differences.js";
@@ -12,6 +13,7 @@ import { importByKey, importsFor } from "./import-steps.js";
 
 /** @import { FormDesign, ShortForm } from "../records/profiles.js" */
 
+const AMEND_IMPORT = "declaration.amend_import";
 const PROCEDURE = "#procedure";
 const ANSWERS = ["release", "from_storage", "storage", "back_to_storage", "refusal", "late_refusal", "other"];
 
@@ -28,7 +30,7 @@ function amendment({ figures, ...payload }, procedure, schema) {
   const stated = schema.properties.procedure
     ? { procedure, figures: withMark(figures, "release") }
     : { figures: withMark(figures, procedure) };
-  return { kind: "declaration.amend_import", payload: { ...payload, ...stated } };
+  return { kind: AMEND_IMPORT, payload: { ...payload, ...stated } };
 }
 
 /** A view has hashes as text. With the same commitments and envelope, the sealed values stay as they are. */
@@ -69,14 +71,36 @@ function editable(figures) {
 
 const presentValues = (record, number) => ({ number, figures: editable(importByKey(record, number)?.figures) });
 
-/** A sealed value belongs to an item's position, so the values are kept only while every item has its place. */
-function withSealedValues(figures, present) {
-  if (!present?.commitments) return figures;
-  const sources = matchItems(editable(present).goods, figures.goods);
-  const hasSameItems = sources.length === present.goods.length && sources.every((from, at) => from === at);
+/** @type {WeakMap<object, any>} By the commitments of sealed figures, what the officer has typed. */
+const typedFigures = new WeakMap();
+
+/** Return the payload with its values sealed, including those that the import already has. */
+export async function withSealedValues(payload, { kind, record }) {
+  const { figures, number } = payload;
+  if (!figures) return payload;
+  const present = kind === AMEND_IMPORT ? importByKey(record, number)?.figures : undefined;
   const hasOpenValue = [figures, ...figures.goods].some(({ value }) => value);
-  const { commitments, envelope_sha256 } = present;
-  return hasSameItems && !hasOpenValue ? signedForm({ ...figures, commitments, envelope_sha256 }) : figures;
+  if (!hasOpenValue && !present?.commitments) return payload;
+  const sources = matchItems(editable(present).goods, figures.goods);
+  // A sealed value belongs to an item's position. While those stay, so can the envelope, and no key is needed.
+  if (!hasOpenValue && present.goods.every((_, at) => sources[at] === at)) {
+    const { commitments, envelope_sha256 } = present;
+    return { ...payload, figures: signedForm({ ...figures, commitments, envelope_sha256 }) };
+  }
+  const former_positions = sources.map((at) => (at < 0 ? null : at));
+  const json = { kind, subject: record.ucr, payload: withHex({ number, figures }), former_positions };
+  const answer = await get("v1/seal/declaration", { method: "POST", json }).catch((error) => {
+    throw error.code === "envelope_key_not_held" ? new FormError(t("imports.amend.cannot_keep_values")) : error;
+  });
+  const sealed = withBytes(answer.payload).figures;
+  if (sealed.commitments) typedFigures.set(sealed.commitments, figures);
+  return { ...payload, figures: sealed };
+}
+
+/** The review shows the values that were typed, although only their hashes are signed. */
+export function FiguresTable({ figures, before = undefined }) {
+  const after = typedFigures.get(figures.commitments) ?? figures;
+  return html`<${ChangesTable} before=${editable(before)} after=${editable(after)} />`;
 }
 
 function AmendedImport({ form, record }) {
@@ -91,8 +115,7 @@ const Figures = ({ form, schema }) =>
 function ChangedFigures({ payload: { number, figures }, view }) {
   const present = importByKey(view.record, number)?.figures;
   return html`
-    ${present?.commitments && !figures.commitments && html`<${Notice} tone="warning">${t("imports.amend.drops_values")}<//>`}
-    <${Card} class="changes" flush title=${t("lodge.changes")}><${ChangesTable} before=${editable(present)} after=${editable(figures)} /><//>
+    <${Card} class="changes" flush title=${t("lodge.changes")}><${FiguresTable} before=${present} figures=${figures} /><//>
   `;
 }
 
@@ -102,11 +125,10 @@ export const FIGURES_FORM = {
   initial: ({ record, part }) => presentValues(record, part || onlyOne(importsFor(record, "amend_import"))?.number),
   fields: { number: AmendedImport, figures: Figures, note: {} },
   omit: ["procedure"],
-  statements: (payload, { record, schema }) => {
-    const declared = importByKey(record, payload.number);
-    const figures = withSealedValues(payload.figures, declared?.figures);
-    return [amendment({ ...payload, figures }, declared?.procedure?.kind ?? "release", schema)];
-  },
+  complete: withSealedValues,
+  statements: (payload, { record, schema }) => [
+    amendment(payload, importByKey(record, payload.number)?.procedure?.kind ?? "release", schema),
+  ],
   review: () => ({ figures: t("imports.amend.see_changes") }),
   About: ChangedFigures,
 };

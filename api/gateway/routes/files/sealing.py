@@ -24,6 +24,7 @@ from comity._api.documents.formats.lodging import Lodgement, seal_prepared
 from comity._api.documents.formats.preparing import LODGE, Draft, PreparedDraft, Record, Source, prepare
 from comity._api.documents.formats.report import Problem as FormProblem
 from comity._api.documents.formats.wco.importer import as_json
+from comity._api.documents.inbound.figures import seal_figures
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
@@ -39,39 +40,51 @@ from comity._api.gateway.routes.common import (
     read_body,
     validate_identifier,
 )
+from comity._api.gateway.routes.subjects import check_sees_declaration
 from comity._api.messages import message_json, message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
-from comity._contracts.declaration.commitments import encode_openings, parse_openings
+from comity._contracts.declaration.commitments import commitments_of, encode_openings, parse_openings
 from comity._contracts.declaration.goods_list import unfold
-from comity._contracts.declaration.private_fields import PARTIES
+from comity._contracts.declaration.private_fields import COMMITMENTS, PARTIES, default_sealed_fields
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.ids import parse_document_id
-from comity._contracts.payloads import validate_signable
+from comity._contracts.payloads import validate_payload, validate_signable
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.json_text import check_value_count
 
 MAX_DRAFT_BYTES = 4 * 1024 * 1024
 _UPLOAD_TIMEOUT_S = 120.0
+_WITH_FIGURES = ("declaration.declare_import", "declaration.amend_import")
 
 router = APIRouter(tags=["attachments"])
 
 
 class SealingRequest(Model):
-    """An open declaration with all its goods items. Bytes are `{"hex": …}`."""
+    """An open declaration with all its goods items, or the open figures of an import. Bytes are `{"hex": …}`."""
 
     kind: Literal[
-        "declaration.lodge", "declaration.request_amendment", "declaration.correct", "declaration.control_result"
+        "declaration.lodge",
+        "declaration.request_amendment",
+        "declaration.correct",
+        "declaration.control_result",
+        "declaration.declare_import",
+        "declaration.amend_import",
     ]
     subject: str = Field(max_length=128)
     payload: dict[str, Any]
     check_only: bool = False
     leave_open: bool = False
     seal_all: bool = Field(False, description="Also seal descriptions, specifications and references to documents.")
+    former_positions: list[Annotated[int, Field(ge=0)] | None] | None = Field(
+        None,
+        description="With `amend_import`: where each item is in the present figures, or null for a new one. An item "
+        "without a value keeps its sealed one, and so does the total.",
+    )
 
 
 class DraftProblem(CodedMessage):
@@ -115,6 +128,9 @@ _PROBLEMS = problems(
     "bad_attachment",
     *AUTHENTICATION,
     "not_yours_to_send",
+    "not_found",
+    "not_yours_to_open",
+    "envelope_key_not_held",
     "attachments_not_kept",
     "attachments_full",
     "too_large",
@@ -186,7 +202,8 @@ async def post_document(
         "Use it if your program cannot encrypt prices and parties itself. The gateway then sees them. For declarants, "
         "and for officers who correct a declaration. `problems` has the invalid fields. If there is none, the gateway "
         "stores the envelope and any goods list. A new version keeps sealed what the present one seals. With "
-        "`check_only` it stores nothing; with `leave_open` it seals nothing."
+        "`check_only` it stores nothing; with `leave_open` it seals nothing. Neither applies to the figures of an "
+        "import, whose values it always seals."
     ),
     response_model=SealedDraft,
     openapi_extra={
@@ -203,6 +220,8 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyPar
     with gateway.attaching.uploading(caller):
         queue = gateway.work.imports
         asked = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
+        if asked.kind in _WITH_FIGURES:
+            return json_response(await _seal_figures(gateway, caller, asked), 200, NO_STORE)
         source = Source(_original_format(asked.payload), repeats_sealed_texts=asked.seal_all)
         draft = Draft(asked.kind, asked.subject, asked.payload, source)
         prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
@@ -222,6 +241,53 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyPar
     shown = [{"field": each.field, "message": each.message} | message_json(each.message) for each in found]
     warnings = [{"message": each} | message_json(each) for each in prepared.warnings]
     return json_response({"problems": shown, "warnings": warnings} | answer, 200, NO_STORE)
+
+
+async def _seal_figures(gateway: Gateway, caller: Principal, asked: SealingRequest) -> dict[str, Any]:
+    """Seal the values of an import's figures, together with those that it keeps from its present ones."""
+    try:
+        validate_payload(asked.kind, asked.payload)
+    except PayloadError as error:
+        raise Problem("bad_request", str(error)) from error
+    figures = asked.payload.get("figures")
+    if figures is None or COMMITMENTS in figures or asked.check_only or asked.leave_open:
+        raise Problem("bad_request", "expected open figures, without check_only or leave_open")
+    validate_identifier(parse_ucr, asked.subject)
+    if asked.kind == "declaration.amend_import":
+        figures = await _with_kept_values(gateway, caller, asked, figures)
+    names = default_sealed_fields(figures)
+    if names:
+        figures, envelope = await asyncio.to_thread(seal_figures, asked.subject, figures, await _envelope_keys(gateway))
+        await _store(gateway, caller, kinds.ENVELOPE, envelope.encode())
+    return {"problems": [], "warnings": [], "sealed": names, "payload": as_json(asked.payload | {"figures": figures})}
+
+
+async def _with_kept_values(
+    gateway: Gateway, caller: Principal, asked: SealingRequest, figures: dict[str, Any]
+) -> dict[str, Any]:
+    """Return new figures with the present sealed values wherever they have none. Raises if those cannot be opened."""
+    await check_sees_declaration(gateway, caller, asked.subject)
+    key = declaration_key(asked.subject)
+    raw = (await gateway.pool.records([key])).get(key)
+    imports = () if raw is None else read_record("declaration", raw)[1].imports
+    stated = (each.figures_payload() for each in reversed(imports) if each.number == asked.payload["number"])
+    present = next(stated, None)
+    if present is None or COMMITMENTS not in present:
+        return figures
+    positions = asked.former_positions
+    if positions is None or len(positions) != len(figures["goods"]):
+        raise Problem("bad_request", "former_positions: expected one for each item, because the values are sealed")
+    # The total and each item, with the name under which its value may have been sealed.
+    total, goods = dict(figures), [dict(item) for item in figures["goods"]]
+    holders = [(total, "value"), *((item, f"goods/{at}/value") for item, at in zip(goods, positions, strict=True))]
+    kept = [(holder, name) for holder, name in holders if "value" not in holder and name in commitments_of(present)]
+    if kept:
+        opened = await gateway.opener.figures(caller, asked.subject, present, purpose="amend")
+        values = {f"goods/{at}/value": item.get("value") for at, item in enumerate(opened["goods"])}
+        values["value"] = opened.get("value")
+        for holder, name in kept:
+            holder["value"] = values[name]
+    return total | {"goods": goods}
 
 
 def _original_format(payload: dict[str, Any]) -> str:
