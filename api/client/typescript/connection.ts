@@ -36,6 +36,7 @@ import {
   type Statement,
 } from "./identity.js";
 import { type Assignment, trialBody, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
+import { type LodgedContent, Lodging, type LodgingOptions } from "./lodging.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
 import { warnIfMovementIsClosed } from "./readings.js";
@@ -178,6 +179,7 @@ export async function connect(url: string | URL, options: Options): Promise<Conn
 export class Connection {
   private readonly open = new Map<string, { statement: Statement; call: string; isRepeatable: boolean }>();
   private readonly receipts = new Map<string, Receipt>();
+  private readonly lodged = new Map<string, string>();
   private lastIndex = -1;
   private isChecked = false;
 
@@ -223,6 +225,16 @@ export class Connection {
 
   declaration(ucr: string): DeclarationHandle {
     return this.handle("declaration", ucr);
+  }
+
+  /**
+   * Lodge a declaration, or with `amend` or `correct` replace its content. The gateway sees its parties and prices, and
+   * seals them. Repeating a call is safe: it gets the first result, or throws a TypeError if the content differs.
+   */
+  async lodge(content: LodgedContent, options: LodgingOptions): Promise<Result<records.Declaration>> {
+    checkSubject(checked("lodge", options).ucr);
+    const http = this.call({ signal: options.signal });
+    return new Lodging(this, this.identity, http, this.lodged, content, options).recordOnce();
   }
 
   /** The handle of an official document, such as `phytosanitary/KZ/2026-004711`. */

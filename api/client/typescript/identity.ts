@@ -92,11 +92,15 @@ export const callOf = (kind: string, subject: string, payload: object) =>
 
 type Declared = Record<string, unknown>;
 
-function warnIfUnsealed({ content, figures }: { content?: Declared; figures?: Declared }): void {
-  const declared = content ?? figures;
+/** Return the names of the parties and prices that a content, or the figures of an import, leave unsealed. */
+export function readableFields(declared?: Declared): string[] {
   const parts = [declared, declared?.goods].flat() as Array<Declared | undefined>;
-  const names = SEALED.filter((name) => parts.some((each) => each?.[name] !== undefined));
-  const command = content ? "`comity import` (also with --amend or --correct) or Python's lodge()" : "`comity inbound`";
+  return SEALED.filter((name) => parts.some((each) => each?.[name] !== undefined));
+}
+
+function warnIfUnsealed({ content, figures }: { content?: Declared; figures?: Declared }): void {
+  const names = readableFields(content ?? figures);
+  const command = content ? "connection.lodge(), which also amends and corrects" : "`comity inbound`";
   const advice = `seal them with ${command}, or pass in_the_open: true`;
   if (names.length) console.warn(`comity: ${names.join(", ")} will be on the ledger unsealed, for ever: ${advice}`);
 }

@@ -7,7 +7,14 @@
 // - Methods are in camel case, such as `reachBorder`. Fields keep their names, and bytes are a `Uint8Array`.
 // - `key` and `trust` are the contents of the files. `key` may also be a WebCrypto `CryptoKeyPair`, Ed25519 or P-256,
 //   whose private key cannot be exported.
-// - It cannot seal, and warns of readable parties or prices. A plan has no defaults, and a position takes integers.
+// - `lodge(content, { ucr })` takes a content, and no national file. **The gateway sees the parties and prices, and seals
+//   them**, so you keep no openings, and cannot disclose a field. The options `partner`, `carrier`, `amend`, `correct`
+//   and `version` are Python's, and `attach` takes `{ name, data }`. Where Python raises `Misuse`, it throws a
+//   `TypeError`.
+// - A repeated `lodge` compares sealed values only if the gateway has its envelope key, and never compares files.
+//   Where that leaves a doubt, another connection's repeated lodging warns, and its repeated amendment throws.
+// - A handle's methods sign a content as it is given, and warn of readable parties or prices.
+// - A plan has no defaults, and a position takes integers.
 // - Results, events and crossing certificates are verified, and records are not. Pass a PDF to `verifyFile`. That reads
 //   it in the calling thread, so a server that takes PDFs from strangers should call it in a worker.
 // - The compiler checks a payload's fields. At run time, a value that cannot be signed exactly, such as a fraction,
@@ -56,6 +63,7 @@ export {
 export type { SetAside } from "./http.js";
 export type { Assessment, Key, Statement, Verification } from "./identity.js";
 export { verifyFile } from "./identity.js";
+export type { LodgedContent, LodgingOptions } from "./lodging.js";
 export type * as payloads from "./payloads.js";
 export type * as records from "./records.js";
 
