@@ -41,6 +41,7 @@ class Ledger:
         self.genesis = trust_policy(trust).genesis
         self.genesis_sha256 = genesis_sha256_of(self.genesis.encode())
         self._newest: tuple[bytes, Checkpoint] | None = None
+        self.known_size = 0  # of the largest checkpoint that it has verified
 
     @classmethod
     def open(
@@ -80,6 +81,7 @@ class Ledger:
         note, newest = self.client.checkpoint(further=self._trust.needs_further), self._newest
         if newest is None or newest[0] != note:
             newest = self._newest = note, self.verified(lambda: verify_checkpoint(note, self.policy.present()))
+            self.known_size = max(self.known_size, newest[1].size)
         return newest[1]
 
     def prove(self, statement: Statement, index: int) -> None:

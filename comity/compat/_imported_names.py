@@ -127,6 +127,8 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_api.documents.attachments.sealing": {
         "IMPORT_FIGURES": "_contracts.declaration.newest:IMPORT_FIGURES",
+        "X25519_KEY_BYTES": "_contracts.registry.envelope_keys:X25519_KEY_BYTES",
+        "check_proof": "_ledger.tlog.proof_check:check_proof",
     },
     "_api.documents.certificates.builder": {
         "CourseSelector": "_contracts.proofs.certificate_selection:CourseSelector",

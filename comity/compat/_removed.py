@@ -69,3 +69,26 @@ class ReportWords:
     def check(self, check: Any) -> str:
         """Return what a check verifies, as a sentence."""
         return self._texts.check(check)
+
+
+def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str, bytes]:
+    """Verify a key publication and return its authority and key. Raises Untrue if it is not proven."""
+    from comity._api.documents.attachments.sealing import PUBLISHING_KIND
+    from comity._contracts.registry.envelope_keys import X25519_KEY_BYTES
+    from comity._ledger.errors import Untrue
+    from comity._ledger.tlog.proof_check import check_proof
+
+    report = check_proof(policy, proof, statement)
+    if not report.holds or report.statement is None:
+        failed = next((f"{c.name}: {c.detail}" for c in report.checks if c.verdict.value != "holds"), "no statement")
+        raise Untrue("envelope_key_not_proven", failed)
+    if report.pin is not None and (report.checkpoint is None or report.checkpoint.root != report.pin.root):
+        # Someone with retired keys could prove their own key in a forged history.
+        raise Untrue("envelope_key_not_proven", f"the proof is from an earlier period of keys: {report.pin.told}")
+    if report.statement.kind != PUBLISHING_KIND:
+        raise Untrue("envelope_key_not_proven", f"expected {PUBLISHING_KIND}, got {report.statement.kind}")
+    payload = report.statement.payload
+    authority, public = payload.get("authority"), payload.get("key")
+    if not isinstance(authority, str) or not isinstance(public, bytes) or len(public) != X25519_KEY_BYTES:
+        raise Untrue("envelope_key_not_proven", "the statement names no authority and key")
+    return authority, public

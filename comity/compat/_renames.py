@@ -397,6 +397,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "_api.documents.attachments.kinds": {
         "Kind": "AttachmentKind",
     },
+    "_api.documents.attachments.sealing": {
+        "envelope_key_of": "compat._removed:envelope_key_of",
+    },
     "_api.bridge.alerts": {
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
         "Calling": "compat._lane_alerter:LaneAlerter",

@@ -153,7 +153,8 @@ class _Lodging:
         self._adapter: ClientAdapter = client
         self._client: Client = client
         # Verifying this record follows any change of the authorities' keys.
-        signer, _ = client.call(partial(connection._read, "registry", self._identity.participant, client.deadline_s))
+        read_signer = partial(connection._read, "registry", self._identity.participant, client.deadline_s)
+        signer, self._known_size = client.call(read_signer)
         network = network_of(client)
         goods = _documents("goods", consignment.goods)
         options = _options(consignment, goods, signer.authority, network)
@@ -233,7 +234,7 @@ class _Lodging:
         for warning in prepared.warnings:
             if warning not in result.warnings:  # what stays readable is known only now
                 warn(warning)
-        keys = proven_envelope_keys(self._client, policy=self._identity.trust.data)
+        keys = proven_envelope_keys(self._client, policy=self._identity.trust.data, known_size=self._known_size)
         lodgement = seal_prepared(prepared, keys, original=self._original, documents=self._documents)
         statement = self._identity.sign(result.kind, result.subject, lodgement.payload)
         save_openings(self._out, statement, lodgement)

@@ -101,8 +101,9 @@ class Signer:
     def _envelope_keys(self) -> Mapping[str, bytes]:
         ledger = self._ledger
         if time.monotonic() >= self._keys_until_s:
+            known_size = ledger.known_size
             try:
-                keys = ledger.verified(lambda: proven_envelope_keys(ledger.client, ledger.trust))
+                keys = ledger.verified(lambda: proven_envelope_keys(ledger.client, ledger.trust, known_size=known_size))
             except Untrue as error:
                 raise NotYetError(f"it cannot be sealed: {error}") from error
             for name in sorted({each.name for each in ledger.genesis.authorities} - keys.keys()):

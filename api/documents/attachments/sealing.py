@@ -1,11 +1,8 @@
 """Encrypts a declaration's private fields for both authorities, after fetching and verifying their keys.
 
-Guarantees: `proven_envelope_keys` returns a key only if the authority's registrar published it in a statement that is
-final under the caller's policy, so a gateway cannot substitute its own key. `seal_content` returns the content,
-envelope and openings together.
-
-A gateway could present an older key. The authority can still open such an envelope, as long as it keeps its old private
-keys.
+Guarantees: `proven_envelope_keys` returns a key only if a recent state, which is final under the caller's policy, has
+it as the authority's current one. So a gateway can substitute neither its own key nor one that was retired before that
+state. `seal_content` returns the content, envelope and openings together.
 
 Needs neither grpc nor fastapi.
 
@@ -16,13 +13,19 @@ For each sealed field, the ledger has only a *commitment*. That is the SHA-256 o
 one field. The values and salts are in a file beside the ledger, the *envelope*. It has a libsodium sealed box (X25519,
 XSalsa20-Poly1305) for each authority, padded to a multiple of 512 bytes.
 
+A program that seals demands a proof that each key is the current one. That proof must be of a block of the last 14
+days, because a closed border's ledger makes no blocks. For the connector and a Python connection, it must also be no
+older than anything that they have verified before.
+
 A gateway refuses a declaration without its envelope. `comity envelope open` and `comity envelope show` exit with 1 if
 the values do not match the commitments, or are invalid in a declaration.
 """
 
 from __future__ import annotations
 
+import base64
 import secrets
+import time
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -32,11 +35,13 @@ from comity._contracts.declaration.commitments import Opening, Salts
 from comity._contracts.declaration.goods_list import GoodsList, check_full_content, fold_if_large, unfold
 from comity._contracts.declaration.private_fields import ENVELOPE, conceal, private_fields_refusal, reveal
 from comity._contracts.kernel.schema import PayloadError
-from comity._contracts.registry.envelope_keys import X25519_KEY_BYTES
-from comity._ledger.errors import Misuse, Untrue
-from comity._ledger.tlog.proof_check import check_proof
+from comity._contracts.registry.envelope_keys import decode_envelope_keys, envelope_keys_key
+from comity._ledger.errors import Malformed, Misuse, Untrue
+from comity._ledger.state.status_proof import parse_status_proof, verify_status_proof
+from comity._ledger.tlog.policy import parse_policy
 
 PUBLISHING_KIND = "registry.publish_envelope_key"
+MAX_KEY_PROOF_AGE_DAYS = 14
 
 
 class StatementRecord(Protocol):
@@ -115,41 +120,55 @@ def unseal_figures(figures: Mapping[str, Any], openings: Collection[Opening]) ->
     return revealed
 
 
-def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str, bytes]:
-    """Verify a key publication and return its authority and key. Raises Untrue if it is not proven."""
-    report = check_proof(policy, proof, statement)
-    if not report.holds or report.statement is None:
-        failed = next((f"{c.name}: {c.detail}" for c in report.checks if c.verdict.value != "holds"), "no statement")
-        raise Untrue("envelope_key_not_proven", failed)
-    if report.pin is not None and (report.checkpoint is None or report.checkpoint.root != report.pin.root):
-        # Someone with retired keys could prove their own key in a forged history.
-        raise Untrue("envelope_key_not_proven", f"the proof is from an earlier period of keys: {report.pin.told}")
-    if report.statement.kind != PUBLISHING_KIND:
-        raise Untrue("envelope_key_not_proven", f"expected {PUBLISHING_KIND}, got {report.statement.kind}")
-    payload = report.statement.payload
-    authority, public = payload.get("authority"), payload.get("key")
-    if not isinstance(authority, str) or not isinstance(public, bytes) or len(public) != X25519_KEY_BYTES:
-        raise Untrue("envelope_key_not_proven", "the statement names no authority and key")
-    return authority, public
+def proven_envelope_keys(client: KeySource, policy: bytes, *, known_size: int = 0) -> dict[str, bytes]:
+    """Fetch each authority's envelope key through `client`, and verify under `policy` that it is the current one.
 
-
-def proven_envelope_keys(client: KeySource, policy: bytes) -> dict[str, bytes]:
-    """Fetch each authority's envelope key through `client`, and verify its publication under `policy`.
-
-    `policy` is the content of your policy or trust file. Returns the raw X25519 public keys by authority name. Raises
-    `Untrue` if a key is missing or not proven, and `ClientError` if a request fails.
+    `policy` is the content of your policy or trust file. `known_size` is the largest size of the log that you have
+    verified. Returns the raw X25519 public keys by authority name. Raises `Untrue` if a key is missing or not proven,
+    and `ClientError` if a request fails.
     """
     keys = {}
     for shown in client.envelope_keys()["authorities"]:
+        authority = shown["authority"]
         if not shown["keys"]:
-            raise Untrue("envelope_key_missing", f"{shown['authority']} has published no envelope key yet")
-        current = shown["keys"][-1]
-        proof = client.proof(current["statement"])
-        authority, public = envelope_key_of(policy, proof, client.statement(current["statement"]).raw)
-        if (authority, public.hex()) != (shown["authority"], current["public"]):
-            claimed = f"{current['public']} of {shown['authority']}"
-            raise Untrue(
-                "envelope_key_not_proven", f"the gateway shows {claimed}, its statement {public.hex()} of {authority}"
-            )
+            raise Untrue("envelope_key_missing", f"{authority} has published no envelope key yet")
+        if not shown.get("status_proof"):
+            advice = "try again, and ask whether it runs release 0.13.0 or later"
+            raise _not_proven(f"the gateway gave no proof that the key of {authority} is current: {advice}")
+        try:
+            public = _current_key(authority, base64.b64decode(shown["status_proof"]), policy, known_size)
+        except (Malformed, ValueError, TypeError) as error:
+            raise _not_proven(f"the proof of the key of {authority} cannot be read: {error}") from error
+        if public.hex() != shown["keys"][-1]["public"]:
+            claimed = f"{shown['keys'][-1]['public']} of {authority}"
+            raise _not_proven(f"the gateway shows {claimed}, but the current key is {public.hex()}")
         keys[authority] = public
     return keys
+
+
+def _current_key(authority: str, raw_proof: bytes, policy: bytes, known_size: int) -> bytes:
+    """Return the key that a recent proof of an authority's record shows as current. Raises Untrue or Malformed."""
+    proof = parse_status_proof(raw_proof)
+    # Someone with retired keys could prove their own key in a forged history.
+    present = parse_policy(policy).present()
+    try:
+        checkpoint = verify_status_proof(proof, present)
+    except Untrue as error:
+        raise _not_proven(str(error)) from error
+    is_own_record = proof.key == envelope_keys_key(authority)
+    current = decode_envelope_keys(proof.value).current if is_own_record and proof.value else None
+    if current is None:
+        raise _not_proven(f"expected the proof of a key of {authority}, got that of {proof.key!r:.80}")
+    if checkpoint.size < known_size:
+        raise _not_proven(f"the gateway is behind: expected {known_size} entries, got {checkpoint.size}")
+    age_days = (time.time() - proof.block.time_ms / 1000) / 86_400
+    if age_days > MAX_KEY_PROOF_AGE_DAYS:
+        raise _not_proven(
+            f"the gateway's newest block is {age_days:.0f} days old, so the key of {authority} may have been replaced: "
+            "use another gateway, or try again once anybody has recorded a statement"
+        )
+    return current.public
+
+
+def _not_proven(detail: str) -> Untrue:
+    return Untrue("envelope_key_not_proven", detail)

@@ -191,6 +191,9 @@ class AuthorityEnvelopeKeys(Model):
 
     authority: str
     keys: list[EnvelopeKeyDocument]
+    status_proof: str | None = Field(
+        None, description="Of the record `envelope_keys/AUTHORITY`, in base64. Null while no final state has a key."
+    )
 
 
 class EnvelopeKeysDocument(Model):

@@ -34,9 +34,10 @@ A trust file learns of each kind of retired key at another moment:
   Until then, an attacker can use it to sign a false change of validators that a trust file accepts. The real validators
   refuse every change by that key, except its own retirement.
 - **An extra cosigner's key,** when the verifier confirms the new agreement. It still counts for earlier checkpoints.
-- **An envelope key,** never, because trust files do not list the keys for which prices are encrypted. A dishonest
-  gateway can present a retired one as current, with a true proof that it was once published. So encrypt through your
-  own authority's gateway.
+- **An envelope key,** never, because trust files do not list the keys for which prices are encrypted. Clients demand
+  [a recent proof](docs/reference/sealed-data.md#how-it-is-done) that a key is current. For up to 14 days, a dishonest
+  gateway can replay an earlier proof to a client that has seen nothing newer. So encrypt through your own authority's
+  gateway.
 
 These risks remain:
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import re
 from contextlib import ExitStack
 from typing import Annotated, Any
@@ -46,7 +47,7 @@ from comity._api.gateway.routes.downloads import Download, download_headers, req
 from comity._api.gateway.routes.files.related_files import related_files
 from comity._api.gateway.routes.log.statements import statement_id_of
 from comity._api.protocol.problems import Problem
-from comity._contracts.registry.envelope_keys import envelope_keys_view
+from comity._contracts.registry.envelope_keys import envelope_keys_key, envelope_keys_view
 from comity._ledger.errors import Misuse
 
 # Enough for two megabytes over a poor radio link. Documents may be larger, and get proportionally more time.
@@ -81,6 +82,7 @@ _KEYS_EXAMPLE = {
                     "statement": EXAMPLE_ID,
                 }
             ],
+            "status_proof": "h3Bjb21pdHkuc3RhdHVzLnYx",
         }
     ]
 }
@@ -396,12 +398,16 @@ async def delete_attachment(
     summary="The authorities' keys, to which envelopes are sealed",
     description=(
         "A declarant needs these public keys to encrypt prices and parties for customs. Each authority's present key "
-        "comes last. A dishonest gateway could show a key of its own, so before you use a key, fetch and verify the "
-        "proof of the statement that published it. Each key names that statement."
+        "comes last. A dishonest gateway could show a key of its own, or a retired one, so before you use a key, "
+        "verify its authority's `status_proof`, and check that its block is recent."
     ),
     response_model=EnvelopeKeysDocument,
     responses={200: example(_KEYS_EXAMPLE), **problems("validators_unreachable")},
 )
 async def get_envelope_keys(gateway: GatewayDep) -> Response:
     keys = await gateway.attaching.envelope_keys()
-    return json_response({"authorities": [envelope_keys_view(keys[name]) for name in sorted(keys)]}, 200, NO_STORE)
+    authorities = []
+    for name in sorted(keys):
+        proof = (await gateway.pool.status_proof(envelope_keys_key(name))).proof if keys[name].current else b""
+        authorities.append({**envelope_keys_view(keys[name]), "status_proof": base64.b64encode(proof).decode() or None})
+    return json_response({"authorities": authorities}, 200, NO_STORE)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import shutil
 import threading
@@ -9,16 +10,18 @@ from dataclasses import replace
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from comity._api.documents.attachments.sealing import envelope_key_of
+from comity._api.documents.attachments.sealing import envelope_key_of, proven_envelope_keys
 from comity._api.documents.certificates.check_summary import not_checked
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._ledger.errors import Untrue
 from comity._ledger.evidence.builder import conflicting_heads
 from comity._ledger.evidence.bundle import SignedHead
 from comity._ledger.evidence.check import check_evidence
+from comity._ledger.state.status_proof import STATUS_START
 from comity._ledger.tlog.membership import Step, StepAction
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.following import followed
@@ -252,3 +255,9 @@ def test_an_envelope_key_is_not_taken_on_the_word_of_retired_keys():
     forged = invented()[0]
     with pytest.raises(Untrue, match="earlier period"):
         envelope_key_of(three_periods()[0].trust_file(), forged.file, forged.statement)
+
+    (state,) = (each.file for each in invented() if each.file.startswith(STATUS_START))
+    shown = {"authority": "kz-kgd", "keys": [{"public": "00"}], "status_proof": base64.b64encode(state)}
+    gateway = SimpleNamespace(envelope_keys=lambda: {"authorities": [shown]})
+    with pytest.raises(Untrue, match="retired"):
+        proven_envelope_keys(gateway, three_periods()[0].trust_file())
