@@ -77,6 +77,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("escort", 8): "escort.rules.definition:ESCORT_8",
     ("escort", 9): "escort.rules.definition:ESCORT_9",
     ("escort", 10): "escort.rules.definition:ESCORT_10",
+    ("escort", 11): "escort.rules.definition:ESCORT_11",
     ("governance", 1): "governance.v1_3.contract:GOVERNANCE",
     ("governance", 2): "governance.v1_3.contract:GOVERNANCE_2",
     ("governance", 3): "governance.v1_3.contract:GOVERNANCE_3",
@@ -85,6 +86,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("document", 1): "document.v1.contract:DOCUMENT",
     ("document", 2): "document.v2:DOCUMENT_2",
     ("document", 3): "document.v3:DOCUMENT_3",
+    ("document", 4): "document.v4:DOCUMENT_4",
     ("trip", 1): "trip.v1:TRIP",
     ("trip", 2): "trip.v2:TRIP_2",
     ("trip", 3): "trip.v3:TRIP_3",
@@ -92,6 +94,7 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("equipment", 2): "equipment.v2:EQUIPMENT_2",
     ("equipment", 3): "equipment.v3:EQUIPMENT_3",
     ("weather", 1): "weather.v1:WEATHER",
+    ("weather", 2): "weather.v2:WEATHER_2",
     ("phytosanitary", 1): "phytosanitary.v1:PHYTOSANITARY",
     ("phytosanitary", 2): "phytosanitary.v2:PHYTOSANITARY_2",
 }

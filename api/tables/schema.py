@@ -16,9 +16,9 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 # Raise this when a table or its meaning changes: a file of a layout that is not migrated is rebuilt from the log.
-LAYOUT = 11
+LAYOUT = 12
 # A file of these layouts lacks at most some columns and `ADDED_TABLES`, which the next update takes from the log.
-PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10)
+PREVIOUS_LAYOUTS = (3, 4, 5, 6, 7, 8, 9, 10, 11)
 ADDED_TABLES = ("rulings", "controls", "balances", "causes", "weighings", "statements")
 # The table that names what the others lack.
 SET_ASIDE = "set_aside"

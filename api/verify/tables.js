@@ -3082,6 +3082,7 @@ export const TOPICS = {
     "words": "value",
     "values": {
       "findings": "major",
+      "not done": "notice",
       "satisfactory": null
     },
     "curable": []

@@ -746,6 +746,7 @@ export const WORDS = {
   "value.documentary": ["Documents", "Проверка документов", "Құжаттарды тексеру", "审单"],
   "value.physical": ["Goods", "Досмотр", "Жете тексеру", "查验"],
   "value.scan": ["Scan", "Сканирование", "Сканерлеу", "机检"],
+  "value.not done": ["Not done", "Не проведён", "Жүргізілмеді", "未执行"],
   "value.satisfactory": ["Nothing found", "Нарушений нет", "Бұзушылық жоқ", "无异常"],
   "value.corrected": ["Corrected", "Исправлено", "Түзетілді", "已更正"],
   "value.I": ["I, indicative", "I, индикаторная", "I, индикаторлық", "I 指示型"],

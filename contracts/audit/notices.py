@@ -23,10 +23,10 @@ from comity._contracts.escort.summary.remarks import of_breaches
 from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.governance.record import last_change_key
-from comity._contracts.kernel.machine import OFFICER, SYSTEM
+from comity._contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TRUCK
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity._contracts.registry.record import load_participant
-from comity._contracts.registry.terminal_steps import is_customs_lane
+from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 
@@ -45,6 +45,7 @@ NOTICED_KINDS = {
 _APPOINTING = ("registry.enrol", "registry.change_roles", "registry.assign_steps", "registry.rotate")
 _ATTESTING = ("equipment.attest", "equipment.adopt")
 _RETRACTING = ("escort.retract_note", "declaration.retract_note")
+_OF_CUSTOMS = ("escort.note", "escort.control", "escort.incident")
 AUTHORITY_KEYS = ("registrar_key", "log_key", "ca")
 _KEY_CHANGES = tuple(last_change_key(f"{kind}/") for kind in AUTHORITY_KEYS)
 
@@ -85,6 +86,8 @@ class NoticingWorkingSet(WorkingSet):
             notices += _of_retraction(self, statement)
         elif statement is not None and statement.kind == "escort.note":
             notices += _of_lift(self, statement)
+        if statement is not None and statement.kind in _OF_CUSTOMS:
+            notices += _of_yard(self, statement)
         if statement is not None and statement.kind in RECALL_KINDS:
             notices += recall_notices(self, statement)
         if statement is not None and statement.kind in NOTICED_KINDS:
@@ -168,6 +171,18 @@ def _of_appointment(working: WorkingSet, statement: Statement) -> Iterator[Notic
         what = "key_added" if statement.kind == "registry.rotate" else "appointed"
         about = ", ".join((*participant.roles, *participant.steps))
         yield Notice(Category.APPOINTMENTS, what, participant.id, about=about, signers=(statement.iss,))
+
+
+def _of_yard(working: WorkingSet, statement: Statement) -> Iterator[Notice]:
+    """Before version 11, a yard could sign these as if it were customs, and they still count in the verdict."""
+    signer = load_participant(working, statement.iss)
+    if signer is None or not is_yard(working, signer) or not {SYSTEM, TRUCK, ESEAL}.isdisjoint(signer.roles):
+        return
+    payload: Any = statement.payload
+    what = "settlement" if "settles" in payload else statement.kind.removeprefix("escort.")
+    words = [payload[name] for name in ("kind", "control", "code", "result") if name in payload]
+    words += [name for name in ("pending", "not_done") if payload.get(name)]
+    yield Notice(Category.YARDS, f"yard_{what}", statement.sub, ", ".join(words), (statement.iss,))
 
 
 def _of_lift(working: WorkingSet, statement: Statement) -> Iterator[Notice]:

@@ -4,6 +4,7 @@
 | --- | --- |
 | `documents/issued` | present once any document has been issued |
 | `documents/for/declaration/<ucr>`, `documents/for/movement/<mrn>` | those issued or presented for it |
+| `documents/by/declaration/<ucr>`, `documents/by/movement/<mrn>` | who added each of those, since `document` 4 |
 | `documents/held/<kind>/<participant>` | the documents that apply to everything that their holder does |
 """
 
@@ -28,6 +29,10 @@ def declaration_index_key(ucr: str) -> str:
 
 def movement_index_key(mrn: str) -> str:
     return f"documents/for/movement/{mrn}"
+
+
+def presenters_key(index_key: str) -> str:
+    return index_key.replace("documents/for/", "documents/by/", 1)
 
 
 def presented(working: WorkingSet, index_key: str) -> tuple[str, ...]:

@@ -17,6 +17,7 @@ from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.withdrawn_signers import withdrawal_of
+from comity._contracts.weather.v1 import withdrawal_text
 from comity._ledger.statement import Statement
 
 
@@ -25,6 +26,8 @@ def signing_warnings(working: WorkingSet, statement: Statement, before: Any, aft
     if isinstance(before, Equipment) and (issuer := load_participant(working, statement.iss)):
         for _, withdrawal in withdrawn_signers(working, before, statement.kind, issuer.authority):
             yield withdrawal.explain(is_enforced=False)  # a version that enforces it would have rejected the statement
+    elif statement.kind == "weather.confirm" and (issuer := load_participant(working, statement.iss)):
+        yield from filter(None, [withdrawal_text(working, before, issuer.authority)])
     elif statement.kind == "declaration.retract_note":
         yield from _of_retraction(working, statement, after.notes)
     elif statement.kind == "escort.retract_note":

@@ -99,8 +99,8 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.SIDE_NOT_ALLOWED: Advice(
         "The issuer has the role, but belongs to the wrong authority, or does not take part in this "
-        "declaration or movement.",
-        "The other authority must send it, or the participant that the record names.",
+        "declaration or movement. Or it is a yard, and only a customs lane may send this.",
+        "The other authority must send it, or the participant that the record names. A yard tells an officer.",
     ),
     O.IAT_TOO_OLD: Advice(
         "The statement was signed longer ago than `iat_skew_hard_s` allows.",
@@ -516,8 +516,10 @@ ADVICE: dict[Outcome, Advice] = {
         "typing error at the loading.",
     ),
     O.MOVEMENT_LIMIT_REACHED: Advice(
-        "A declaration has the largest allowed number of movements under way.",
-        "Wait until some of them have ended, or lodge another declaration for the rest.",
+        "A declaration has the largest allowed number of movements under way, or the sender has used its share of the "
+        "movement's record.",
+        "Wait until some movements have ended, or lodge another declaration for the rest. An officer can still report "
+        "what you have seen.",
     ),
     O.REASON_MISSING: Advice(
         "An officer reports on behalf of a truck or a gate, but does not say for which one, or why.",

@@ -88,7 +88,8 @@ DOCUMENT_ADVICE: dict[Outcome, tuple[str, str]] = {
     ),
     Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT: (
         "The declaration or movement is unknown, or may not use this document.",
-        "Check the UCR or MRN, and the document's holders.",
+        "Check the UCR or MRN, and the document's holders. In the place of a stopped document, only the customs that "
+        "stopped it can present another.",
     ),
     Outcome.DOCUMENT_LIMIT_REACHED: (
         "The declaration or movement has too many documents, or the document was replaced too often.",

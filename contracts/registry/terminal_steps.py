@@ -3,21 +3,22 @@
 ### Terminals and their steps
 
 A *terminal* is a participant that weighs or reads trucks: a customs lane, or the scale of a private yard. A yard must
-not act as customs, so a terminal may sign only the steps for which it is enrolled. Any terminal may still report what
-it sees. The steps also decide whose reading can [outvote](#a-second-scale) whose:
+not act as customs, so a terminal may sign only the steps for which it is enrolled. The steps also decide what else it
+may send, and whose reading can [outvote](#a-second-scale) whose:
 
 | enrolled for | it is | its reading |
 | --- | --- | --- |
 | `offer`, `accept` or `control` | a customs lane | can outvote any terminal, and is a second source |
-| only other steps | a yard | can outvote only another yard |
+| only other steps | [a yard](#what-a-yard-may-send) | outvotes nobody |
 | no steps | unrestricted | can outvote any terminal except a customs lane |
 
 Enrol customs' own scanners and check scales for `control`. A lane that is enrolled for `offer` or `accept` may also
-refuse a handover, and take a truck back.
+refuse a handover, and take a truck back. A customs lane may report what it sees of any trip, and so may an unrestricted
+terminal, which the contracts' tables count as a customs lane.
 
 A terminal that was enrolled without steps may sign every step. Its registrar ends that with `assign_steps` for this
 terminal, or with `require_steps` for all terminals of that side. After `require_steps`, a terminal without steps is
-treated as a yard that can only report.
+a yard that can sign for no trip.
 """
 
 from __future__ import annotations
@@ -53,18 +54,23 @@ def may_take_step(working: WorkingSet, terminal: Issuer, step: str) -> bool:
     return step in terminal.steps or is_unrestricted(working, terminal)
 
 
+def is_yard(working: WorkingSet, participant: Issuer) -> bool:
+    """Return whether a participant is a terminal that does not act for customs. Whoever asks that, asks here."""
+    if TERMINAL not in participant.roles or OFFICER in participant.roles:
+        return False
+    return CUSTOMS_STEPS.isdisjoint(participant.steps) and not is_unrestricted(working, participant)
+
+
+def is_customs_lane(working: WorkingSet, participant_id: str) -> bool:
+    """Return whether an id is that of a terminal that acts for customs."""
+    participant = load_participant(working, participant_id)
+    return participant is not None and TERMINAL in participant.roles and not is_yard(working, participant)
+
+
 def standing_of(working: WorkingSet, participant_id: str) -> Standing:
     participant = load_participant(working, participant_id)
     if participant is None or TERMINAL not in participant.roles or OFFICER in participant.roles:
         return Standing.CUSTOMS  # besides terminals, only authorities report readings
-    if not CUSTOMS_STEPS.isdisjoint(participant.steps):
-        return Standing.CUSTOMS
-    return Standing.UNRESTRICTED if is_unrestricted(working, participant) else Standing.YARD
-
-
-def is_customs_lane(working: WorkingSet, participant_id: str) -> bool:
-    """Return whether a participant is a terminal that acts for customs. Every other terminal is a yard."""
-    participant = load_participant(working, participant_id)
-    if participant is None or TERMINAL not in participant.roles:
-        return False
-    return standing_of(working, participant_id) is not Standing.YARD
+    if is_yard(working, participant):
+        return Standing.YARD
+    return Standing.CUSTOMS if participant.steps else Standing.UNRESTRICTED

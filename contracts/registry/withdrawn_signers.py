@@ -19,6 +19,7 @@ The work queue says why a signature does not count, and another officer can sign
 | attesting a tare | is rejected | Another officer proposes it with `revise`, and a colleague attests it. |
 | adopting a tare of which either signer is withdrawn | is rejected | Two officers of either side attest it anew. |
 | a second source | counts as one | A further officer or customs lane agrees. |
+| allowing for snow | takes the place of the first | A further officer confirms it. |
 | retracting a note | counts as one | A further officer signs. |
 
 Once a suspended key is resumed, it is enough to send the second signature again. An offer and its acceptance are no

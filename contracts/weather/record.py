@@ -9,8 +9,10 @@ from typing import Any, NamedTuple
 from comity._contracts.kernel.notes import notes_of, notes_view
 from comity._contracts.kernel.plain_record import PlainRecord
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
 
 PROPOSED, IN_FORCE, ENDED, EXPIRED = "proposed", "in_force", "ended", "expired"
+MAX_HOURS = 24
 # Past periods are kept for weighings that reach the ledger late.
 _PERIODS_KEPT = 16
 
@@ -38,6 +40,16 @@ class Weather(PlainRecord):
 
     def view(self) -> dict[str, Any]:
         return {**super().view(), "notes": notes_view(notes_of(self.notes)), "in_force_at": self.in_force_at()}
+
+
+def withdrawn_signer(working: WorkingSet, record: Weather, authority: str) -> Withdrawal | None:
+    """Return why a side's only signature does not count. Version 2 decides by this, so it must never change."""
+    signers = record.signers(authority)
+    if len(signers) != 1:
+        return None
+    # The record has the time of only its last change. Any other signature is judged from the earliest possible time.
+    signed_ms = record.since_ms if record.by == signers[0] else record.until_ms - MAX_HOURS * 3_600_000
+    return withdrawal_of(working, signers[0], signed_ms)
 
 
 class AllowancePeriod(NamedTuple):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.record import ROOT as GOVERNED
 from comity._contracts.kernel.deadlines import cancel_deadline
 from comity._contracts.kernel.identifiers import parse_ucr
@@ -21,11 +22,13 @@ from comity._contracts.weather.record import (
     ENDED,
     EXPIRED,
     IN_FORCE,
+    MAX_HOURS,
     PROPOSED,
     AllowancePeriod,
     Weather,
     load_periods,
     store_periods,
+    withdrawn_signer,
 )
 
 _SCHEMAS = {
@@ -33,7 +36,7 @@ _SCHEMAS = {
         (
             Field("condition", choice("snow", "slush")),
             Field("allowance_g", integer(1_000, 2_000_000), meaning="how much one vehicle may gain"),
-            Field("hours", integer(1, 24), meaning="for how long from now"),
+            Field("hours", integer(1, MAX_HOURS), meaning="for how long from now"),
         ),
         meaning="An officer declares snow or slush at their side's scales. It counts once a colleague confirms it.",
     ),
@@ -114,7 +117,15 @@ def _tasks(record: Weather, working: WorkingSet) -> list[Task]:
     if record.state == IN_FORCE:
         asked += map(str, (working.row(GOVERNED) or ())[1:])
     undecided = (side for side in dict.fromkeys(asked) if side not in (*record.in_force_at(), *record.ended_by))
-    return [Task("confirm or end", side, (OFFICER,), urgent=True) for side in undecided]
+    return [
+        Task("confirm or end", side, (OFFICER,), withdrawal_text(working, record, side), True) for side in undecided
+    ]
+
+
+def withdrawal_text(working: WorkingSet, record: Weather, side: str) -> str:
+    """Say why a side's first signature does not count, or nothing if it does."""
+    withdrawal = withdrawn_signer(working, record, side)
+    return withdrawal.explain(is_enforced=contract_version(working, "weather") >= 2) if withdrawal else ""
 
 
 _OFFICER = (AllowedSender(OFFICER, any_authority),)

@@ -14,6 +14,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | `corrections` | bad news about the goods that one officer dismissed or corrected, and each second answer |
 | `withdrawals` | withdrawn recognitions, official documents and tares, retracted notes, and struck-out legal bases |
 | `recalls` | recalls and their crossings, each still open or with the entry that settled it, and who gave each result |
+| `yards` | notes, settlements, controls and incidents that a yard signed before `escort` 11, for officers to review |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |
 | `participant_keys` | participants' keys that a registrar replaced or revoked |
 | `weather` | trucks on which a difference in mass was put down to declared snow or slush |
@@ -48,6 +49,7 @@ class Category(StrEnum):
     CORRECTIONS = "corrections"
     WITHDRAWALS = "withdrawals"
     RECALLS = "recalls"
+    YARDS = "yards"
     AUTHORITY_KEYS = "authority_keys"
     PARTICIPANT_KEYS = "participant_keys"
     WEATHER = "weather"
@@ -57,9 +59,10 @@ class Category(StrEnum):
 
 
 _ROUTINE = (Category.APPOINTMENTS, Category.ATTESTATIONS)
+_LATEST = (Category.RECALLS, Category.YARDS)
 # Release 0.5.0 saved none of these, 0.6.0 one and 0.7.0 two. The corrections of 0.6.0 lack the dismissed findings.
-_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE, Category.RECALLS)
-_STORED = sorted(Category, key=lambda category: (category in _ADDED, category is Category.RECALLS))
+_ADDED = (Category.CORRECTIONS, Category.WEATHER, Category.UNWITNESSED, *_ROUTINE, *_LATEST)
+_STORED = sorted(Category, key=lambda category: (category in _ADDED, category in _LATEST))
 # The notices of a recall that a later one settles.
 AWAITING_RESULT = ("recall_opened", "crossing_recalled")
 
@@ -107,6 +110,7 @@ class Attention:
     newest: dict[Category, deque[Notice]] = field(default_factory=_empty_lists)
     lacks_corrections: bool = False
     lacks_appointments: bool = False  # and the two categories that came with them
+    lacks_yards: bool = False
 
     @property
     def has_trouble(self) -> bool:
@@ -121,6 +125,7 @@ class Attention:
         """Add the notices of the entries that follow."""
         self.lacks_corrections |= later.lacks_corrections
         self.lacks_appointments |= later.lacks_appointments
+        self.lacks_yards |= later.lacks_yards
         for category in Category:
             self.counts[category] += later.counts[category]
             self.newest[category] += later.newest[category]
@@ -136,6 +141,7 @@ class Attention:
         try:
             attention.lacks_corrections = len(rows) <= _STORED.index(Category.WEATHER)
             attention.lacks_appointments = len(rows) <= _STORED.index(Category.ATTESTATIONS)
+            attention.lacks_yards = len(rows) <= _STORED.index(Category.YARDS)
             stored = _STORED[: max(len(rows), len(_STORED) - len(_ADDED))]
             for category, (count, notices) in zip(stored, rows, strict=True):
                 attention.counts[category] += count

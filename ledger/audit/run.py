@@ -336,6 +336,11 @@ class Audit:
         period: Period | None = None,
     ) -> AuditReport:
         signers, blocks = view.signers, checks.blocks
+        if blocks.attention.lacks_yards:
+            signers.remarks.append(
+                "periods that were saved before release 0.13.0 list no statements of yards: audit them again to "
+                "see those"
+            )
         if blocks.attention.lacks_appointments:
             signers.remarks.append(
                 "periods that were saved before release 0.8.0 list no unwitnessed trucks, appointments or "

@@ -54,6 +54,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `document` 1: certificates, approvals, inspection results and permits.
 - `document` 2: a limit for each goods line; an inspection is of one load, and an adverse one is a finding.
 - `document` 3: a certificate can name its truck; an overdrawn document is queued.
+- `document` 4: nobody swaps a stopped document; signers share the room; expiries are spread over an hour.
 - `escort` 2: what a truck reports late.
 - `escort` 3: empty and manned vehicles, loads without a seal or a mass, controls, goods sent back or on, wrong clicks
   taken back.
@@ -63,6 +64,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `escort` 7: lanes work unattended, also in an outage.
 - `escort` 8: nobody's word alone makes a crossing in order.
 - `escort` 10: a withdrawn signer is not one of two; a note can be retracted; release on the truck; 2,000 goods lines.
+- `escort` 11: a yard is a sender of its own; signers share a record's room; a refusal stays with its goods.
 - `governance` 2: parameters that the new versions of the other contracts need.
 - `governance` 3: more parameters, several dates of one article of a legal basis, and extra cosigners; a registrar's key
   has one spelling, and is no log key.
@@ -82,6 +84,7 @@ How each earlier version differs from [today's](contracts.md). A network runs a 
 - `equipment` 2: plates with Chinese or Cyrillic characters. A subject has each as `_` and four hexadecimal digits, so
   `CN/新G12345` is `CN/_65B0G12345`. The commands, the console and the SDKs take the plain plate.
 - `equipment` 3: nobody attests or adopts a tare on the word of a withdrawn signer.
+- `weather` 2: a withdrawn signer is not one of two.
 """
 
 _ESCORT_CASES = """

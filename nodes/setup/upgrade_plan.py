@@ -17,8 +17,8 @@ from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
 # The last release that changed the lists, and the `VERSION` of `state_lists` that it brought. A test compares the two.
-LISTS_RELEASE = "0.12.0"
-LISTS_VERSION = 18
+LISTS_RELEASE = "0.13.0"
+LISTS_VERSION = 19
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
 _REBUILD_S_PER_ENTRY = 0.000183
 _UNASSIGNED_IMPORTS = (

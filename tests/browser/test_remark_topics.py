@@ -156,6 +156,14 @@ def control_with_findings_under_escort_3():
     return book.certificate()
 
 
+@shows("control")
+def control_that_was_not_done():
+    post = NamedPost()
+    mrn = post.trip(post.declare(), "started")
+    post.do("control", KZ, mrn, {"control": "scan", "not_done": "The scanner is out of order."})
+    return post.certificate(post.on(mrn, "discharged"))
+
+
 @shows("seal")
 def seal_broken_at_the_unloading_under_escort_3():
     book = SignedChain(3).send(*DECLARED, *takewhile(lambda step: step[0] != "escort.unload", CROSSED))
@@ -189,6 +197,12 @@ def test_both_verifiers_make_the_same_remarks(make_file, node, tmp_path):
     case = Case(make_file.__name__, make_file())
     assert FILES[make_file] <= {each.topic for each in case.expected().assessment.remarks}
     assert_same_answers([case], run(node, [case], tmp_path))
+
+
+def test_a_control_that_was_not_done_is_a_notice():
+    assessment = Case("not done", control_that_was_not_done()).expected().assessment
+    remarks = [(each.value, each.level) for each in assessment.remarks if each.topic == "control"]
+    assert (assessment.in_order, remarks) == ("yes", [("not done", "notice")])
 
 
 def test_neither_verifier_names_an_onward_transit_that_a_ruling_has_voided(node, tmp_path):

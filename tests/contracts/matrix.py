@@ -526,6 +526,7 @@ TABLES = {
     ("document", 1): _document(),
     ("document", 2): _document(),
     ("document", 3): _document(),
+    ("document", 4): _document(),
     ("declaration", 1): _declaration(DECLARATION, DECLARATION_FACTS),
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
     ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
@@ -542,6 +543,7 @@ TABLES = {
     ("escort", 8): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 9): _escort(escort_4.TAKEN_6, escort_4.FACTS_6),
     ("escort", 10): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
+    ("escort", 11): _escort(escort_4.TAKEN_10, escort_4.FACTS_10),
     # The versions differ in what can be governed, not in who may say what.
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),
@@ -562,13 +564,16 @@ TABLES = {
             "register",
         ),
     ),
-    ("weather", 1): Table(
-        _taken(scales.WEATHER),
-        _facts(scales.WEATHER_FACTS),
-        Outcome.WEATHER_UNKNOWN,
-        Outcome.WEATHER_ALREADY_DECLARED,
-        _no_row(Outcome.WEATHER_TRANSITION_NOT_ALLOWED),
-        "declare",
+    **dict.fromkeys(
+        (("weather", 1), ("weather", 2)),
+        Table(
+            _taken(scales.WEATHER),
+            _facts(scales.WEATHER_FACTS),
+            Outcome.WEATHER_UNKNOWN,
+            Outcome.WEATHER_ALREADY_DECLARED,
+            _no_row(Outcome.WEATHER_TRANSITION_NOT_ALLOWED),
+            "declare",
+        ),
     ),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(

@@ -278,6 +278,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("document", 1): (words(matrix_document.STATES), document_in),
     ("document", 2): (words(matrix_document.STATES), lambda state: document_in(state).under("document", 2)),
     ("document", 3): (words(matrix_document.STATES), lambda state: document_in(state).under("document", 3)),
+    ("document", 4): (words(matrix_document.STATES), lambda state: document_in(state).under("document", 4)),
     ("declaration", 1): (DECLARATION_STATES, declaration_in),
     ("declaration", 2): (DECLARATION_2_STATES, partial(declaration_in, version=2)),
     ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
@@ -294,6 +295,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
     ("escort", 8): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 8)),
     ("escort", 9): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 9)),
     ("escort", 10): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 10)),
+    ("escort", 11): (MOVEMENT_STATES, lambda state: movement_in(state, 3).under("escort", 11)),
     ("trip", 1): (words(matrix_escort_4.TRIP_STATES), trip_in),
     ("trip", 2): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 2)),
     ("trip", 3): (words(matrix_escort_4.TRIP_STATES), lambda state: trip_in(state).under("trip", 3)),
@@ -301,6 +303,10 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.MemoryLedger]]]
         (name, 1): ([*states], partial(matrix_scales.ledger_in, name))
         for name, states in matrix_scales.HISTORIES.items()
     },
+    ("weather", 2): (
+        [*matrix_scales.HISTORIES["weather"]],
+        lambda state: matrix_scales.ledger_in("weather", state).under("weather", 2),
+    ),
     ("equipment", 2): (
         [*matrix_scales.HISTORIES["equipment"]],
         lambda state: matrix_scales.ledger_in("equipment", state).under("equipment", 2),

@@ -1,4 +1,4 @@
-"""Every rule of `escort` and `equipment` that needs two signers, against all that can befall the first."""
+"""Every rule of `escort`, `equipment` and `weather` that needs two signers, against all that can befall the first."""
 
 import itertools
 import re
@@ -16,6 +16,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
+from comity._contracts.weather.record import weather_allowance_g
 from comity._nodes.cli.record_text import fact_lines, retraction_lines
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, lane
@@ -137,10 +138,20 @@ def retraction_on_a_declaration(post):
     return retraction(post, "declaration")
 
 
+def allowance(post):
+    post.do("weather.declare", FIRST, "SNOW-1", {"condition": "snow", "allowance_g": 300_000, "hours": 24})
+    instead = [("weather.confirm", colleague(post), "SNOW-1", {})]
+
+    def is_complete():
+        return weather_allowance_g(WorkingSet(post.state), "kz-kgd", post.now_ms) > 0
+
+    return Pair(("weather.confirm", KZ, "SNOW-1", {}), instead, is_complete)
+
+
 QUEUED = [ruling, ruling_on_a_list, dispute, second_answer, attestation]
 ADOPTIONS = [adoption_from_the_proposer, adoption_from_the_attester]
 RETRACTIONS = [retraction, retraction_on_a_declaration]
-RULES = [*QUEUED, *ADOPTIONS, *RETRACTIONS, second_reading, second_lane, answer_after_a_reading]
+RULES = [*QUEUED, *ADOPTIONS, *RETRACTIONS, second_reading, second_lane, answer_after_a_reading, allowance]
 
 OWN_KEY = {"kid": c.key_of(FIRST).kid, **REASON}
 SPARE = c.key_of("a spare key")
@@ -226,7 +237,7 @@ def test_a_key_that_was_revoked_earlier_does_not_matter(post, rule):
 
 
 @pytest.mark.parametrize("event", ["revoked", "role lost", "suspended"])
-@pytest.mark.parametrize("rule", [*QUEUED, *RETRACTIONS])
+@pytest.mark.parametrize("rule", [*QUEUED, *RETRACTIONS, allowance])
 def test_the_queue_says_why(post, rule, event):
     pair = rule(post)
     reason = befall(post, event).explain(is_enforced=True)
@@ -240,18 +251,18 @@ def test_the_other_side_is_not_asked_to_complete_a_void_ruling(post):
     assert post.say(*pair.second) == "ruling_signature_void"
 
 
-@pytest.mark.parametrize("rule", QUEUED)
+@pytest.mark.parametrize("rule", [*QUEUED, allowance])
 def test_before_activation_the_queue_only_warns(post, rule):
-    pair = rule(post.under("escort", 9).under("equipment", 2))
+    pair = rule(post.under("escort", 9).under("equipment", 2).under("weather", 1))
     reason = befall(post, "revoked").explain(is_enforced=False)
     assert reason in [task.reason for task in tasks_of(post, pair)]
     post.do(*pair.second)
     assert pair.is_complete()
 
 
-@pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS])
+@pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS, allowance])
 def test_before_activation_the_review_warns(post, rule):
-    pair = rule(post.under("escort", 9).under("equipment", 2))
+    pair = rule(post.under("escort", 9).under("equipment", 2).under("weather", 1))
 
     def warnings():
         statement = c.fake_statement(*pair.second, post.now_ms // 1000, None)
@@ -269,11 +280,11 @@ def test_the_console_can_translate_each_explanation(withdrawal, is_enforced):
         assert "ledger." + re.sub(r"\W+", "_", clause) in catalogue("console")
 
 
-@pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS])
+@pytest.mark.parametrize("rule", [*QUEUED, *ADOPTIONS, allowance])
 def test_a_signature_from_before_activation_is_judged_too(post, rule):
-    pair = rule(post.under("escort", 9).under("equipment", 2))
+    pair = rule(post.under("escort", 9).under("equipment", 2).under("weather", 1))
     befall(post, "revoked")
-    post.under("escort", 10).under("equipment", 3).say(*pair.second)
+    post.under("escort", 10).under("equipment", 3).under("weather", 2).say(*pair.second)
     assert not pair.is_complete()
 
 

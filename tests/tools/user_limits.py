@@ -36,7 +36,8 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 | --- | --- |
 | declarations on one truck | {contracts.escort.base.fields:MAX_DECLARATIONS} |
 | containers on one truck | {contracts.escort.base.fields:MAX_CONTAINERS} |
-| seals on one truck | {contracts.escort.base.fields:MAX_SEALS} |
+| seals in force on one truck | {contracts.escort.base.fields:MAX_SEALS} |
+| the same, with those that have been replaced | {contracts.escort.rules.room:MAX_SHARED_SEALS} |
 | length of a seal's number | {contracts.kernel.identifiers:MAX_SEAL_CHARS} |
 | length of a number plate | {contracts.kernel.identifiers:MAX_PLATE_CHARS} |
 | places on a route | {contracts.escort.base.fields:MAX_ROUTE_PLACES} |
@@ -52,7 +53,8 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 
 A record shows at most {contracts.escort.timeline:MAX_STEPS_KEPT} steps,
 {contracts.escort.timeline:MAX_READINGS_KEPT} readings and {contracts.kernel.notes:MAX_NOTES_KEPT} notes.
-Further ones are accepted, and the log keeps all of them.
+Further ones are accepted, and the log keeps all of them. A firm gets only
+[its share](border-rules.md#room-in-a-record) of a movement's lists and of the presented documents.
 
 ## Permits and other official documents
 
@@ -61,7 +63,7 @@ Further ones are accepted, and the log keeps all of them.
 | holders of one document | {contracts.document.v1.payloads:MAX_HOLDERS} |
 | goods lines on one truck | {contracts.escort.rules.goods_lines:MAX_TRUCK_LINES} |
 | lines of goods in one document | {contracts.document.v1.payloads:MAX_GOODS_LINES} |
-| documents presented for one declaration or movement | {contracts.official_documents.indexes:MAX_PRESENTED} |
+| documents presented for one declaration or movement | {contracts.document.v4:MAX_SHARED_PRESENTED} |
 | times that a document is replaced | {contracts.official_documents.record:MAX_REPLACEMENTS} |
 | trucks under way with one document | {contracts.official_documents.write_offs:MAX_TRUCKS_UNDER_WAY} |
 

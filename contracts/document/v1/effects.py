@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from hashlib import sha256
 from typing import Any
 
 from comity._contracts.document.v1.guards import kind_of, target_of
 from comity._contracts.document.v1.payloads import DESCRIPTIVE_FIELDS, MAX_FILES
 from comity._contracts.document.v1.validity import date_text, period_in, start_ms
+from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity._contracts.kernel.machine import DEADLINE, Context, DeadlineContext, Effect
 from comity._contracts.official_documents import kinds
@@ -25,6 +27,8 @@ from comity._contracts.official_documents.record import (
 from comity._contracts.official_documents.standing import put_standing
 from comity._ledger.cbor import encode
 
+EXPIRY_SPREAD_S = 3600
+
 
 def _since(ctx: Context) -> dict[str, Any]:
     return {"since_ms": ctx.time_ms, "by": ctx.issuer.id, "statement": ctx.statement.id}
@@ -36,12 +40,20 @@ def _without_deadline(ctx: Context, record: OfficialDocument) -> OfficialDocumen
     return replace(record, due_s=None)
 
 
+def _expiry_s(ctx: Context, record: OfficialDocument) -> int:
+    """Every validity ends at midnight, so version 4 spreads the deadlines. `standing` checks the exact time."""
+    due_s = ceil_s(record.valid_until_ms)
+    if contract_version(ctx.working, "document") < 4:
+        return due_s
+    return due_s + int.from_bytes(sha256(record.subject.encode()).digest()[:4], "big") % EXPIRY_SPREAD_S
+
+
 def _activate(ctx: Context, record: OfficialDocument) -> OfficialDocument:
     """Schedule a document's expiry, and list it for its holders if it applies to all that they do."""
     if record.applies_to in (kinds.DECLARANT, kinds.CARRIER) and not record.mrn:
         for holder in record.holders:
             add_held(ctx.working, record.kind, holder, record.subject)
-    due_s = set_deadline(ctx.working, ceil_s(record.valid_until_ms), record.key(record.subject))
+    due_s = set_deadline(ctx.working, _expiry_s(ctx, record), record.key(record.subject))
     return put_standing(ctx.working, replace(record, due_s=due_s), ctx.time_ms)
 
 

@@ -8,6 +8,7 @@ from comity._contracts.declaration.record import load_declaration
 from comity._contracts.document.v1.payloads import CONFORMS
 from comity._contracts.document.v1.validity import day_of, period_in
 from comity._contracts.escort.record import load_movement
+from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.machine import AGENCY, OFFICER, SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents import kinds
@@ -40,7 +41,7 @@ def _reject(ctx: Context, outcome: Outcome, detail: str) -> Outcome:
     return outcome
 
 
-def _is_customs(ctx: Context) -> bool:
+def is_from_customs(ctx: Context) -> bool:
     return OFFICER in ctx.issuer.roles or SYSTEM in ctx.issuer.roles
 
 
@@ -113,7 +114,7 @@ def _competence_fault(ctx: Context, allowed: str) -> Outcome | None:
     name = kind_in(ctx.statement.sub)
     as_agency = AGENCY in ctx.issuer.roles and name in ctx.issuer.document_kinds
     if (as_agency and allowed in (kinds.BY_AGENCY, kinds.BY_EITHER)) or (
-        _is_customs(ctx) and allowed in (kinds.BY_CUSTOMS, kinds.BY_EITHER)
+        is_from_customs(ctx) and allowed in (kinds.BY_CUSTOMS, kinds.BY_EITHER)
     ):
         return None
     who = {
@@ -209,7 +210,8 @@ def target_fault(ctx: Context, authorities: frozenset[str]) -> Outcome | None:
     if target is None or target.authorities != authorities:
         detail = f"{name}: {ctx.payload[name]} is not known between {' and '.join(sorted(authorities))}"
         return _reject(ctx, Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT, detail)
-    if len(presented(ctx.working, target.index_key)) >= MAX_PRESENTED:
+    is_room_shared = contract_version(ctx.working, "document") >= 4  # that version has a guard of its own
+    if not is_room_shared and len(presented(ctx.working, target.index_key)) >= MAX_PRESENTED:
         return _reject(ctx, Outcome.DOCUMENT_LIMIT_REACHED, f"{ctx.payload[name]} has {MAX_PRESENTED} documents")
     return None
 
@@ -250,7 +252,7 @@ def document_fits_consignment(ctx: Context) -> Outcome | None:
     if name not in ctx.payload:
         return _reject(ctx, foreign, f"a document of the kind {record.kind} is presented with {name}")
     target = target_of(ctx)
-    if target is None or not (_is_customs(ctx) or acts_for(ctx.working, ctx.issuer.id, target.owner)):
+    if target is None or not (is_from_customs(ctx) or acts_for(ctx.working, ctx.issuer.id, target.owner)):
         return _reject(ctx, foreign, f"{name}: {ctx.payload[name]} is not one of yours")
     if record.subject in presented(ctx.working, target.index_key):
         return Outcome.DOCUMENT_ALREADY_PRESENTED

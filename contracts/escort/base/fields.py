@@ -18,7 +18,7 @@ from comity._contracts.kernel.schema import Field, Schema, boolean, choice, iden
 
 MAX_DECLARATIONS = 20
 MAX_CONTAINERS = 10
-MAX_SEALS = 32  # in total on one movement, including replaced seals
+MAX_SEALS = 32  # on one movement; before `escort` 11, that includes replaced seals
 MAX_ROUTE_PLACES = 50
 MAX_FINDINGS = 20
 MAX_CORRIDOR_M = 100_000

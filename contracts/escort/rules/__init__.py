@@ -93,6 +93,8 @@ enough to follow an ordinary crossing.
 
 9. Safeguards against cheating
     - `terminals`: keeps a terminal to its steps
+    - `yards`: when a yard has a say
+    - `room`: nobody fills a list for the others
     - `second_source`: an officer's answer that needs support
     - `passed_stops`: a truck that drove through a stop
     - `attested_tares`: compares a tare with the register

@@ -20,6 +20,7 @@ from comity._contracts.escort.rules.seals import end_seals
 from comity._contracts.escort.rules.second_source import answer_again
 from comity._contracts.escort.rules.stale_readings import is_superseded, keep_findings_newer_than_confirmed
 from comity._contracts.escort.rules.tares import has_own_tare, weighed_g, weighing_behind
+from comity._contracts.escort.rules.terminals import may_replace
 from comity._contracts.escort.rules.vehicle_mass import fuel_change_g, take_vehicle_change
 from comity._contracts.escort.timeline import (
     BY_RULE,
@@ -91,7 +92,8 @@ def close_findings(
 ) -> None:
     """Close findings with a verdict. The record follows those that are confirmed, unless the caller sees to that.
 
-    `by_rule` is the reason code if the contract closes them by itself, and not the sender.
+    `by_rule` is the reason code if the contract closes them by itself, and not the sender. No statement of a yard
+    closes a finding of customs.
     """
     timeline = draft.timeline
     reason_code, reason = (by_rule, "") if by_rule else draft.reason
@@ -105,6 +107,7 @@ def close_findings(
             answered_ms=draft.time_ms,
         )
         for each in findings
+        if may_replace(draft, [each.by])
     }
     if not answered:
         return

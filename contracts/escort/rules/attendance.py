@@ -56,12 +56,12 @@ def note_for_figures(draft: MovementDraft) -> None:
     calls, referrals = draft.additions.calls, draft.additions.referrals
     if "called" in draft.passage:
         if (call := Call(draft.by, draft.passage["called"])) not in calls:
-            draft.amend_additions(calls=appended(calls, call, ENTRIES_KEPT))
+            draft.amend_additions(calls=draft.appended(calls, call, ENTRIES_KEPT))
     elif "blocked_s" in draft.passage:
         known, ticket = draft.additions.blockages, draft.passage["ticket"]
         if all((each.lane, each.ticket) != (draft.by, ticket) for each in known):
             blockage = Blockage(draft.by, ticket, draft.passage["blocked_s"], draft.happened_ms)
-            draft.amend_additions(blockages=appended(known, blockage, ENTRIES_KEPT))
+            draft.amend_additions(blockages=draft.appended(known, blockage, ENTRIES_KEPT))
     elif (referral := Referral(**draft.payload["left_to_officer"])).step not in (each.step for each in referrals):
         draft.amend_additions(referrals=(*referrals, referral))
 

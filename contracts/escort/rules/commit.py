@@ -24,6 +24,7 @@ from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.lanes import update_clearances
 from comity._contracts.escort.rules.passed_stops import judge_passed_stops
 from comity._contracts.escort.rules.quantities import agrees
+from comity._contracts.escort.rules.room import trim_lists
 from comity._contracts.escort.rules.scales import count_outvoted
 from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.second_source import update_second_sources
@@ -44,7 +45,6 @@ from comity._contracts.escort.timeline import (
     Finding,
     Step,
     Undo,
-    appended,
 )
 from comity._contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 
@@ -82,6 +82,8 @@ def commit(draft: MovementDraft) -> Movement:
     if rules.clears_lanes:
         update_clearances(draft)
     _record_progress(draft)
+    if rules.signers_share_room:
+        trim_lists(draft)
     # Bookings and claims write into the timeline, so they must come before it is frozen.
     if not rules.balances_follow_account:
         version_4.book_goods(draft)
@@ -179,9 +181,10 @@ def record_steps(draft: MovementDraft, state: str) -> None:
             happened_ms=happened_ms,
             recorded_ms=draft.time_ms,
         )
-        if draft.rules.each_side_lifts_own_stop and len(timeline.steps) >= MAX_STEPS_KEPT:
+        is_full = len(timeline.steps) >= MAX_STEPS_KEPT
+        if is_full and draft.rules.each_side_lifts_own_stop and not draft.rules.signers_share_room:
             _make_room_for_step(draft)
-        timeline.steps = appended(timeline.steps, step)
+        timeline.steps = draft.appended(timeline.steps, step, MAX_STEPS_KEPT)
     # Only the last step can be undone, and only if a statement, not a deadline, changed the milestone or the flags.
     timeline.undo = None
     if draft.undoable and statement and (before.milestone != timeline.milestone or before.flags != timeline.flags):

@@ -16,9 +16,10 @@ from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.order import started_ms
 from comity._contracts.escort.rules.quantities import divide
 from comity._contracts.escort.rules.readings import append_reading, record_reading
-from comity._contracts.escort.rules.seals import restate_seals
+from comity._contracts.escort.rules.seals import restate_seals, seals_in_force
 from comity._contracts.escort.rules.tares import is_still_empty, lacks_tare
-from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Part, Timeline
+from comity._contracts.escort.rules.terminals import may_replace
+from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Part, Reading, Timeline
 from comity._contracts.kernel.machine import Context
 
 
@@ -61,9 +62,16 @@ def load(ctx: Context, draft: MovementDraft) -> None:
     if timeline.milestone == states.PLANNED and is_still_empty(draft):
         append_reading(draft, None)
         return
+    is_fixed = is_load_fixed(draft)
+    if is_fixed:
+        draft.payload = {name: value for name, value in draft.payload.items() if name != "container_types"}
+    if is_fixed and timeline.milestone != states.PLANNED:
+        record_reading(draft)
+        draft.undoable = False
+        return
     if "shares" not in ctx.payload and (timeline.supplement.stowage or timeline.supplement.items):
         draft.amend_supplement(stowage=(), items=_ruled_items(draft))
-    if timeline.phase == PLANNED:  # loading may go on until the start, so everything is weighed anew
+    if timeline.phase == PLANNED and not is_fixed:  # loading may go on until the start, so all is weighed anew
         timeline.measures, timeline.assumed_tare_g = (), None
         if draft.extension.empty and draft.rules.weighs_empty_containers:
             draft.amend_extension(containers_g=0)
@@ -79,6 +87,24 @@ def load(ctx: Context, draft: MovementDraft) -> None:
         draft.move(states.LOADED, StepKind.LOADED)
 
 
+def is_load_fixed(draft: MovementDraft) -> bool:
+    """Return whether the sender is a yard, and customs has started the load or said what it is."""
+    if not draft.is_from_yard:
+        return False
+    before = draft.before
+    loaded_ms = next((each.recorded_ms for each in before.steps if each.what == StepKind.LOADED), draft.time_ms + 1)
+    amended = {name for each in before.amendments if each.recorded_ms >= loaded_ms for name, _, _ in each.changes}
+    signers = (each.by for each in before.readings if _states_load(draft, each))
+    return before.phase != PLANNED or "shares" in amended or not may_replace(draft, signers)
+
+
+def _states_load(draft: MovementDraft, reading: Reading) -> bool:
+    """A weighing of a truck that has yet to take on its goods says nothing about them."""
+    has_no_goods = reading.goods_g is not None and reading.goods_g <= draft.parameters.empty_tolerance_g
+    is_weighed = bool(reading.mass_g) and (draft.extension.empty or not has_no_goods)
+    return is_weighed or bool(reading.quantities) or reading.event == "load"
+
+
 def _ruled_items(draft: MovementDraft) -> tuple[Part, ...]:
     """Return the items that outlast a new loading: those of lots in which both sides have found undeclared goods."""
     if not draft.rules.write_offs_follow_rulings:
@@ -89,7 +115,10 @@ def _ruled_items(draft: MovementDraft) -> tuple[Part, ...]:
 
 
 def seal(ctx: Context, draft: MovementDraft) -> None:
-    restate_seals(draft, ctx.payload.get("seals", ()))
+    kept = {each.id: each for each in seals_in_force(draft) if not may_replace(draft, [each.by])}
+    if kept:  # the load is not unsealed, whatever a yard says
+        draft.payload = {name: value for name, value in draft.payload.items() if name != "unsealed"}
+    restate_seals(draft, [each for each in ctx.payload.get("seals", ()) if each["id"] not in kept], [*kept.values()])
     close_as_mended(draft, [each for each in draft.timeline.open_findings() if each.kind == FindingKind.SEAL_COUNT])
     draft.move(states.SEALED, StepKind.SEALED)
 

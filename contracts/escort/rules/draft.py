@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.escort import record as states
@@ -16,6 +16,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.versions import Rules
+from comity._contracts.escort.rules.yards import has_truck, is_sent_by_yard
 from comity._contracts.escort.timeline import (
     ABOARD,
     BREACH,
@@ -40,6 +41,7 @@ from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet
 
 Terms = Mapping[str, Any]
+_Entry = TypeVar("_Entry")
 
 
 class Violation(NamedTuple):
@@ -111,11 +113,15 @@ class MovementDraft:
         self.issuer: Issuer | None = None
         self.event, self.by, self.authority, self.statement = DEADLINE, DEADLINE, "", b""
         self.signed_s, self.is_late = 0, False
+        self.is_from_yard = False
+        self.is_yards_report = False  # from a yard that no longer has the truck
         if isinstance(ctx, Context):
             statement, issuer = ctx.statement, ctx.issuer
             self.payload, self.statement, self.event = ctx.payload, statement.id, statement.kind.removeprefix("escort.")
             self.issuer, self.by, self.authority = issuer, issuer.id, issuer.authority
             self.signed_s, self.is_late = statement.iat_s, is_late(ctx)
+            self.is_from_yard = rules.yards_are_not_customs and is_sent_by_yard(ctx)
+            self.is_yards_report = self.is_from_yard and not has_truck(issuer, self.record, ctx.time_ms)
             # A statement that was signed offline happened when it was signed, but not before what it follows.
             if self.is_late:
                 self.happened_ms = max(min(self.signed_s * 1000, self.time_ms), self.timeline.moved_ms)
@@ -142,9 +148,13 @@ class MovementDraft:
         return self.event in ("rule", "resolve")
 
     @property
-    def may_change_facts(self) -> bool:
-        """Whether the record follows what the sender's side reports about the vehicle, without an answer."""
+    def is_from_holding_side(self) -> bool:
         return not self.rules.only_holder_changes_facts or has_vehicle(self.timeline, self.authority)
+
+    @property
+    def may_change_facts(self) -> bool:
+        """Whether the record follows what the sender reports about the vehicle, without an answer."""
+        return self.is_from_holding_side and not self.is_yards_report
 
     @property
     def additions(self) -> Additions:
@@ -182,6 +192,10 @@ class MovementDraft:
             if lot.place == ABOARD:
                 mass_g += lot.mass_g
         return mass_g - self.removed_abroad_g()
+
+    def appended(self, entries: tuple[_Entry, ...], entry: _Entry, limit: int) -> tuple[_Entry, ...]:
+        """Append to a list that firms can fill. If its signers share its room, the commit trims it."""
+        return (*entries, entry) if self.rules.signers_share_room else appended(entries, entry, limit)
 
     def amend_extension(self, **changes: Any) -> None:
         if "tare_g" in changes and self.additions.vehicle_changes:  # they were differences from the old tare

@@ -1,6 +1,7 @@
 """The table of events: for each, its phases, its senders, its guards in order, its change and where it may lead.
 
-The order of the rows and of the guards is part of a released version.
+`terminals` divides a row's terminals into customs lanes and yards. The order of the rows and of the guards is part of a
+released version.
 """
 
 from __future__ import annotations
@@ -56,6 +57,7 @@ from comity._contracts.escort.rules.result_checks import (
     record_follows_what_is_confirmed,
     vehicle_can_explain_it,
     what_crossed_stands,
+    yard_keeps_customs_shares,
 )
 from comity._contracts.escort.rules.second_source import second_answer_is_by_another
 from comity._contracts.escort.rules.versions import Rules, only_if
@@ -183,7 +185,12 @@ def _departure(rules: Rules) -> Iterator[Event]:
         name="load",
         phases=(PLANNED, DEPARTING),
         senders=by.LOADING,
-        guards=(terminal_is_on_route, *_goods_are_aboard(rules), guards.declarations_fit),
+        guards=(
+            terminal_is_on_route,
+            *_goods_are_aboard(rules),
+            guards.declarations_fit,
+            *only_if(rules.yards_are_not_customs, yard_keeps_customs_shares),
+        ),
         change=departure.load,
     )
     yield Event(
@@ -408,7 +415,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
 
 
 def _mechanisms(rules: Rules) -> Iterator[Event]:
-    # A terminal may report what it sees from any post, so these rows do not ask whether it is on the route.
+    # A customs lane may report what it sees from any post, so these rows do not ask whether it is on the route.
     yield Event(name="seen", phases=_ALL, senders=by.OBSERVERS, change=reports.seen)
     is_general = rules.general_events_suffice
     yield Event(

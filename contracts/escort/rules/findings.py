@@ -9,6 +9,7 @@ from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind, Un
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import BREACH, BY_RULE, CONFIRMED, FINDING, Breach, Finding, appended, shortened
+from comity._contracts.registry.firms import is_firm
 
 MAX_FINDINGS_KEPT = 200
 STATED_TARE = "tare_g"  # the subject of a finding about the tare itself
@@ -28,8 +29,7 @@ def open_finding(
 ) -> None:
     """Open a finding for `authority` to answer, by default the sender's, unless it has the same one open already.
 
-    A full list drops its oldest answered finding. If all are open, the movement is blocked anyway, and the difference
-    is found again by the next reading.
+    Unless signers share its room, a full list drops its oldest answered finding. If all are open, it drops the new one.
     """
     timeline = draft.timeline
     if FINDING_ROWS[kind].unit is not Unit.GRAMS:  # every reader of a record takes an integer for grams
@@ -47,10 +47,12 @@ def open_finding(
         happened_ms=draft.happened_ms,
         recorded_ms=draft.time_ms,
     )
-    if _difference(new) in map(_difference, timeline.open_findings()):
+    if any(
+        _difference(each) == _difference(new) and _speaks_for_sender(draft, each) for each in timeline.open_findings()
+    ):
         return
     kept = list(timeline.findings)
-    if len(kept) >= MAX_FINDINGS_KEPT:
+    if len(kept) >= MAX_FINDINGS_KEPT and not draft.rules.signers_share_room:
         answered = [each for each in kept if each.verdict and each.number not in draft.additions.awaiting_second]
         if not answered:
             return
@@ -59,6 +61,11 @@ def open_finding(
         draft.step(StepKind.FOUND)
     timeline.finding_count, timeline.findings = new.number, (*kept, new)
     draft.set_flag(FINDING)
+
+
+def _speaks_for_sender(draft: MovementDraft, finding: Finding) -> bool:
+    """A yard can close its own finding, so that stands for nobody else's."""
+    return finding.by == draft.by or not draft.rules.yards_are_not_customs or not is_firm(draft.working, finding.by)
 
 
 def open_findings_for(draft: MovementDraft, violations: Iterable[Violation]) -> None:

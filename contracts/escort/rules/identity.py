@@ -51,7 +51,7 @@ from comity._contracts.escort.rules.lanes import check_seal_count, is_lane, is_v
 from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.stale_readings import was_signed_before
 from comity._contracts.escort.rules.terminals import may_overrule
-from comity._contracts.escort.timeline import MISREAD, appended
+from comity._contracts.escort.timeline import MISREAD
 
 SEAL, CONTAINER = "seal", "container"
 _PLATES = ("vehicle", "trailer")
@@ -228,7 +228,7 @@ def record_poor_reading(draft: MovementDraft, part: str, expected: str, seen: st
     new = PoorReading(part, expected, seen, lane_step(draft), draft.by, draft.statement, int(forgiven))
     known = draft.additions.poor_readings
     if all(each._replace(statement=new.statement) != new for each in known):
-        draft.amend_additions(poor_readings=appended(known, new, ENTRIES_KEPT))
+        draft.amend_additions(poor_readings=draft.appended(known, new, ENTRIES_KEPT))
 
 
 def _close_what_is_read_now(draft: MovementDraft, exact: set[tuple[str, str]]) -> None:

@@ -38,7 +38,7 @@ from __future__ import annotations
 from comity._contracts.declaration.quantities import from_millionths, to_millionths
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.lane_steps import WEIGH_IN, WEIGH_OUT
+from comity._contracts.escort.lane_steps import WEIGH_IN, WEIGH_OUT, WEIGH_OUT_WITHIN_MS
 from comity._contracts.escort.rules.answers import close_findings, close_unknown_tare
 from comity._contracts.escort.rules.containers import settled_containers_g
 from comity._contracts.escort.rules.crossing import uncovered_gain
@@ -72,7 +72,6 @@ from comity._contracts.escort.timeline import (
     MISREAD,
     PLANNED,
     Reading,
-    appended,
     shortened,
 )
 from comity._contracts.kernel.container_types import typical_tare_g
@@ -80,7 +79,6 @@ from comity._contracts.kernel.container_types import typical_tare_g
 MAX_UNITS = 16  # in which one movement is compared
 # These events say what is on the vehicle from now on, so their weighing replaces every earlier one.
 _RESTATING_THE_LOAD = ("load", "amend", "resume", "send_back")
-_WEIGH_OUT_WITHIN_MS = 2 * 3_600_000  # of the discharge; a later weighing may be of another journey
 
 
 def record_reading(draft: MovementDraft, *, with_identity: bool = True) -> None:
@@ -147,7 +145,7 @@ def append_reading(draft: MovementDraft, goods_g: int | None, *, with_identity: 
         happened_ms=draft.happened_ms,
         recorded_ms=draft.time_ms,
     )
-    draft.timeline.readings = appended(draft.timeline.readings, reading, MAX_READINGS_KEPT)
+    draft.timeline.readings = draft.appended(draft.timeline.readings, reading, MAX_READINGS_KEPT)
     return reading
 
 
@@ -196,7 +194,7 @@ def _compare_after_discharge(draft: MovementDraft) -> None:
     if any(step.what == StepKind.RELEASED_LOADED and not step.void for step in draft.timeline.steps):
         return  # it rightly leaves the yard with its goods
     has_left = any(each.step == WEIGH_OUT for each in draft.additions.clearances)
-    if has_left or draft.happened_ms - draft.record.since_ms > _WEIGH_OUT_WITHIN_MS:
+    if has_left or draft.happened_ms - draft.record.since_ms > WEIGH_OUT_WITHIN_MS:
         return
     if payload["tare_g"] < (draft.extension.tare_g or 0) - draft.parameters.empty_tolerance_g:
         return  # its trailer and containers are free by now, and may have stayed behind
@@ -292,7 +290,9 @@ def _compare_quantity(draft: MovementDraft, unit: str, seen: int) -> None:
     declared = declared_amount(draft, unit) if draft.timeline.measure(unit) is None else None
     if declared is not None and (seen > declared[0] or declared[1]) and not agrees(draft, unit, seen, declared[0]):
         expected = declared[0]
-    if expected is None and len(draft.timeline.measures) >= MAX_UNITS and draft.timeline.measure(unit) is None:
+    # A measure does not name its signer, so customs get their half as further room.
+    most_units = 2 * MAX_UNITS if draft.rules.signers_share_room and not draft.is_from_yard else MAX_UNITS
+    if expected is None and len(draft.timeline.measures) >= most_units and draft.timeline.measure(unit) is None:
         return  # it is on record in the reading
     if expected is None:
         take_amount(draft, unit, seen, draft.authority, draft.timeline.finding_count)

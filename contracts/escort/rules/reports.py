@@ -15,7 +15,7 @@ from comity._contracts.escort.base.positions import newest_position, record_fixe
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.lane_steps import WEIGH_OUT, is_for_figures
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.record_extension import append_bounded
+from comity._contracts.escort.record_extension import MAX_KEPT
 from comity._contracts.escort.rules.answers import release_what_left
 from comity._contracts.escort.rules.attendance import note_for_figures, note_stand_ins
 from comity._contracts.escort.rules.destination import record_discrepancy, recover
@@ -79,7 +79,9 @@ def seen(ctx: Context, draft: MovementDraft) -> None:
 def _record_sighting(ctx: Context, draft: MovementDraft, containers: Sequence[str]) -> None:
     """After the handover, the vehicle or the containers that were seen leaving are free for another movement."""
     extension, vehicle_left = draft.extension, ctx.payload.get("vehicle_left", False)
-    sightings = append_bounded(extension.sightings, (draft.by, draft.time_ms, draft.statement))
+    sightings = (*extension.sightings, (draft.by, draft.time_ms, draft.statement))
+    if not draft.rules.signers_share_room:
+        sightings = sightings[-MAX_KEPT:]
     draft.amend_extension(sightings=sightings, sighting_count=extension.sighting_count + 1)
     _check_found_abroad(ctx, draft)
     if draft.may_change_facts:
@@ -118,7 +120,8 @@ def _check_found_at_home(ctx: Context, draft: MovementDraft) -> None:
     """Open a finding if the departure side has the vehicle after the handover, and it is not on another journey."""
     timeline = draft.timeline
     has_it = ctx.payload.get("here", OFFICER in ctx.issuer.roles) and not ctx.payload.get("vehicle_left")
-    if has_it and not draft.may_change_facts and timeline.milestone == states.HANDED_OVER and not timeline.vehicle_left:
+    is_abroad = timeline.milestone == states.HANDED_OVER and not timeline.vehicle_left
+    if has_it and is_abroad and not draft.is_from_holding_side:
         open_finding(draft, FindingKind.OUT_OF_PLACE)
 
 

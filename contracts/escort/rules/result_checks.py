@@ -6,15 +6,19 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from comity._contracts.escort.account import crossed_at_ms
+from comity._contracts.escort.base.fields import MAX_SEALS
 from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind
 from comity._contracts.escort.required_documents import REFUSALS
 from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.crossing import obstacles
+from comity._contracts.escort.rules.departure import is_load_fixed
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
 from comity._contracts.escort.rules.findings import is_same_matter
 from comity._contracts.escort.rules.invariants import OUTCOMES, violations
 from comity._contracts.escort.rules.items import shifted_item
 from comity._contracts.escort.rules.mass import imbalance
+from comity._contracts.escort.rules.room import overused_list
+from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.vehicle_mass import claimed_change_g
 from comity._contracts.escort.rules.verdicts import is_contradicted
 from comity._contracts.escort.rules.wrong_declarations import dropped_objection
@@ -152,6 +156,28 @@ def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None
             ctx.detail = f"finding {each.number} ({each.kind}): the vehicle explains {why}; answer confirmed or misread"
             return Outcome.OTHER_STATEMENT_NEEDED
     return None
+
+
+# "Room in a record": a flood must not push out or shut out what others have seen.
+@checks_result(Outcome.SEAL_LIMIT_REACHED, Outcome.MOVEMENT_LIMIT_REACHED)
+def lists_have_room(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """No more seals are in force than one reading can name. A firm has no more than its share of any list."""
+    if len(draft.seals) > MAX_SEALS and len(seals_in_force(draft)) > MAX_SEALS:
+        return Outcome.SEAL_LIMIT_REACHED
+    if (name := overused_list(draft)) is None:
+        return None
+    ctx.detail = f"{draft.by} has used its share of this movement's {name}; tell an officer"
+    return Outcome.MOVEMENT_LIMIT_REACHED
+
+
+# "What a yard may send": the shares decide which documents the load needs.
+@checks_result(Outcome.OFFICER_NEEDED)
+def yard_keeps_customs_shares(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """A yard states no `shares` once customs has weighed, counted, amended or started the load."""
+    if "shares" not in ctx.payload or not is_load_fixed(draft):
+        return None
+    ctx.detail = "shares: customs has checked this load, so an officer amends them"
+    return Outcome.OFFICER_NEEDED
 
 
 # Rule 3. It runs after every change, so that a fault in another rule cannot lose goods silently.

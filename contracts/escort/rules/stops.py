@@ -58,9 +58,10 @@ def incident(ctx: Context, draft: MovementDraft) -> None:
         statement=draft.statement,
         vehicle=ctx.payload.get("vehicle"),
     )
-    draft.changes.update(
-        incidents=(*record.incidents, report)[-MAX_INCIDENTS_KEPT:], incident_count=record.incident_count + 1
-    )
+    reports = (*record.incidents, report)
+    if not draft.rules.signers_share_room:
+        reports = reports[-MAX_INCIDENTS_KEPT:]
+    draft.changes.update(incidents=reports, incident_count=record.incident_count + 1)
     if not {TRUCK, ESEAL}.isdisjoint(ctx.issuer.roles):  # the side with custody answers for a device's report
         draft.authority = record.custody.authority
     changes_facts = draft.may_change_facts

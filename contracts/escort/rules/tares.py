@@ -14,6 +14,7 @@ from comity._contracts.escort.lane_steps import WEIGH_IN, WEIGH_OUT, could_be_em
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import STATED_TARE, dismissed_at_this_lane, open_finding
 from comity._contracts.escort.rules.quantities import agrees, tare_of
+from comity._contracts.escort.rules.terminals import may_replace
 from comity._contracts.escort.rules.vehicle_mass import explained_change_g, fuel_change_g
 from comity._contracts.escort.rules.weather import weather_change_g
 from comity._contracts.escort.timeline import CONFIRMED, GRAMS, MISREAD, PLANNED, Finding
@@ -37,13 +38,20 @@ def take_tare(draft: MovementDraft, tare_g: int) -> None:
             open_finding(draft, FindingKind.TARE)
         elif all(each.subject != STATED_TARE for each in dismissed_at_this_lane(draft)):
             open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
-    elif known_g is None or draft.timeline.phase == PLANNED or explains_new_tare(draft):
+    elif known_g is None or _may_weigh_in_again(draft) or explains_new_tare(draft):
         draft.amend_extension(tare_g=tare_g)
         if draft.rules.checks_tare_against_register and draft.plan.containers:
             is_whole = draft.passage.get("step") == WEIGH_IN or not draft.extension.empty
             draft.amend_additions(tare_has_containers=int(is_whole or draft.additions.tare_has_containers))
     elif not _is_same_tare(draft, tare_g, known_g):
         open_finding(draft, FindingKind.TARE, STATED_TARE, expected=known_g, seen=tare_g)
+
+
+def _may_weigh_in_again(draft: MovementDraft) -> bool:
+    timeline = draft.timeline
+    weighers = [each.by for each in timeline.readings if each.tare_g]
+    amenders = [each.by for each in timeline.amendments for name, _, _ in each.changes if name == "tare_g"]
+    return timeline.phase == PLANNED and may_replace(draft, weighers + amenders)
 
 
 def _repeats_misread_weigh_in(draft: MovementDraft, tare_g: int) -> bool:

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from functools import cache
 
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.kernel.machine import OFFICER, TERMINAL, Context, refuses
+from comity._contracts.kernel.machine import OFFICER, TERMINAL, AllowedSender, Context, Side, refuses
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.registry.terminal_steps import may_take_step, standing_of
+from comity._contracts.registry.firms import is_firm
+from comity._contracts.registry.terminal_steps import is_yard, may_take_step, standing_of
 
 _AT_THE_BORDER = ("offer", "accept")
-# For each event, the steps of which a terminal needs one. Any terminal may report what it sees.
+# For each event, the steps of which a terminal needs one.
 TERMINAL_EVENTS: Mapping[str, tuple[str, ...]] = {
     **{step: (step,) for step in ("load", "seal", "offer", "accept", "arrive")},
     "reach_border": ("reach_border", "offer"),
@@ -19,6 +21,39 @@ TERMINAL_EVENTS: Mapping[str, tuple[str, ...]] = {
     "take_back": _AT_THE_BORDER,
     "read": (),
 }
+# Under `Rules.yards_are_not_customs`, a yard has no other row, except that any terminal may consent to be liable.
+YARD_EVENTS = ("load", "seal", "reach_border", "arrive", "read")
+
+
+@cache  # the reference lists a side once
+def _customs_lane_of(side: Side) -> Side:
+    def customs_lane(ctx: Context) -> bool:
+        return side(ctx) and not is_yard(ctx.working, ctx.issuer)
+
+    customs_lane.__name__ = f"{side.__name__}_customs_lane"
+    customs_lane.__doc__ = f"{side.__doc__} The terminal is a customs lane, or is unrestricted."
+    return customs_lane
+
+
+@cache
+def _yard_of(side: Side) -> Side:
+    def yard(ctx: Context) -> bool:
+        return side(ctx) and is_yard(ctx.working, ctx.issuer)
+
+    yard.__name__ = f"{side.__name__}_yard"
+    yard.__doc__ = f"{side.__doc__} The terminal is a yard."
+    return yard
+
+
+def lanes_and_yards(event: str, senders: tuple[AllowedSender, ...]) -> tuple[AllowedSender, ...]:
+    """Return a row's senders with customs lanes in the place of terminals, and with yards if the event is theirs."""
+    if event == "consent":
+        return senders
+    lanes = [
+        AllowedSender(TERMINAL, _customs_lane_of(each.side)) if each.role == TERMINAL else each for each in senders
+    ]
+    yards = [AllowedSender(TERMINAL, _yard_of(each.side)) for each in senders if each.role == TERMINAL]
+    return (*lanes, *yards) if event in YARD_EVENTS else tuple(lanes)
 
 
 # "Terminals and their steps": two yards could otherwise sign a crossing that no border lane has seen.
@@ -41,4 +76,11 @@ def may_overrule(draft: MovementDraft, reader: str, reporter: str) -> bool:
     """Return whether one participant's reading may set aside what another has reported."""
     if not draft.rules.terminals_keep_to_steps:
         return True
+    if draft.rules.yards_are_not_customs and is_firm(draft.working, reader):
+        return reader == reporter
     return standing_of(draft.working, reader) >= standing_of(draft.working, reporter)
+
+
+def may_replace(draft: MovementDraft, signers: Iterable[str]) -> bool:
+    """Return whether the sender may restate, without a finding, what these signers have put on record."""
+    return not draft.is_from_yard or all(is_firm(draft.working, each) for each in signers)

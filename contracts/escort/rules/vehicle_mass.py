@@ -45,7 +45,7 @@ from comity._contracts.escort.rules.order import started_ms
 from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.stale_readings import agrees_with_record
 from comity._contracts.escort.rules.terminals import may_overrule
-from comity._contracts.escort.timeline import GRAMS, Finding, Reading, Timeline, appended
+from comity._contracts.escort.timeline import CONFIRMED, GRAMS, Finding, Reading, Timeline, appended
 
 _QUARTER_HOUR_MS = 900_000
 _SETS_OFF = (StepKind.STARTED, StepKind.REROUTED, StepKind.HANDED_OVER, StepKind.PARTLY_UNLOADED, StepKind.SENT_BACK)
@@ -136,6 +136,14 @@ def claimed_change_g(draft: MovementDraft, finding: Finding) -> int | None:
 
 def take_vehicle_change(draft: MovementDraft, findings: Iterable[Finding]) -> None:
     """Let the sender's side count with the vehicle as the last of these findings has it."""
+    if draft.rules.changed_tare_counts_once:  # the new tare has that difference already
+        findings = [each for each in findings if each.recorded_ms > _tare_changed_ms(draft.timeline)]
     for change_g in [g for each in findings if (g := claimed_change_g(draft, each)) is not None][-1:]:
         change = VehicleChange(draft.authority, change_g, draft.time_ms)
         draft.amend_additions(vehicle_changes=appended(draft.additions.vehicle_changes, change, ENTRIES_KEPT))
+
+
+def _tare_changed_ms(timeline: Timeline) -> int:
+    amended = [each.recorded_ms for each in timeline.amendments for name, _, _ in each.changes if name == "tare_g"]
+    confirmed = (each for each in timeline.findings if (each.subject, each.verdict) == (STATED_TARE, CONFIRMED))
+    return max([0, *amended, *(each.answered_ms or 0 for each in confirmed)])

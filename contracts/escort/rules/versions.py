@@ -96,6 +96,8 @@ class Rules:
     crosses_on_pass: bool = False
     # Fuel and an officer's verdict can explain a change of mass, and an unknown tare is not zero (`vehicle_mass`).
     vehicle_has_own_mass: bool = False
+    # The verdict `vehicle` adds nothing to a tare that was changed after the finding (`vehicle_mass`).
+    changed_tare_counts_once: bool = False
     # A vehicle's radio tag identifies it, and other systems at a lane report their controls (`lane_payloads`).
     knows_lane_equipment: bool = False
     # Declared snow can explain a gain (`weather`), and two weighings of a light load may differ a little more.
@@ -113,6 +115,10 @@ class Rules:
     checks_tare_against_register: bool = False
     # A signer who has since been revoked or suspended is not one of two (`ruling_guards`, `second_source`).
     discounts_withdrawn_signers: bool = False
+    # A yard is a sender of its own. It signs only for its own trips, and replaces nothing of customs (`yards`).
+    yards_are_not_customs: bool = False
+    # No signer uses up the room of another in a bounded list, and no finding is dropped without a trace (`room`).
+    signers_share_room: bool = False
 
     # Plans and amendments.
 
@@ -136,6 +142,8 @@ class Rules:
     imports_follow_goods: bool = False
     # A refusal that loses its list in that way does not become a typing error (`assigned_imports`).
     refusals_outlast_trips: bool = False
+    # An approved refusal, too, keeps a declaration from being replaced (`wrong_declarations`).
+    refusals_stay_with_goods: bool = False
     # Write-offs follow a second crossing, and leave out exactly the goods that were ruled to be undeclared.
     write_offs_follow_rulings: bool = False
     # A truck takes only as many goods lines as a handover can match with documents quickly (`goods_lines`).
@@ -164,6 +172,8 @@ class Rules:
     retracts_notes: bool = False
     # No program or suspect settles an officer's inquiry, and harmless notes make room for others (`notes`).
     protects_notes: bool = False
+    # The newest note ends a silence, even if the contract's own older note stands behind it (`guards`).
+    every_note_ends_silence: bool = False
     # A trip can end with its released goods still on the truck (`destination`).
     releases_loaded_trucks: bool = False
 
@@ -256,7 +266,16 @@ VERSION_10 = replace(
     protects_notes=True,
     releases_loaded_trucks=True,
 )
-_NEWEST_FIRST = (VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
+VERSION_11 = replace(
+    VERSION_10,
+    version=11,
+    yards_are_not_customs=True,
+    signers_share_room=True,
+    changed_tare_counts_once=True,
+    every_note_ends_silence=True,
+    refusals_stay_with_goods=True,
+)
+_NEWEST_FIRST = (VERSION_11, VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")
 
 

@@ -26,6 +26,7 @@ from typing import Any
 
 from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
 from comity._contracts.declaration.comparison import six_digit_codes
+from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING, is_approved
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort import record as states
@@ -98,6 +99,8 @@ def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
     for declared in own_imports:
         if declared.state in (UNDER_CONTROL, CANCELLED):
             yield f"its import {declared.number} is examined or cancelled"
+        elif draft.rules.refusals_stay_with_goods and is_approved(declared, POSSIBLY_REFUSING):
+            yield f"its import {declared.number} may refuse the goods"
     if own_imports and _figures_differ(record, own_imports):
         yield "its imports declare other goods, or more"
     for use in movement_documents(draft.working, mrn):

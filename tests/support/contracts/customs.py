@@ -22,6 +22,13 @@ def lane(p, name, *steps):
     return name
 
 
+def trip_through(p, terminal, until, **plan):
+    """Take a truck along the ordinary way. The terminal sees it before its loading, and so may report on it later."""
+    mrn = p.trip(p.declare(), "planned", **plan)
+    p.do("read", terminal, mrn, {"vehicle": p.movement(mrn).vehicle})
+    return p.on(mrn, until)
+
+
 def attest(p, subject, tare_kg, *, adopted=False, **particulars):
     subject = escape_plate(subject)
     entry = {"tare_g": round(tare_kg * 1000), **particulars}

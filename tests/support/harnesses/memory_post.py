@@ -229,10 +229,10 @@ class MemoryPost(TripScript, c.BaseLedger):
             self.pass_time(0)
         self.now_ms = until_ms
 
-    def enrol(self, name, *roles):
+    def enrol(self, name, *roles, **fields):
         self._keys[name] = c.key_of(name)
         registrar = CN_REGISTRAR if name.startswith("cn") else KZ_REGISTRAR
-        self.do("registry.enrol", registrar, name, {"key": self._keys[name].cose_key, "roles": list(roles)})
+        self.do("registry.enrol", registrar, name, {"key": self._keys[name].cose_key, "roles": list(roles), **fields})
         return name
 
     def recognise(self, ucr):

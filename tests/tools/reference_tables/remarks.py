@@ -34,7 +34,7 @@ ADVICE = {
         "reason": "Nobody can resolve an adverse reason, because it records what an officer found.",
         "inspection": INSPECTOR,
         "inspection_finding": INSPECTOR,
-        "control": PERMANENT,
+        "control": "Nobody can resolve findings, and a later satisfactory result does not either.",
         "note": "The side that announced a result records it. Findings on a document end with the same side's later "
         "satisfactory note. Findings on a movement or a declaration stay, unless two officers retract them.",
     },

@@ -266,13 +266,40 @@ def test_a_correction_is_listed_once_although_the_truck_is_in_order(tmp_path, ve
 
 def test_notices_that_were_saved_without_corrections_keep_their_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 6)]))
-    assert (list(attention.counts.values()), attention.lacks_corrections) == ([1, 2, 0, 3, 0, 4, 5, 0, 0, 0, 0], True)
+    assert (list(attention.counts.values()), attention.lacks_corrections) == (
+        [1, 2, 0, 3, 0, 0, 4, 5, 0, 0, 0, 0],
+        True,
+    )
 
 
 def test_notices_that_release_0_7_saved_lack_only_the_later_categories():
     attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 8)]))
-    assert list(attention.counts.values()) == [1, 2, 6, 3, 0, 4, 5, 7, 0, 0, 0]
+    assert list(attention.counts.values()) == [1, 2, 6, 3, 0, 0, 4, 5, 7, 0, 0, 0]
     assert (attention.lacks_corrections, attention.lacks_appointments) == (False, True)
+
+
+def test_notices_that_release_0_12_saved_lack_those_of_yards():
+    attention = Attention.decode(cbor.encode([(count, []) for count in range(1, 12)]))
+    assert attention.counts["recalls"] == 11
+    assert attention.lacks_yards
+    assert not Attention.decode(attention.encode()).lacks_yards
+
+
+def test_what_a_yard_signed_in_the_place_of_customs_is_listed(tmp_path):
+    post = ChainedPost(10)
+    yard = lane(post, "kz/yard", "load")
+    mrn = post.trip(post.declare(), "started")
+    post.do("incident", yard, mrn, {"code": "03"})
+    post.do("note", KZ, mrn, {"kind": "laboratory", "pending": True})
+    post.do("note", yard, mrn, {"kind": "laboratory", "result": "satisfactory", "settles": post.last.id})
+    post.do("note", yard, mrn, {"kind": "remark"})
+    post.do("control", yard, mrn, {"control": "scan", "not_done": "no scanner"})
+    post.do("control", GATE, mrn, {"control": "scan", "result": "satisfactory"})
+
+    listed = [row[1] for row in reported(audit(post, tmp_path, "--json"))["yards"]]
+
+    assert listed == ["yard_incident", "yard_settlement", "yard_note", "yard_control"]
+    assert "a yard settled a pending note (laboratory, satisfactory); signed by kz/yard" in audit_again(tmp_path).stdout
 
 
 def test_unread_equipment_appointments_attestations_and_second_answers_are_listed(tmp_path):

@@ -119,3 +119,16 @@ def test_goods_that_were_taken_off_do_not_vanish_by_further_replacements(escort)
     for ucr in (light, heavy, light):
         post.do("amend", KZ, mrn, {"declarations": [ucr], **DATA_ERROR})
     assert verdict(post, mrn) == "no"
+
+
+@pytest.mark.first_version(11)
+@pytest.mark.parametrize("procedure", ["refusal", "late_refusal", "unknown"])
+def test_one_officer_cannot_replace_a_declaration_whose_goods_the_partner_has_refused(escort, procedure):
+    post, mrn, ucr, _ = misdeclared(escort, "started")
+    figures = {"goods": [{"hs": "1001990000", "mass_g": 30 * T}]}
+    post.do("declaration.declare_import", CN, ucr, {"number": number(1), "figures": figures, "procedure": procedure})
+    post.do("declaration.release_import", CN, ucr, {"number": number(1)})
+
+    outcome = post.say("amend", KZ, mrn, {"declarations": [post.declare()], **DATA_ERROR})
+
+    assert (outcome, "may refuse the goods" in post.detail) == ("movement_transition_not_allowed", True)

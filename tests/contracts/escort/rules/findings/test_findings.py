@@ -7,6 +7,7 @@ import pytest
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.rules.draft import is_late
 from comity._contracts.escort.rules.findings import MAX_FINDINGS_KEPT, open_finding
+from comity._contracts.escort.rules.room import trim_lists
 from comity._contracts.escort.rules.terminals import terminal_is_enrolled_for_it
 from comity._contracts.escort.timeline import MAX_KEPT_TEXT_BYTES
 from tests.contracts.escort.rules.drafts_support import (
@@ -30,10 +31,12 @@ def test_a_count_is_stored_as_text_and_a_long_text_is_shortened():
     assert len(report.seen.encode()) <= MAX_KEPT_TEXT_BYTES
 
 
-def test_a_full_list_drops_the_oldest_finding_that_is_settled():
+@pytest.mark.parametrize("version", [10, 11])
+def test_a_full_list_drops_the_oldest_finding_that_is_settled(version):
     findings = (finding(verdict=""), *(finding(number=number) for number in range(2, MAX_FINDINGS_KEPT + 1)))
-    draft = draft_of(movement("started", findings=findings, awaiting_second=(2,)))
+    draft = draft_of(movement("started", findings=findings, awaiting_second=(2,)), version=version)
     open_finding(draft, FindingKind.REPORTED, seen="a hole")
+    trim_lists(draft)
     assert [each.number for each in draft.timeline.findings[:3]] == [1, 2, 4]
 
 

@@ -114,3 +114,18 @@ def test_an_older_bridges_mass_without_a_tare_is_shown_as_such(p, declared, basi
 
 def test_a_plan_can_state_the_tare_of_a_loaded_truck(p):
     assert p.view(p.trip(p.declare(300), "loaded", tare=0, tare_g=grams(15)))["goods_g"] == grams(30)
+
+
+@pytest.mark.first_version(11)
+@pytest.mark.parametrize("steps", [("answer", "amend"), ("amend", "answer")])
+def test_an_amended_tare_and_the_verdict_vehicle_explain_one_difference_once(p, steps):
+    mrn = p.trip(p.declare(200), "at_border", mass=45)
+    weigh(p, "offer", mrn, 45.7)
+    for step in steps:
+        if step == "amend":
+            p.do("amend", KZ, mrn, {"mass_g": grams(45.7), "tare_g": grams(15.7), **WHY})
+        elif p.open(mrn):
+            p.answer(KZ, mrn, "vehicle")
+
+    assert p.offer_and_accept(mrn, 45.7)
+    assert p.account(mrn) == [("crossed", None, 30)]

@@ -9,6 +9,7 @@ from tests.support.contracts.customs import (
     in_order,
     lane,
     remarks,
+    trip_through,
     with_customs_lanes,
 )
 from tests.support.harnesses.memory_post import CN, FAR, GATE, KZ, KZ_SYSTEM, WHY, T, bolt, box
@@ -84,7 +85,7 @@ NEWS = {
 def test_only_a_later_reading_by_another_customs_lane_or_officer_settles_it(p, kind, source):
     others = {"a yard": lane(p, "kz/yard", "load"), "an unrestricted terminal": p.enrol("kz/old", "terminal")}
     others |= {"the same lane": GATE, "the officer": KZ, "the system": KZ_SYSTEM, "a colleague": colleague(p)}
-    mrn = p.trip(p.declare(), "at_border", containers=[box(1)], seals=[bolt("HS1")])
+    mrn = trip_through(p, "kz/yard", "at_border", containers=[box(1)], seals=[bolt("HS1")])
     p.do("read", GATE, mrn, NEWS[kind])
     assert p.answer(KZ, mrn, "misread") == "at_border"
     p.do("read", others.get(source, FAR), mrn, {"vehicle": p.movement(mrn).vehicle})

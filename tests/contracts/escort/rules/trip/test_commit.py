@@ -28,10 +28,11 @@ def test_a_reading_does_not_move_the_time_limit():
     assert commit.commit(draft_of(record)).deadline_s == record.deadline_s
 
 
-def test_a_flood_of_steps_does_not_push_out_a_standing_stop():
+@pytest.mark.parametrize("version", [10, 11])
+def test_a_flood_of_steps_does_not_push_out_a_standing_stop(version):
     stop = step("held", "held", by=CN)
     half = [step("amended")] * (MAX_STEPS_KEPT // 2)
-    draft = draft_of(movement("at_border", steps=(*half, stop, *half[1:]), flags=("held",)))
+    draft = draft_of(movement("at_border", steps=(*half, stop, *half[1:]), flags=("held",)), version=version)
     draft.step("amended")
     assert stop in commit.commit(draft).timeline.steps
 

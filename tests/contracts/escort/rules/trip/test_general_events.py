@@ -216,3 +216,17 @@ def test_an_abandoned_plan_is_cancelled_and_a_truck_seen_abroad_still_needs_a_ru
         "aborted",
     ]
     assert p.open(seen) == ["out_of_place"]
+
+
+@pytest.mark.parametrize(
+    ("escort", "outcome"), [(9, "decision_still_awaited"), (10, "aborted"), (11, "decision_still_awaited")]
+)
+def test_a_new_note_ends_the_silence_while_a_dismissal_awaits_its_second_source(escort, outcome):
+    p = MemoryPost(escort)
+    mrn = p.trip(p.declare(), "arrived")
+    p.do("read", FAR, mrn, p.weighed(mrn, 35))
+    p.answer(CN, mrn, "misread")
+    p.wait(15 * DAY)
+    p.do("note", CN, mrn, {"kind": "remark", "note": "The truck waits for the laboratory."})
+
+    assert p.say("end", KZ, mrn, {"result": "abandoned", **WHY}) == outcome

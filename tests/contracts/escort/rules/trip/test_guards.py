@@ -139,10 +139,13 @@ def test_the_device_of_a_seal_is_an_enrolled_electronic_seal(device, outcome):
     assert judged(guards.new_seals_fit(RULES), movement("loaded"), seals=[{**bolt("E"), "device": device}]) is outcome
 
 
-def test_the_limit_on_seals_counts_those_on_record():
-    new = [bolt(f"S{number}") for number in range(guards.MAX_SEALS)]
-    assert judged(guards.new_seals_fit(RULES), movement("loaded"), seals=new) is None
-    assert judged(guards.new_seals_fit(RULES), movement("started"), seals=new) is Outcome.SEAL_LIMIT_REACHED
+@pytest.mark.parametrize(
+    ("rules", "limit"), [(versions.VERSION_10, guards.MAX_SEALS), (RULES, guards.MAX_SHARED_SEALS)]
+)
+def test_the_limit_on_seals_counts_those_on_record(rules, limit):
+    new = [bolt(f"S{number}") for number in range(limit)]
+    assert judged(guards.new_seals_fit(rules), movement("loaded"), seals=new) is None
+    assert judged(guards.new_seals_fit(rules), movement("started"), seals=new) is Outcome.SEAL_LIMIT_REACHED
 
 
 def test_a_load_without_a_manifest_has_no_lines():

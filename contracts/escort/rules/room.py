@@ -1,0 +1,166 @@
+"""Shares the bounded lists of a movement between its signers, under `Rules.signers_share_room`.
+
+### A movement's lists
+
+In a movement, an entry does not count towards a share if its signer has an earlier and a later one of the same kind.
+So a seal can report its low battery for days. Sightings, calls and poor readings never count.
+
+A full list drops such an entry first, from whichever of the firms or customs have more than half, and from the signer
+that has most. Only customs can overfill a list beyond that, and then lose their own entries first. A dropped finding or
+incident is still counted, so the verdict is at best `not_shown`. The log keeps everything.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Hashable, Sequence
+from operator import attrgetter, itemgetter
+from typing import Any, NamedTuple
+
+from comity._contracts.escort import incidents
+from comity._contracts.escort.additions import ENTRIES_KEPT
+from comity._contracts.escort.holds import standing_stops
+from comity._contracts.escort.record import IncidentReport
+from comity._contracts.escort.record_extension import MAX_KEPT
+from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.findings import MAX_FINDINGS_KEPT
+from comity._contracts.escort.timeline import CONFIRMED, MAX_READINGS_KEPT, MAX_STEPS_KEPT, Finding, Reading, Step
+from comity._contracts.registry.firms import exceeds_share, firms_among
+
+MAX_SHARED_INCIDENTS = 128
+MAX_SHARED_SEALS = 128  # with those that have been replaced
+_EXPENDABLE = 0  # the weight of an entry that can be dropped without a trace
+
+_Entries = tuple[Any, ...]
+
+
+class BoundedList(NamedTuple):
+    """A list to which firms can add. Of one signer's entries, that with the lowest weight is dropped first."""
+
+    name: str
+    limit: int
+    read: Callable[[MovementDraft], _Entries]
+    write: Callable[[MovementDraft, _Entries], None]
+    weigh: Callable[[MovementDraft, _Entries], list[int]] = lambda draft, entries: [_EXPENDABLE] * len(entries)
+    signer: Callable[[Any], str] = attrgetter("by")
+    pinned: Callable[[MovementDraft], _Entries] = lambda draft: ()
+
+
+def _first_and_last(kinds: Sequence[Hashable]) -> list[int]:
+    """Give the weight 1 to the first and the last entry of each kind, and none to those between them."""
+    last = {kind: position for position, kind in enumerate(kinds)}
+    first = {kind: position for position, kind in reversed(list(enumerate(kinds)))}
+    return [int(position in (first[kind], last[kind])) for position, kind in enumerate(kinds)]
+
+
+def _weigh_steps(draft: MovementDraft, steps: Sequence[Step]) -> list[int]:
+    return _first_and_last([(each.by, each.what, each.state, bool(each.void)) for each in steps])
+
+
+def _pinned_steps(draft: MovementDraft) -> tuple[Step, ...]:
+    """Dwell times rely on the first half. The stops from before this statement count, because an undo restores them."""
+    stops = (stop for each in (draft.before, draft.timeline) for stop in standing_stops(draft.working, each).values())
+    return (*draft.timeline.steps[: MAX_STEPS_KEPT // 2], *stops, draft.timeline.steps[-1])
+
+
+def _weigh_readings(draft: MovementDraft, readings: Sequence[Reading]) -> list[int]:
+    return _first_and_last(
+        [(each.by, each.event, bool(each.mass_g), bool(each.tare_g), bool(each.quantities)) for each in readings]
+    )
+
+
+def _weigh_findings(draft: MovementDraft, findings: Sequence[Finding]) -> list[int]:
+    """None is expendable. A dismissed one goes first, and an open one last, so that the truck stays blocked."""
+    awaiting = draft.additions.awaiting_second
+    weights = {"": 4, CONFIRMED: 2}
+    return [3 if each.number in awaiting else weights.get(each.verdict, 1) for each in findings]
+
+
+def _weigh_incidents(draft: MovementDraft, reports: Sequence[IncidentReport]) -> list[int]:
+    weights = _first_and_last([(each.by, each.code, each.seal, each.vehicle) for each in reports])
+    stops = (each.consequence != incidents.SAME for each in reports)
+    return [2 * weight if is_stop else weight for weight, is_stop in zip(weights, stops, strict=True)]
+
+
+def _in_timeline(name: str, limit: int, **traits: Any) -> BoundedList:
+    def write(draft: MovementDraft, entries: _Entries) -> None:
+        setattr(draft.timeline, name, entries)
+
+    return BoundedList(name, limit, attrgetter(f"timeline.{name}"), write, **traits)
+
+
+def _in_additions(name: str, signer: str) -> BoundedList:
+    def write(draft: MovementDraft, entries: _Entries) -> None:
+        draft.amend_additions(**{name: entries})
+
+    read = attrgetter(f"timeline.supplement.additions.{name}")
+    return BoundedList(name, ENTRIES_KEPT, read, write, signer=attrgetter(signer))
+
+
+BOUNDED_LISTS = (
+    _in_timeline("steps", MAX_STEPS_KEPT, weigh=_weigh_steps, pinned=_pinned_steps),
+    _in_timeline("readings", MAX_READINGS_KEPT, weigh=_weigh_readings),
+    _in_timeline("findings", MAX_FINDINGS_KEPT, weigh=_weigh_findings),
+    BoundedList(
+        "incidents",
+        MAX_SHARED_INCIDENTS,
+        read=lambda draft: draft.changes.get("incidents", draft.record.incidents),
+        write=lambda draft, entries: draft.changes.update(incidents=entries),
+        weigh=_weigh_incidents,
+    ),
+    BoundedList(
+        "seals",
+        MAX_SHARED_SEALS,
+        read=attrgetter("seals"),
+        write=lambda draft, entries: None,  # a guard keeps them within the limit
+        weigh=lambda draft, seals: [1] * len(seals),
+    ),
+    BoundedList(
+        "sightings",
+        MAX_KEPT,
+        read=attrgetter("extension.sightings"),
+        write=lambda draft, entries: draft.amend_extension(sightings=entries),
+        signer=itemgetter(0),
+    ),
+    _in_additions("poor_readings", "by"),
+    _in_additions("calls", "lane"),
+    _in_additions("blockages", "lane"),
+)
+
+
+def overused_list(draft: MovementDraft) -> str | None:
+    """Return the name of a list in which the sender is a firm that has more than its share."""
+    for bounded in BOUNDED_LISTS:
+        entries = bounded.read(draft)
+        if len(entries) <= bounded.limit // 4:
+            continue
+        weighed = zip(entries, bounded.weigh(draft, entries), strict=True)
+        signers = [bounded.signer(entry) for entry, weight in weighed if weight != _EXPENDABLE]
+        if exceeds_share(draft.working, draft.by, signers, bounded.limit):
+            return bounded.name
+    return None
+
+
+def trim_lists(draft: MovementDraft) -> None:
+    """Bring every list back within its limit."""
+    for bounded in BOUNDED_LISTS:
+        for _ in range(len(bounded.read(draft)) - bounded.limit):
+            entries = bounded.read(draft)
+            position = _position_to_drop(draft, bounded, entries)
+            bounded.write(draft, (*entries[:position], *entries[position + 1 :]))
+
+
+def _position_to_drop(draft: MovementDraft, bounded: BoundedList, entries: _Entries) -> int:
+    signers = [bounded.signer(each) for each in entries]
+    counts = Counter(signers)
+    firms = firms_among(draft.working, signers)
+    firms_have_more = firms.total() > bounded.limit // 2
+    weights = bounded.weigh(draft, entries)
+    pinned = set(bounded.pinned(draft))
+
+    def precedence(position: int) -> tuple[int, ...]:
+        signer, weight = signers[position], weights[position]
+        is_within_half = (signer in firms) != firms_have_more
+        return entries[position] in pinned, weight != _EXPENDABLE, is_within_half, -counts[signer], weight, position
+
+    return min(range(len(entries)), key=precedence)
