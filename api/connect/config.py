@@ -128,6 +128,7 @@ class RoutineRule:
     goods: tuple[str, ...] = ()  # prefixes of tariff codes
     officer_percent: Annotated[float, Range(0, 100)] = 0.0
     receivers: tuple[str, ...] = ()
+    yards: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the places of each firm's yards
     needs_named_carrier: bool = True
     needs_attested_tare: bool = False
 

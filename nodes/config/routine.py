@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
-from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
+from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_place
 from comity._nodes.config.declared import read_table
 from comity._nodes.config.table import ConfigTable
 
@@ -15,7 +15,7 @@ _PATTERNS = {
     "goods": (r"[0-9]{2,10}", "the first 2 to 10 digits of a tariff code"),
 }
 
-_OF_ONE_STEP = {"receivers": "plan", "needs_named_carrier": "plan", "needs_attested_tare": "start"}
+_OF_ONE_STEP = {"receivers": "plan", "yards": "plan", "needs_named_carrier": "plan", "needs_attested_tare": "start"}
 
 
 def read_routine(table: ConfigTable, read_secrets: Callable[[ConfigTable], tuple[str, ...]]) -> Routine:
@@ -34,10 +34,23 @@ def read_routine(table: ConfigTable, read_secrets: Callable[[ConfigTable], tuple
 def _rule(step: str, table: ConfigTable) -> RoutineRule:
     if step == "plan" and "officer_percent" in table:
         raise table.fault("officer_percent", "a carrier could repeat its request: set it in [routine.start]")
-    readers = dict.fromkeys(("posts", "goods", "carriers", "receivers"), _names)
+    readers = dict.fromkeys(("posts", "goods", "carriers", "receivers"), _names) | {"yards": _yards}
     return read_table(
         RoutineRule, table, readers, without=tuple(name for name, own in _OF_ONE_STEP.items() if own != step)
     )
+
+
+def _yards(table: ConfigTable, key: str) -> dict[str, tuple[str, ...]]:
+    by_firm = table.subtable(key)
+    yards = {firm: by_firm.one_or_more_texts(firm) for firm in by_firm.left()}
+    for firm, places in yards.items():
+        try:
+            parse_participant_id(firm)
+            for place in places:
+                parse_place(place)
+        except IdentifierError as error:
+            raise by_firm.fault(firm, str(error)) from error
+    return yards
 
 
 def _names(table: ConfigTable, key: str) -> tuple[str, ...]:

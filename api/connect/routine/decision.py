@@ -13,6 +13,9 @@ cancels_unused_plans = true
 carriers = ["kz/zhetysu-trans"]       # any step can be limited to carriers, posts and goods
 receivers = ["cn/baketu-logistics"]   # whom a carrier may make liable, besides itself
 
+[routine.plan.yards]                  # by declarant, carrier or receiver
+"kz/zhetysu-trans" = ["KZ/ELEVATOR-7@46700000,82700000", "CN/MILL-2@46740000,82950000"]
+
 [routine.start]
 posts = ["KZ/BAKHTY"]                 # the post of exit or of entry
 officer_percent = 5
@@ -37,6 +40,10 @@ The connector plans a carrier's request only if its declarations are released an
 carrier or declarant. A declaration has one carrier at a time, so a declarant who uses several
 [names each in turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier
 may take goods whose declaration has none.
+
+A yard that is enrolled with a place of its own [signs only for plans that name
+it](docs/reference/border-rules.md#what-a-yard-may-send). So list in `yards` the places of both countries at which
+a firm loads and unloads. A plan gets those of its declarants, its carrier and its receiver.
 
 A plan that the connector makes names no customs guarantee. It states no tare either, because the yard's scale weighs
 the empty truck. The exception is a vehicle whose attested tare is near or above 22 t. Its plan states the tare, or it

@@ -77,6 +77,7 @@ def plan_of(
     plan = {
         **requested_fields(carrier, terms),
         **route,
+        "route": _with_yards(route, [*(each.declarant for each in declarations), carrier, receiver], rule),
         "declarations": [each.ucr for each in declarations],
         "containers": terms.get("containers", declared),
         "receiver": receiver,
@@ -88,6 +89,15 @@ def plan_of(
         plan["partner"] = partner
         del plan["limit_to_destination_s"]
     return plan
+
+
+def _with_yards(route: Mapping[str, Any], firms: Sequence[str], rule: RoutineRule) -> list[str]:
+    """Return the route's places, with the firms' yards of the departure side before them and the others after them."""
+    places: list[str] = route["route"]
+    yards = dict.fromkeys(place for firm in firms for place in rule.yards.get(firm, ()) if place not in places)
+    at_departure = [each for each in yards if each[:2] == route["exit_post"][:2]]
+    at_destination = [each for each in yards if each[:2] == route["entry_post"][:2]]
+    return [*at_departure, *places, *at_destination]
 
 
 def check_plates(terms: Mapping[str, Any], working: WorkingSet) -> None:

@@ -158,7 +158,7 @@ def _routine_names(client: Client, routine: Routine) -> Iterator[Result]:
         for post in rule.posts:
             if post not in posts:
                 yield Result(f"routine.{step}.posts", f"expected one of {', '.join(posts)}, got {post}")
-        for key, names in (("carriers", rule.carriers), ("receivers", rule.receivers)):
+        for key, names in (("carriers", rule.carriers), ("receivers", rule.receivers), ("yards", rule.yards)):
             for name in names:
                 try:
                     client.participant(name)

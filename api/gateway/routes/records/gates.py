@@ -16,6 +16,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import Model
+from comity._api.gateway.queries import fetch_corridor
 from comity._api.gateway.routes.callers import OwnOfficerOrSystem, OwnTerminalOrTruck
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -182,15 +183,18 @@ async def list_gates(gateway: GatewayDep, caller: OwnOfficerOrSystem, post: Post
 
 
 async def at_post(gateway: Gateway, gates: list[dict[str, Any]], post: str) -> list[dict[str, Any]]:
-    """An alert whose post is unknown is every post's, so that somebody sees it."""
+    """An alert whose post is unknown is every post's, so that somebody sees it. A yard's own place is no post."""
+    if not gates:
+        return []
+    corridor = await fetch_corridor(gateway.pool)
 
     def posts_of_terminal(raw: bytes) -> tuple[str, ...]:
         terminal = decode_participant(raw)
-        return (post_code(terminal.post),) if terminal.post else ()
+        return (post_code(terminal.post),) if terminal.post and corridor.post(terminal.post) else ()
 
     terminals = {participant_key(gate["terminal"]) for gate in gates}
     movements = {movement_key(gate["movement"]) for gate in gates if gate.get("movement")}
-    raws = await gateway.pool.records(sorted(terminals | movements)) if gates else {}
+    raws = await gateway.pool.records(sorted(terminals | movements))
     posts = gateway.unreadable.map({key: raws[key] for key in raws.keys() & terminals}, posts_of_terminal)
     posts |= gateway.unreadable.map(
         {key: raws[key] for key in raws.keys() & movements}, lambda raw: posts_of(decode_movement(raw))

@@ -273,3 +273,15 @@ def test_the_clearance_waits_for_a_second_source_and_the_unloading_does_not(p):
     assert (taken(p, f"escort/{mrn}", CN_SYSTEM), taken(p, f"declaration/{ucr}")) == ("escort.unload", None)
     assert second_answers(p, mrn) == 1
     assert taken(p, f"declaration/{ucr}") == "declaration.clear"
+
+
+def test_a_plan_names_the_yards_of_its_own_firms_at_each_end_of_the_route(p):
+    elevator, depot = "KZ/ELEVATOR@46700000,82700000", "KZ/DEPOT@46690000,82710000"
+    mill, rival = "CN/MILL@46740000,82950000", "KZ/RIVAL@46710000,82710000"
+    yards = {AGRO: (mill, elevator), STEPPE: (depot, elevator, "UZTAS"), SILK: (rival,)}
+
+    assert taken(p, requested(p), rules=routine(yards=yards)) == "escort.plan"
+
+    plan = p.movement(p.last_statement.sub).plan
+    assert plan.route[:3] == (elevator, depot, plan.exit_post)
+    assert plan.route[-2:] == (plan.entry_post, mill)

@@ -9,6 +9,8 @@ from comity._api.gateway.trucks.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S
 from comity._api.protocol.problems import Problem
 from tests.support.gateway.fake_validator import ORIGIN
 from tests.support.gateway.people import MRNS
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.served_gateway import ServedGateway
 
 GATE, OFFICER = "kz/terminal/gate-1", "kz-kgd/officer"
@@ -79,3 +81,14 @@ def test_trucks_cannot_crowd_out_the_gates(monkeypatch: pytest.MonkeyPatch) -> N
         alerts.tell("kz/truck/t-002", "fleet", {"since_ms": 1}, is_truck=True)
     alerts.tell(GATE, "2", {"since_ms": 2})
     assert len(alerts.rows()) == 2
+
+
+def test_the_alert_of_a_yard_with_a_place_of_its_own_reaches_the_officers_of_the_post() -> None:
+    post = IndexedPost()
+    post.enrol("kz/elevator/scale", "terminal", post="KZ/ELEVATOR-7@46700000,82700000", steps=["load"])
+    post.enrol("kz/nur-zholy/lane", "terminal", post="KZ/NURZHOLY@44150000,80330000", steps=["offer"])
+    with local_gateway("kz-kgd", post) as gateway:
+        for terminal in ("kz/elevator/scale", "kz/nur-zholy/lane"):
+            assert gateway.request("PUT", "gates/1", terminal, json=NEED).is_success
+
+        assert [each["terminal"] for each in gateway.ask("gates?post=KZ/BAKHTY")["gates"]] == ["kz/elevator/scale"]
