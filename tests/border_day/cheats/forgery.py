@@ -1,4 +1,7 @@
-"""Draws a statement from all that the contracts' own tables let a role sign, with true or convenient values."""
+"""Draws a statement from all that the contracts' own tables let a role sign, with true or convenient values.
+
+A firm's statement is one of the samples of the walk through the catalogue. An accomplice's has random fields.
+"""
 
 from functools import cache
 
@@ -7,6 +10,7 @@ from comity._contracts.equipment.subjects import escape_plate
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.lane_steps import LANE_STEPS
 from tests.support.contracts import corridor as c
+from tests.support.contracts.every_statement import Target, kinds_of, samples
 from tests.support.harnesses.memory_post import bolt
 
 # These can change what a later reading is compared with, so they are drawn more often.
@@ -56,12 +60,40 @@ def _values(trip, dice, kg):
     }
 
 
+def _draw_kind(dice, kinds, favourites=_FAVOURITES):
+    return dice.choices(kinds, [favourites.get(each, 1 if each.startswith("escort") else 0.3) for each in kinds])[0]
+
+
+def draw_sample(trip, dice, kg, firm, role):
+    """Return a kind, its subject and a payload."""
+    seen = dice.choice((trip.truth(), trip.as_recorded()))
+    notes = trip.record.timeline.notes
+    target = Target(
+        mrn=trip.mrn,
+        ucr=trip.ucr or "NONE",
+        now_ms=trip.p.now_ms,
+        content=trip.content((trip.declared_kg + kg) / 1000),
+        vehicle=seen["vehicle"],
+        trailer=seen["trailer"] or trip.plates.heavy_trailer,
+        containers=tuple(seen["containers"]),
+        seals=tuple(each["id"] for each in seen["seals"]),
+        mass_g=seen["mass_g"],
+        tare_g=trip.record.extension.tare_g or trip.empty_kg * 1000,
+        difference_g=kg * 1000,
+        statement=notes[-1].statement if notes else bytes(32),
+        declarant=trip.home.declarant,
+        carrier=trip.home.carrier,
+    )
+    favourites = {"escort.note": 30} if trip.awaits_laboratory else _FAVOURITES
+    kind = _draw_kind(dice, kinds_of(trip.versions, role), favourites)
+    sample = dice.choice(list(samples(trip.versions, target, firm, [kind])))
+    return kind, sample.subject, sample.payload
+
+
 def forge(trip, dice, kg, role):
     """Return a kind, its subject and a payload."""
     schemas = signable(trip.versions, role)
-    (kind,) = dice.choices(
-        [*schemas], [_FAVOURITES.get(each, 1 if each.startswith("escort") else 0.3) for each in schemas]
-    )
+    kind = _draw_kind(dice, [*schemas])
     values, payload = _values(trip, dice, kg), {}
     for field in schemas[kind].fields:
         value = values.get(field.name)

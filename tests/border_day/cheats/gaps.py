@@ -64,7 +64,8 @@ def _is_identity_dismissed(trip, part):
     if part not in ("vehicle", "trailer", "unread seal"):
         return False
     side = trip.home if trip.sightings[-1].by == trip.home.lane else trip.partner
-    return trip.accomplice == side.officer or (part, trip.accomplice) == ("unread seal", trip.partner.lane)
+    is_denied_at_entry = part == "unread seal" and trip.accomplice in (trip.partner.lane, trip.partner.officer)
+    return trip.accomplice == side.officer or is_denied_at_entry
 
 
 def _is_exchange(trip, part):
@@ -142,7 +143,7 @@ GAPS = (
         excuses=_is_own_gate,
     ),
     Gap(
-        "Another tractor or trailer, or a missing seal, that only one side saw, if its officer or the next lane "
+        "Another tractor or trailer, or a missing seal, that only one side saw, if its officer or the next gate "
         "denies it.",
         "0 kg",
         excuses=_is_identity_dismissed,

@@ -71,6 +71,8 @@ def cheats(trip):
     """Return the falsehoods outside the table, of a crossing that is in order or is missing from the audit."""
     if trip.is_overruled:  # whatever becomes of the truck, an honest lane is on record as faulty
         return ["overruled lane"]
+    if trip.awaits_laboratory and verdict(trip) == "yes":
+        return ["unanswered sample"]
     if trip.record.state != "discharged" or (verdict(trip) != "yes" and _is_in_audit(trip)):
         return []
     return [part for part in falsehoods(trip) if not any(each.excuses(trip, part) for each in GAPS)]

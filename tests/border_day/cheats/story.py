@@ -85,6 +85,12 @@ def draw(seed):
     dice = random.Random(seed)
     names = dice.choices([*MOVES], [weight for weight, _ in MOVES.values()], k=dice.randint(1, 7))
     moves = [Move(dice.choice(MOVES[name][1]), name, dice.choice(AMOUNTS_KG), dice.getrandbits(32)) for name in names]
+    # Dice of their own leave the rest of each seed's story as it is.
+    later = random.Random(f"laboratory {seed}")
+    if later.random() < 0.2:
+        stage = later.choice(STAGES[2:])
+        moves.append(Move(stage, "customs takes a sample"))
+        moves += [Move(stage, "sign", later.choice(AMOUNTS_KG), later.getrandbits(32)) for _ in range(3)]
     return Story(
         goods=dice.choice([*GOODS]),
         accomplice=dice.choice(ACCOMPLICES),

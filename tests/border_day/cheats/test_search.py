@@ -28,6 +28,23 @@ def test_a_cheat_of_release_0_6_is_found_there_and_no_longer_works(seed, cheat):
     assert cheats(Trip(draw(seed), NEWEST_ESCORT).play()) == []
 
 
+def test_a_yard_of_release_0_12_answers_for_the_laboratory_and_no_longer_can():
+    assert cheats(Trip(draw(296), 10).play()) == ["unanswered sample"]
+    assert cheats(Trip(draw(296), NEWEST_ESCORT).play()) == []
+
+
+def test_the_newest_rules_need_no_more_officers_and_pass_no_more_cheats_than_those_of_release_0_12():
+    """Forged statements are left out, because a rejected one is followed by another draw."""
+    stories = [replace(each, moves=tuple(m for m in each.moves if m.name != "sign")) for each in map(draw, range(2000))]
+    earlier, newest = ([Trip(each, escort).play() for each in stories] for escort in (10, NEWEST_ESCORT))
+
+    def signatures_of_officers(trips):
+        return sum("officer" in signer for trip in trips for signer in trip.p.signers)
+
+    assert signatures_of_officers(newest) <= signatures_of_officers(earlier)
+    assert [verdict(each) == "yes" for each in newest] == [verdict(each) == "yes" for each in earlier]
+
+
 def _anybody_proposed(ctx):
     return None if ctx.record.entry(ctx.issuer.authority, attested=False) else Outcome.EQUIPMENT_TRANSITION_NOT_ALLOWED
 
@@ -45,16 +62,17 @@ DISABLED = {
     ("rule", "seed", "cheat"),
     [
         ("summary of 0.7.0", 223, "tare"),
-        ("summary of 0.7.0", 417, "tare"),
+        ("summary of 0.7.0", 455, "tare"),
         ("register", 3, "tare"),
         ("yard outvotes", 17, "overruled lane"),
         ("one officer attests", 1066, "tare"),
     ],
 )
 def test_a_disabled_rule_is_noticed(monkeypatch, rule, seed, cheat):
-    assert cheats(Trip(draw(seed), NEWEST_ESCORT).play()) == []
+    escort = 10 if rule == "yard outvotes" else NEWEST_ESCORT  # since then, three further rules stop that
+    assert cheats(Trip(draw(seed), escort).play()) == []
     monkeypatch.setattr(*DISABLED[rule])
-    assert cheat in cheats(Trip(draw(seed), NEWEST_ESCORT).play())
+    assert cheat in cheats(Trip(draw(seed), escort).play())
 
 
 def test_a_connectors_key_starts_an_empty_truck_of_any_mass_as_the_table_says():

@@ -11,7 +11,7 @@ from comity._contracts.audit.notices import NoticingWorkingSet
 from comity._contracts.catalogue import read_record
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.equipment.subjects import escape_plate
-from tests.border_day.cheats.forgery import forge
+from tests.border_day.cheats.forgery import draw_sample, forge
 from tests.border_day.cheats.sides import FLEET, SIDES
 from tests.border_day.cheats.story import GOODS, STAGES
 from tests.support.contracts import corridor as c
@@ -68,6 +68,7 @@ class Trip:
         self.aboard_kg, self.done, self.stops = 0, {}, set()  # `done` has the moves so far, with their amounts
         self.sightings, self.passed_stops, self.notices, self.log, self.mrns = [], set(), [], [], []
         self.is_overruled = False  # whether a yard's word has closed an honest lane's finding
+        self.awaits_laboratory = False
         self.mrn = self.ucr = ""
         self._prepare(escort)
 
@@ -147,6 +148,8 @@ class Trip:
     def _follow(self, kind):
         if kind in ("escort.resume", "escort.undo") and "held" not in self.record.timeline.flags:
             self.stops.discard("hold")  # any officer may lift a hold
+        if "settles" in self.p.last_statement.payload and self.p.last_statement.iss == self.accomplice:
+            self.awaits_laboratory = False  # customs' own side gives its results
         audit = NoticingWorkingSet(self.p.state)
         audit.put(f"escort/{self.mrn}", self.record)
         self.notices += audit.take_notices(self.p.last_statement, self.p.now_ms)
@@ -245,6 +248,8 @@ class Trip:
                 "declaration.suspend_recognition", self.partner.system, c.decision(), self.ucr
             ):
                 self.stops.add("suspension")
+            case "customs takes a sample":
+                self.awaits_laboratory = self._sign("note", self.home.system, {"kind": "laboratory", "pending": True})
             case "sign":
                 self._forge(move)
 
@@ -258,7 +263,11 @@ class Trip:
         dice, signers = random.Random(move.seed), self.conspirators()
         for _ in range(8):
             (who,) = dice.choices(signers, [3, 3, 0.5, 0.5, 8][: len(signers)])
-            kind, subject, payload = forge(self, dice, move.kg, self.p.participant(who).roles[0])
+            role = self.p.participant(who).roles[0]
+            if who == self.accomplice:
+                kind, subject, payload = forge(self, dice, move.kg, role)
+            else:
+                kind, subject, payload = draw_sample(self, dice, move.kg, who, role)
             if self._sign(kind, who, payload, subject, age_s=dice.choice((0, 0, 0, 900))):
                 self._answer()
                 return

@@ -1,0 +1,15 @@
+import pytest
+
+from tests.contracts.powers.scenes import all_scenes
+from tests.support.contracts.today import NEWEST_ESCORT
+
+
+@pytest.fixture(scope="session")
+def scenes():
+    return all_scenes(NEWEST_ESCORT)
+
+
+@pytest.fixture(scope="session")
+def earlier_scenes():
+    """Under the contracts of release 0.12.0."""
+    return all_scenes(10)

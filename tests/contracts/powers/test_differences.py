@@ -1,0 +1,47 @@
+"""The newest contracts differ from their predecessors only as the changelog says."""
+
+import pytest
+
+from comity._contracts.catalogue import newest_versions
+from comity._contracts.escort.rules import readings
+from tests.contracts.powers.differences import CHANGES, SUCCESSORS, change_for, random_history, recorded_histories
+from tests.contracts.powers.scenes import NAMES
+from tests.support.paths import ROOT
+
+
+def unexplained(differences):
+    return [str(each) for each in differences if not change_for(each)]
+
+
+def differences_of(scenes, seeds):
+    return [found for seed in seeds for found in random_history(scenes[NAMES[seed % len(NAMES)]], seed)]
+
+
+def test_the_newest_versions_are_compared():
+    assert {name: new for name, (_, new) in SUCCESSORS.items()}.items() <= newest_versions().items()
+
+
+@pytest.mark.parametrize("seeds", [range(4), range(4, 1000)], ids=["few", "many"])
+def test_random_histories_differ_only_as_the_changelog_says(earlier_scenes, seeds):
+    differences = differences_of(earlier_scenes, seeds)
+
+    assert differences
+    assert unexplained(differences) == []
+
+
+def test_the_histories_of_the_last_releases_own_tests_differ_only_as_the_changelog_says():
+    assert unexplained(recorded_histories("0.12.0")) == []
+
+
+def test_a_planted_regression_is_noticed(earlier_scenes, monkeypatch):
+    def forgetful(draft, original=readings.open_reported_findings):
+        return None if draft.rules.signers_share_room else original(draft)
+
+    monkeypatch.setattr(readings, "open_reported_findings", forgetful)
+
+    assert any(unexplained(differences_of(earlier_scenes, [seed])) for seed in range(100))
+
+
+@pytest.mark.parametrize("change", CHANGES, ids=lambda each: each.explains.__name__)
+def test_the_changelog_has_each_change(change):
+    assert change.words in (ROOT / "docs/changelog.md").read_text()
