@@ -369,6 +369,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     "_contracts.declaration.additions": {
         "decode": "_ledger.cbor:decode",
     },
+    "_contracts.declaration.listing": {
+        "declaration_pending": "_contracts.declaration.views:declaration_pending",
+        "task_of": "_contracts.kernel.plain_view:task_of",
+    },
     "_contracts.declaration.numbers": {
         "NATIONAL_NUMBERS": "_contracts.kernel.identifiers:NATIONAL_NUMBERS",
         "parse_ucr": "_contracts.kernel.identifiers:parse_ucr",
@@ -380,6 +384,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.declaration.views": {
         "View": "_contracts.kernel.plain_view:View",
+        "pending_view": "_contracts.kernel.plain_view:pending_view",
+    },
+    "_contracts.document.listing": {
+        "declaration_pending": "_contracts.declaration.views:declaration_pending",
     },
     "_contracts.document.v1.contract": {
         "LISTING": "_contracts.document.listing:LISTING",
@@ -387,6 +395,10 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "_contracts.escort.changeover": {
         "Course": "_contracts.escort.timeline:Course",
+    },
+    "_contracts.escort.listing": {
+        "movement_pending": "_contracts.escort.views:movement_pending",
+        "task_of": "_contracts.kernel.plain_view:task_of",
     },
     "_contracts.escort.record": {
         "Course": "_contracts.escort.timeline:Course",

@@ -92,3 +92,13 @@ def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str,
     if not isinstance(authority, str) or not isinstance(public, bytes) or len(public) != X25519_KEY_BYTES:
         raise Untrue("envelope_key_not_proven", "the statement names no authority and key")
     return authority, public
+
+
+def task_of(pending: Any) -> Any:
+    """Convert an entry of `pending` to a task. Its role may name several, as in `customs or terminal`."""
+    from comity._contracts.kernel.listing import Task
+    from comity._contracts.kernel.machine import OFFICER, SYSTEM
+
+    short_names = {"customs": (OFFICER, SYSTEM), "officer": (OFFICER,)}
+    roles = tuple(role for name in pending["role"].split(" or ") for role in short_names.get(name, (name,)))
+    return Task(pending["event"], pending["by"], roles)

@@ -1250,6 +1250,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "_contracts.kernel.plain_record": {
         "begun": "create_record",
     },
+    "_contracts.kernel.plain_view": {
+        "task_of": "compat._removed:task_of",
+    },
     "_contracts.kernel.retention_warnings": {
         "LASTING": "RETENTION_WARNINGS",
     },

@@ -13,7 +13,6 @@ from comity._contracts.declaration.import_coverage import imported_items, releas
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.notes import RETRACTED
 
-CONFLICT_TASK = "amend_import or note"
 CHAPTER_DIGITS = 2
 # Each country uses these for itself, such as for parcels or mixed market goods, so they say nothing about the goods.
 NATIONAL_CHAPTERS = ("98", "99")

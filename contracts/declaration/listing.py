@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.export_trucks import truck_count
-from comity._contracts.declaration.import_conflicts import CONFLICT_TASK, has_unconfirmed_conflict
+from comity._contracts.declaration.import_conflicts import has_unconfirmed_conflict
 from comity._contracts.declaration.import_coverage import (
     FIRST_ASSIGNING_VERSION,
     awaiting_assignment,
@@ -14,12 +14,11 @@ from comity._contracts.declaration.import_coverage import (
 )
 from comity._contracts.declaration.note_retraction import retraction_tasks
 from comity._contracts.declaration.record import CLEARED, Declaration
-from comity._contracts.declaration.views import declaration_pending
+from comity._contracts.declaration.views import declaration_tasks
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, SYSTEM
 from comity._contracts.kernel.notes import note_tasks
-from comity._contracts.kernel.plain_view import task_of
 from comity._contracts.kernel.working_set import WorkingSet
 
 _ROUTINE = ("register", "accept", "release")
@@ -34,11 +33,11 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     # A released declaration is cleared when its goods have left: until then it waits for trucks, not for people.
     goods_have_left = bool(record.exits) and not record.movements_open
     # The declarant's requests come first: what the next step decides on depends on the answers.
-    for pending in sorted(declaration_pending(record), key=lambda each: each["event"] in _STEPS):
+    for task in sorted(declaration_tasks(record), key=lambda each: each.events[0] in _STEPS):
         # The clearance has overtaken a request to invalidate: no statement can answer that any more.
-        is_overtaken = record.status == CLEARED and pending["event"].startswith("invalidate")
-        if not is_overtaken and (pending["event"] != "clear" or goods_have_left):
-            yield task_of(pending)
+        is_overtaken = record.status == CLEARED and "invalidate" in task.events
+        if not is_overtaken and ("clear" not in task.events or goods_have_left):
+            yield task
     yield from retraction_tasks(record.notes, working)
     if truck_count(record):
         yield from _import_tasks(record, working)
@@ -48,15 +47,13 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
 def _import_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     """Yield what the partner must say before the verdicts of the export's trucks are settled."""
     if awaiting_assignment(record) and contract_version(working, "declaration") >= FIRST_ASSIGNING_VERSION:
-        yield Task("assign_import", record.partner, (OFFICER, SYSTEM))
+        yield Task.of(["assign_import"], record.partner, (OFFICER, SYSTEM))
     if any(each.state == UNDER_CONTROL for each in record.imports):
-        yield Task("release_import or cancel_import", record.partner, (OFFICER, SYSTEM))
+        yield Task.of(["release_import", "cancel_import"], record.partner, (OFFICER, SYSTEM))
     if possible_refusals(record):
-        reason = "an approved procedure may refuse goods; cancel its import, and name the trucks that stay refused"
-        yield Task("cancel_import", record.partner, (OFFICER, SYSTEM), reason=reason)
+        yield Task.of(["cancel_import"], record.partner, (OFFICER, SYSTEM), "possible_refusal")
     if has_unconfirmed_conflict(record):
-        reason = "the figures contradict the export; a remark that quotes the import's number confirms them"
-        yield Task(CONFLICT_TASK, record.partner, (OFFICER, SYSTEM), reason=reason)
+        yield Task.of(["amend_import", "note"], record.partner, (OFFICER, SYSTEM), "import_conflict")
 
 
 # A sealed field is not in the payload, which has only its commitment. So it never reaches the index.

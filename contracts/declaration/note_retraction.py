@@ -97,6 +97,8 @@ def retraction_tasks(notes: Notes, working: WorkingSet) -> Iterator[Task]:
     """Yield a task for each retraction that waits for a second officer."""
     for note in filter(_is_retractable, notes):
         for signature in first_signatures(notes, note.statement)[-1:]:
-            withdrawal = withdrawal_of(working, signature.by, signature.recorded_ms)
-            reason = withdrawal.explain(is_enforced=True) if withdrawal else "a retraction awaits a second officer"
-            yield Task("retract_note or note", note.authority, (OFFICER,), reason)
+            events = ["retract_note", "note"]
+            if withdrawal := withdrawal_of(working, signature.by, signature.recorded_ms):
+                yield withdrawal.task(events, note.authority, is_enforced=True)
+            else:
+                yield Task.of(events, note.authority, (OFFICER,), "second_retraction")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity._contracts.declaration.record import Declaration, load_declaration
-from comity._contracts.declaration.views import declaration_pending
+from comity._contracts.declaration.views import declaration_tasks
 from comity._contracts.document.recall import sides_to_tell
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
@@ -37,7 +37,7 @@ _STATUSES = {
 
 
 def _alert(document: str, status: str, authority: str) -> Task:
-    return Task("acknowledge", authority, _CUSTOMS, f"{document}: {status.replace('_', ' ')}", urgent=True)
+    return Task.of(["acknowledge"], authority, _CUSTOMS, "document_alert", about=document, detail=status, urgent=True)
 
 
 def _summary(record: OfficialDocument) -> Summary:
@@ -57,9 +57,9 @@ def _truck_has_passed(record: OfficialDocument, working: WorkingSet) -> bool:
 
 def _tasks(record: OfficialDocument, working: WorkingSet) -> Iterator[Task]:
     if record.standing() == AWAITING_RECOGNITION and not _truck_has_passed(record, working):
-        events = "recognise, waive or refuse" if "inspection" in record.details() else "recognise or refuse"
+        events = ["recognise", "waive", "refuse"] if "inspection" in record.details() else ["recognise", "refuse"]
         # A truck that is on the road with a replacement cannot cross until it is recognised.
-        yield Task(events, record.partner, (*_CUSTOMS, AGENCY), urgent=bool(record.under_way))
+        yield Task.of(events, record.partner, (*_CUSTOMS, AGENCY), urgent=bool(record.under_way))
     # Version 1 takes an acknowledgement only while trucks are under way.
     recalls = record.state != VALID and contract_version(working, "document") >= 2
     for authority in sides_to_tell(record) if recalls else record.unaware_authorities():
@@ -85,7 +85,7 @@ def _alerts_of_movement(record: Movement, working: WorkingSet) -> Iterator[Task]
 
 def _declaration_priority(record: Declaration, working: WorkingSet) -> str:
     # No goods wait for `clear`. Such declarations accumulate wherever it is not sent, so they must depend on nothing.
-    if all(each["event"] == "clear" for each in declaration_pending(record)):
+    if all("clear" in task.events for task in declaration_tasks(record)):
         return ""
     return _TRUSTED if trusted_status(working, record.declarant, (record.home, record.partner), record.since_ms) else ""
 

@@ -157,7 +157,7 @@ def _summary(record: Equipment) -> Summary:
 
 def _tasks(record: Equipment, working: WorkingSet) -> list[Task]:
     proposals = (each for each in record.all_entries() if not each.attested_by)
-    return [Task("attest or withdraw", each.authority, (OFFICER,)) for each in proposals]
+    return [Task.of(["attest", "withdraw"], each.authority, (OFFICER,)) for each in proposals]
 
 
 _OFFICER = (AllowedSender(OFFICER, any_authority),)

@@ -45,10 +45,10 @@ def _tasks(record: Equipment, working: WorkingSet) -> Iterator[Task]:
     for proposal in (each for each in record.all_entries() if not each.attested_by):
         withdrawal = withdrawal_of(working, proposal.proposed_by, proposal.recorded_ms)
         if withdrawal is None:
-            yield Task("attest or withdraw", proposal.authority, (OFFICER,))
+            yield Task.of(["attest", "withdraw"], proposal.authority, (OFFICER,))
         else:
-            reason = withdrawal.explain(is_enforced=contract_version(working, "equipment") >= EQUIPMENT_3.version)
-            yield Task("revise or withdraw", proposal.authority, (OFFICER,), reason)
+            is_enforced = contract_version(working, "equipment") >= EQUIPMENT_3.version
+            yield withdrawal.task(["revise", "withdraw"], proposal.authority, is_enforced=is_enforced)
 
 
 def _guarded(machine: Machine) -> Machine:

@@ -13,15 +13,13 @@ from comity._contracts.escort.record import OFFERED, PLANNED, STARTED, Movement
 from comity._contracts.escort.rules.scales import scale_key
 from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.escort.rules.versions import rules_in_force
-from comity._contracts.escort.summary.next_steps import LIFT_STOP, SECOND_ANSWER
+from comity._contracts.escort.summary.next_steps import LIFT_STOP, next_tasks
 from comity._contracts.escort.timeline import CLOSED, ENDED
-from comity._contracts.escort.views import movement_pending
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.record import authorities
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.notes import note_tasks, notes_of
-from comity._contracts.kernel.plain_view import task_of
 from comity._contracts.kernel.recall_notes import notes_with_own_task, recall_tasks, recalls_in
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
@@ -43,10 +41,10 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
     for task in _pending_tasks(record, working):
         if is_at_post and task.roles == (TERMINAL,) and contract_version(working, "escort") >= _FIRST_BY_HAND_VERSION:
             yield replace(task, roles=(TERMINAL, OFFICER))
-        elif task.event == LIFT_STOP:
+        elif task.events == LIFT_STOP:
             yield from _for_each_holder(task, record, working)
-        elif task.event == SECOND_ANSWER:
-            yield replace(task, reason=_second_answer_reason(record, working))
+        elif task.code == "second_answer":
+            yield Task.of(task.events, task.by, task.roles, task.code, detail=_second_answer_reason(record, working))
         else:
             yield task
     yield from retraction_tasks(timeline_of(record).notes, working)
@@ -54,20 +52,26 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
         yield from note_tasks(notes_with_own_task(timeline_of(record).notes, record.plan.mrn))
 
 
-def explain_withdrawal(withdrawal: Withdrawal, working: WorkingSet) -> str:
+def _discounts_withdrawn_signers(working: WorkingSet) -> bool:
     rules = rules_in_force(working)
-    return withdrawal.explain(is_enforced=rules is not None and rules.discounts_withdrawn_signers)
+    return rules is not None and rules.discounts_withdrawn_signers
+
+
+def explain_withdrawal(withdrawal: Withdrawal, working: WorkingSet) -> str:
+    return withdrawal.explain(is_enforced=_discounts_withdrawn_signers(working))
 
 
 def _pending_tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
     """Yield the next steps. A ruling whose signer is withdrawn goes back to that side, and holds up no other task."""
     for proposal in live_proposals(record.timeline) if record.timeline else ():
         if withdrawal := withdrawal_of(working, proposal.by, proposal.recorded_ms):
-            yield Task(proposal.event, proposal.authority, (OFFICER,), explain_withdrawal(withdrawal, working))
+            yield withdrawal.task(
+                [proposal.event], proposal.authority, is_enforced=_discounts_withdrawn_signers(working)
+            )
             timeline = timeline_of(record).copy()
             timeline.proposals = tuple(each for each in timeline.proposals if each.terms != proposal.terms)
             record = record.amended(course=timeline)
-    yield from map(task_of, movement_pending(record))
+    yield from next_tasks(record)
 
 
 def _second_answer_reason(record: Movement, working: WorkingSet) -> str:
@@ -84,7 +88,7 @@ def _for_each_holder(task: Task, record: Movement, working: WorkingSet) -> list[
     holders = standing_stops(working, timeline_of(record))
     if not holders or contract_version(working, "escort") < _FIRST_OWN_STOP_VERSION:
         return [task]
-    return [task if side == task.by else replace(task, event="resume", by=side) for side in holders]
+    return [task if side == task.by else Task.of(["resume"], side, task.roles) for side in holders]
 
 
 def _scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
@@ -94,7 +98,7 @@ def _scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
         (each.recorded_ms for each in notes_of(record.notes) if each.authority == record.authority), default=0
     )
     if row is not None and int(row[0]) > noted_ms:
-        yield Task("note", record.authority, (OFFICER,), "other scales have outvoted this one repeatedly: check it")
+        yield Task.of(["note"], record.authority, (OFFICER,), "scale_outvoted")
 
 
 def _participant_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:

@@ -18,7 +18,7 @@ def _tasks(record: Proposal, working: WorkingSet) -> Iterator[Task]:
     if record.state == OPEN:
         for authority in authorities(working):
             if not record.approved_by(authority):
-                yield Task("approve or reject", authority, (REGISTRAR,))
+                yield Task.of(["approve", "reject"], authority, (REGISTRAR,))
 
 
 LISTING = Listing(_summary, _tasks, names=("title",))

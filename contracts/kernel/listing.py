@@ -9,18 +9,47 @@ tracked: a record is listed again whenever one of them changes.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from comity._contracts.kernel.working_set import WorkingSet
+
+# Every code of a task, with the reason that people read. Programs of earlier releases match these texts.
+TASK_REASONS = {
+    "": "",
+    "second_answer": "{detail}",
+    "decisions_differ": "",
+    "signature_withdrawn": "{detail}",
+    "signature_in_doubt": "{detail}",
+    "second_retraction": "a retraction awaits a second officer",
+    "document_alert": "{about}: {detail}",
+    "possible_refusal": (
+        "an approved procedure may refuse goods; cancel its import, and name the trucks that stay refused"
+    ),
+    "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
+    "scale_outvoted": "other scales have outvoted this one repeatedly: check it",
+    "scale_differs": "its weighings differ from those of other scales: check it",
+    "recall_open": "recall {about}: settle its crossings",
+    "recall_unacknowledged": "recall {about}: acknowledge it",
+    "orphaned_crossing": "its pending note cites no open recall: give it a result",
+}
+EVENT_QUALIFIERS = {"second_answer": "as the second officer", "decisions_differ": "the decisions differ"}
 
 
 @dataclass(frozen=True, slots=True)
 class Task:
     """A step that a record waits for. `by` is an authority or a participant id, and must be allowed to see the record.
 
-    `event` names the statements that would complete it, such as `recognise or refuse`. Urgent tasks come first.
+    Build one with `Task.of`. Programs read these fields:
+
+    - `events`: the statements that would complete it. The first goes forward, and the others are its alternatives.
+    - `code`: why it is there, as a key of `TASK_REASONS`. It is empty for an ordinary next step.
+    - `about`: the id of the document or recall that it concerns.
+    - `detail`: a document's status, a recall's reason, or why a signature does not count.
+
+    `event` and `reason` say the same in English, such as `recognise or refuse`. Urgent tasks come first.
     """
 
     event: str
@@ -28,6 +57,33 @@ class Task:
     roles: tuple[str, ...]
     reason: str = ""
     urgent: bool = False
+    events: tuple[str, ...] = ()
+    code: str = ""
+    about: str = ""
+    detail: str = ""
+
+    def __post_init__(self) -> None:
+        if not self.events:  # a released contract or gateway gives only the text
+            object.__setattr__(self, "events", tuple(re.split(", | or ", self.event.partition(" (")[0])))
+
+    @classmethod
+    def of(
+        cls,
+        events: Sequence[str],
+        by: str,
+        roles: tuple[str, ...],
+        code: str = "",
+        *,
+        about: str = "",
+        detail: str = "",
+        urgent: bool = False,
+    ) -> Task:
+        *others, last = events
+        phrase = f"{', '.join(others)} or {last}" if others else last
+        if code in EVENT_QUALIFIERS:
+            phrase += f" ({EVENT_QUALIFIERS[code]})"
+        reason = TASK_REASONS[code].format(about=about, detail=detail.replace("_", " "))
+        return cls(phrase, by, roles, reason, urgent, (*events,), code, about, detail)
 
 
 @dataclass(frozen=True, slots=True)

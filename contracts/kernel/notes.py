@@ -128,7 +128,7 @@ def note_tasks(notes: Iterable[Note]) -> list[Task]:
     """Return a task for each authority that has announced a result and has yet to give it."""
     awaited = (each for each in notes if each.status == "pending" and each.kind != RETRACTION)
     authorities = dict.fromkeys(each.authority for each in awaited if each.authority)
-    return [Task("note", authority, (OFFICER, SYSTEM)) for authority in authorities]
+    return [Task.of(["note"], authority, (OFFICER, SYSTEM)) for authority in authorities]
 
 
 def notes_view(notes: Iterable[Note]) -> list[NoteView]:

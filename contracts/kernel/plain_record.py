@@ -181,7 +181,7 @@ def plain_listing(transitions: Transitions, waits: Waits) -> Listing:
         if record.state not in waits:
             return ()
         actor, events = waits[record.state]
-        return (Task(" or ".join(events), getattr(record, actor), roles[record.state]),)
+        return (Task(" or ".join(events), getattr(record, actor), roles[record.state], events=tuple(events)),)
 
     return Listing(lambda record: Summary(record.state, record.since_ms), tasks)
 

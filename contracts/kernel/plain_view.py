@@ -14,9 +14,6 @@ from comity._contracts.view_types.common import PendingView
 
 View = dict[str, Any]
 
-# The participant roles behind the short names that `pending` uses.
-_ROLES = {"customs": (OFFICER, SYSTEM), "officer": (OFFICER,)}
-
 
 def hex_view(value: bytes | None) -> str | None:
     return None if value is None else value.hex()
@@ -37,7 +34,7 @@ def pending_view(event: str, by: str, role: str) -> PendingView:
     return {"event": event, "by": by, "role": role}
 
 
-def task_of(pending: PendingView) -> Task:
-    """Convert an entry of `pending` to a task. Its role may name several, as in `customs or terminal`."""
-    roles = tuple(role for name in pending["role"].split(" or ") for role in _ROLES.get(name, (name,)))
-    return Task(pending["event"], pending["by"], roles)
+def pending_of(task: Task) -> PendingView:
+    """Convert a task to an entry of `pending`, which has short names for the roles, as in `customs or terminal`."""
+    role = " or ".join(task.roles).replace(f"{OFFICER} or {SYSTEM}", "customs").replace(OFFICER, "officer")
+    return pending_view(task.event, task.by, role)

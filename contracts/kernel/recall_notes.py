@@ -35,6 +35,7 @@ for customs and auditors only.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from comity._contracts.kernel.listing import Task
@@ -121,8 +122,8 @@ def informed_sides(notes: Sequence[Note], recall: bytes, suspect: str) -> set[st
 def recall_tasks(notes: Sequence[Note], suspect: str, authorities: Sequence[str]) -> Iterator[Task]:
     """A side has a task until it closes its recall, and the other side until it acknowledges it."""
     for recall in recalls_in(notes):
-        name = f"{RECALL} {recall.statement.hex()}"
+        task = partial(Task.of, ["note"], roles=(OFFICER,), about=recall.statement.hex(), detail=recall.text)
         if _is_open(recall, notes, suspect):
-            yield Task("note", recall.authority, (OFFICER,), f"{name}: settle its crossings")
+            yield task(recall.authority, code="recall_open")
         for authority in sorted(set(authorities) - informed_sides(notes, recall.statement, suspect)):
-            yield Task("note", authority, (OFFICER,), f"{name}: acknowledge it")
+            yield task(authority, code="recall_unacknowledged")

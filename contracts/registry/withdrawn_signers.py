@@ -28,8 +28,10 @@ such pair, and nor are the readings of two scales: each takes effect by itself.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from enum import StrEnum
 
+from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import REVOKED, SUSPENDED, load_participant
@@ -49,6 +51,11 @@ class Withdrawal(StrEnum):
         if self is Withdrawal.SUSPENDED:
             return f"{self}; that signature waits, unless another officer signs instead"
         return f"{self}; that signature is void, so another officer must sign instead"
+
+    def task(self, events: Sequence[str], authority: str, *, is_enforced: bool, urgent: bool = False) -> Task:
+        """Return the task that gives the decision back to the side of the withdrawn signer."""
+        code = "signature_withdrawn" if is_enforced else "signature_in_doubt"
+        return Task.of(events, authority, (OFFICER,), code, detail=self.explain(is_enforced=is_enforced), urgent=urgent)
 
 
 def withdrawal_of(

@@ -82,7 +82,7 @@ def _summary(record: Trip) -> Summary:
 
 
 def _tasks(record: Trip, working: WorkingSet) -> list[Task]:
-    return [Task("plan or decline", record.departure, (OFFICER, SYSTEM))] if record.state == REQUESTED else []
+    return [Task.of(["plan", "decline"], record.departure, (OFFICER, SYSTEM))] if record.state == REQUESTED else []
 
 
 _CARRIER = (AllowedSender(CARRIER, requester),)

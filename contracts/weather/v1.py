@@ -5,6 +5,7 @@ Each side decides for its own scales, with two officers. Once one side has done 
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from comity._contracts.governance.changes import contract_version
@@ -112,14 +113,17 @@ def _summary(record: Weather) -> Summary:
     return Summary(record.state, record.since_ms)
 
 
-def _tasks(record: Weather, working: WorkingSet) -> list[Task]:
+def _tasks(record: Weather, working: WorkingSet) -> Iterator[Task]:
     asked = [side for side, _ in record.signatures if record.state in (PROPOSED, IN_FORCE)]
     if record.state == IN_FORCE:
         asked += map(str, (working.row(GOVERNED) or ())[1:])
     undecided = (side for side in dict.fromkeys(asked) if side not in (*record.in_force_at(), *record.ended_by))
-    return [
-        Task("confirm or end", side, (OFFICER,), withdrawal_text(working, record, side), True) for side in undecided
-    ]
+    is_enforced = contract_version(working, "weather") >= 2
+    for side in undecided:
+        if withdrawal := withdrawn_signer(working, record, side):
+            yield withdrawal.task(["confirm", "end"], side, is_enforced=is_enforced, urgent=True)
+        else:
+            yield Task.of(["confirm", "end"], side, (OFFICER,), urgent=True)
 
 
 def withdrawal_text(working: WorkingSet, record: Weather, side: str) -> str:

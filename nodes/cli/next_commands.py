@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from comity._contracts.escort.special_cases import GENERAL_FORMS
+from comity._contracts.kernel.listing import EVENT_QUALIFIERS, TASK_REASONS, Task
+from comity._contracts.registry.withdrawn_signers import Withdrawal
 
 GROUPS = {"escort": "movement", "trip": "movement", "registry": "participant"}
 _OTHER_NAMES = {
@@ -16,14 +18,28 @@ _OTHER_NAMES = {
     "document.withdraw_recognition": "withdraw",
 }
 _STEPS_STOPPED_BY_HOLD = ("load", "seal", "start", "reach_border", "offer", "accept")
+_RECALL_ADVICE = {"recall_open": "settle its crossings", "recall_unacknowledged": "acknowledge it"}
 
 
-def verbs(described: Mapping[str, Any], events: str) -> list[str]:
-    """Return the subcommands for a text such as `resume or abort`. `described` is the gateway's view of the record."""
+def read_task(task: Mapping[str, Any]) -> Task:
+    """Read a task of a record's description. A gateway before 0.13.0 gives only its English texts."""
+    fields = {name: task[name] for name in ("reason", "code", "about", "detail") if name in task}
+    reason = fields.get("reason", "")
+    if "code" not in fields:
+        fields["about"] = "".join(re.findall("^recall ([0-9a-f]{64})", reason))
+        codes = {text.format(about=fields["about"], detail="?"): code for code, text in TASK_REASONS.items() if text}
+        codes |= {each.explain(is_enforced=True): "signature_withdrawn" for each in Withdrawal}
+        qualified = (code for code, text in EVENT_QUALIFIERS.items() if text in task["event"])
+        fields["code"] = next(qualified, codes.get(reason, ""))
+    return Task(task["event"], task.get("by", ""), (), events=tuple(task.get("events", ())), **fields)
+
+
+def verbs(described: Mapping[str, Any], events: Iterable[str]) -> list[str]:
+    """Return the subcommands that sign these events. `described` is the gateway's view of the record."""
     contract, found = described["contract"], []
     # Under an earlier contract, the general form of an event does not exist yet.
     current = {each["kind"] for each in described.get("possible", ()) if not each.get("superseded_by")}
-    for event in re.split(", | or ", events.partition(" (")[0]):
+    for event in events:
         kind = f"{contract}.{event}"
         if contract != "escort" or event not in GENERAL_FORMS or kind in current:
             found.append(_OTHER_NAMES.get(kind, event.replace("_", "-")))
@@ -43,19 +59,19 @@ def _command(contract: str, verb: str) -> str:
     return f"{GROUPS.get(contract, contract)} {verb}"
 
 
-def task_text(described: Mapping[str, Any], task: Mapping[str, Any], *, is_whole: bool = False) -> str:
+def task_text(described: Mapping[str, Any], listed: Mapping[str, Any], *, is_whole: bool = False) -> str:
     """Word a task by its subcommands or, if `is_whole`, by commands that begin with `comity`."""
+    task = read_task(listed)
     hold = described.get("hold")
-    is_own_side = hold and (task.get("mine") or task.get("by") == hold["authority"])
-    if is_own_side and task["event"].split()[0].rstrip(",") in _STEPS_STOPPED_BY_HOLD:
+    is_own_side = hold and (listed.get("mine") or task.by == hold["authority"])
+    if is_own_side and task.events[0] in _STEPS_STOPPED_BY_HOLD:
         return "nothing until an officer lifts the hold, with `comity movement resume`"
-    if described["contract"] == "registry" and task.get("reason", "").startswith("recall "):
-        recall, _, advice = task["reason"].removeprefix("recall ").partition(": ")
-        return f"`comity recall show {recall}`, and {advice}"
-    names, contract = verbs(described, task["event"]), described["contract"]
+    if task.code in _RECALL_ADVICE:
+        return f"`comity recall show {task.about}`, and {_RECALL_ADVICE[task.code]}"
+    names, contract = verbs(described, task.events), described["contract"]
     if is_whole:
         names = [f"`comity {_command(contract, each)}`" for each in names]
     else:  # the steps of an import are in another group than their record's
         names = [_command(contract, each) if each.endswith("-import") else each for each in names]
-    reason = task.get("reason") or task["event"].partition(" (")[2].removesuffix(")")
+    reason = task.reason or EVENT_QUALIFIERS.get(task.code)
     return " or ".join(names) + (f" ({reason})" if reason else "")

@@ -16,8 +16,7 @@ from comity._contracts.escort.alarms import alarm_source, alarm_state, alarm_sta
 from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS
-from comity._contracts.registry.withdrawn_signers import Withdrawal
-from comity._nodes.cli.next_commands import task_text
+from comity._nodes.cli.next_commands import read_task, task_text
 from comity._nodes.cli.text import kilograms, local_time
 
 View = Mapping[str, Any]
@@ -98,9 +97,8 @@ def verdict_text(verdict: View) -> str:
 
 def _withdrawal_text(proposal: View, tasks: Sequence[View]) -> str | None:
     """Return why a ruling's first signature does not count, as the task of its side says, or None if it counts."""
-    explanations = {each.explain(is_enforced=True) for each in Withdrawal}
-    own = (task for task in tasks if (task["event"], task["by"]) == (proposal["event"], proposal["authority"]))
-    return next((task["reason"] for task in own if task.get("reason") in explanations), None)
+    wanted = ("signature_withdrawn", (proposal["event"],), proposal["authority"])
+    return next((task.reason for task in map(read_task, tasks) if (task.code, task.events, task.by) == wanted), None)
 
 
 def awaited_rulings(record: View, tasks: Sequence[View]) -> Iterator[str]:

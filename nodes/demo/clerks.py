@@ -58,7 +58,7 @@ class Clerks:
         wait_s = STEP_S if traffic.decides_soon(authority) else traffic.pace.patience_s
         if OF_TRAFFIC.fullmatch(item["subject"]) or time.time() - item["since_ms"] / 1000 < wait_s:
             return
-        awaited = {task["event"].split()[0] for task in item["tasks"] if task["by"] == authority}
+        awaited = {task["events"][0] for task in item["tasks"] if task["by"] == authority}
         event = next((each for each in _EVENTS[::-1] if each in awaited), "")
         # What the ledger rejects is left to a person: trying again would only use up the signer's allowance.
         attempt = (item["key"], event, item["since_ms"])

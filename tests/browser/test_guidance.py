@@ -304,7 +304,7 @@ def test_a_step_with_an_obstacle_is_not_the_main_button(offline):
         "proposed_rulings": [],
     }
     item = {"contract": "escort", "record": record, "possible": [{"kind": "escort.start"}]}
-    item["tasks"] = [{"event": "start", "mine": True}]
+    item["tasks"] = [{"events": ["start"], "mine": True}]
     free, blocked = offline.evaluate(MAIN_BUTTONS, [[{}, {**item, "obstacles": each}] for each in ([], [obstacle])])
     assert (free, blocked[0]) == (["start", ""], None)
     assert blocked[1].endswith("has not yet recognised version 2 of T-3")

@@ -201,7 +201,7 @@ def test_both_verifiers_make_the_same_remarks(make_file, node, tmp_path):
 
 def test_a_control_that_was_not_done_is_a_notice():
     assessment = Case("not done", control_that_was_not_done()).expected().assessment
-    remarks = [(each.value, each.level) for each in assessment.remarks if each.topic == "control"]
+    remarks = [(each.value, each.severity) for each in assessment.remarks if each.topic == "control"]
     assert (assessment.in_order, remarks) == ("yes", [("not done", "notice")])
 
 

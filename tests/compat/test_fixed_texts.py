@@ -2,7 +2,6 @@
 
 from comity._api.bridge.lane.shell.migration import _holder
 from comity._api.gateway.expiry import ExpiryTime, expiry_observations
-from comity._api.gateway.records import scales
 from comity._api.gateway.upstream.submit_results import lacks_old_entries, unconfirmed_reason
 from comity._nodes.validator.transport.fetching import PeerFailed
 
@@ -22,10 +21,6 @@ def test_a_validator_understands_the_refusal_of_a_released_peer():
 def test_a_lane_understands_the_holds_that_a_released_one_stored():
     assert _holder("held in the console by kz-kgd/officer") == "kz-kgd/officer"
     assert _holder("broken seal") is None
-
-
-def test_the_task_of_a_scale_begins_as_the_console_expects():
-    assert scales._REASON.startswith("its weighings")
 
 
 def test_the_expiry_of_a_personal_key_names_nobody_however_it_is_worded(monkeypatch):

@@ -1276,12 +1276,21 @@ class RecordSummary(Record):
 
 
 class RecordTask(Record):
-    """A step that a record waits for.
+    """A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only
+    those.
 
+    - `events`: The events that complete it. The first goes forward.
+    - `code`: Why it is there, such as `recall_open`. Empty for an ordinary next step.
+    - `about`: The id of the document or recall that it concerns.
+    - `detail`: A document's status, a recall's reason, or why a signature does not count.
     - `by`: An authority or a participant.
     - `mine`: It waits for the caller.
     """
 
+    events: list[str] | None
+    code: str | None
+    about: str | None
+    detail: str | None
     event: str
     by: str
     roles: list[str]

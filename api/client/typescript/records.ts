@@ -1124,8 +1124,16 @@ export interface RecordSummary {
   vehicle: string;
 }
 
-/** A step that a record waits for. */
+/** A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only those. */
 export interface RecordTask {
+  /** The events that complete it. The first goes forward. */
+  events?: Array<string>;
+  /** Why it is there, such as `recall_open`. Empty for an ordinary next step. */
+  code?: string;
+  /** The id of the document or recall that it concerns. */
+  about?: string;
+  /** A document's status, a recall's reason, or why a signature does not count. */
+  detail?: string;
   event: string;
   /** An authority or a participant. */
   by: string;

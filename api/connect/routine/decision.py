@@ -114,7 +114,6 @@ from comity._contracts.escort.rules.draft import RecordContext
 from comity._contracts.escort.rules.queries import step_obstacles
 from comity._contracts.escort.summary import remarks
 from comity._contracts.escort.summary.movement import summarise
-from comity._contracts.escort.summary.next_steps import SECOND_ANSWER
 from comity._contracts.escort.summary.remark import Severity
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.outcome import Outcome
@@ -167,7 +166,7 @@ class RoutineJudge:
         if isinstance(record, Movement) and self._is_to_cancel(record):
             return Intent("escort.end", subject, f"routine cancel {subject}".encode(), CANCELLATION)
         tasks = [each for each in work_of(contract, record, self._working).tasks if each.by == self.authority]
-        awaited = [each.event.split()[0] for each in tasks if each.event != SECOND_ANSWER]
+        awaited = [each.events[0] for each in tasks if each.code != "second_answer"]
         step = next((each for each in awaited if each in self.routine.rules), None)
         if step is None:
             return None

@@ -521,8 +521,12 @@ class RecordSummary(Model):
 
 
 class RecordTask(Model):
-    """A step that a record waits for."""
+    """A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only those."""
 
+    events: list[str] = Field([], description="The events that complete it. The first goes forward.")
+    code: str = Field("", description="Why it is there, such as `recall_open`. Empty for an ordinary next step.")
+    about: str = Field("", description="The id of the document or recall that it concerns.")
+    detail: str = Field("", description="A document's status, a recall's reason, or why a signature does not count.")
     event: str
     by: str = Field(description="An authority or a participant.")
     roles: list[str]

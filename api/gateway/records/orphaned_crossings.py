@@ -26,7 +26,7 @@ ORPHANS_AT_ONCE = 100
 
 
 def orphan_task(authority: str) -> Task:
-    return Task("note", authority, (OFFICER,), "its pending note cites no open recall: give it a result")
+    return Task.of(["note"], authority, (OFFICER,), "orphaned_crossing")
 
 
 async def orphaned_crossings(gateway: Gateway, caller: Principal, post: str) -> list[Found]:

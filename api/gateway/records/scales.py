@@ -21,8 +21,6 @@ from comity._contracts.registry.record import Participant
 
 CACHE_TTL_S = 60
 MAX_WAIT_S = 0.5
-# The console recognises the task by the first two words.
-_REASON = "its weighings differ from those of other scales: check it"
 _MASS_KINDS = (FindingKind.MASS, FindingKind.EXCESS, FindingKind.TARE)
 
 
@@ -54,7 +52,7 @@ async def scale_task(gateway: Gateway, record: object) -> Task | None:
         return None
     is_in_service = any(key.usable(int(gateway.access.now_s * 1000)) for key in record.keys)
     if is_in_service and record.id in await listed_scales(gateway):
-        return Task("note", record.authority, (OFFICER,), _REASON)
+        return Task.of(["note"], record.authority, (OFFICER,), "scale_differs")
     return None
 
 

@@ -137,8 +137,8 @@ def list_row(found: Found, work: Work, caller: Principal) -> dict[str, Any]:
     for task in work.tasks:
         mine = task.by in (caller.authority, caller.id) and not caller.roles.isdisjoint(task.roles)
         # A reason can name a record of another contract, which a party to this record may not be allowed to see.
-        reason = task.reason if mine or caller.sees_all else ""
-        tasks.append({**asdict(task), "reason": reason, "mine": mine})
+        withheld = () if mine or caller.sees_all else ("reason", "code", "about", "detail")
+        tasks.append({**asdict(task), **dict.fromkeys(withheld, ""), "mine": mine})
     return {
         "key": key,
         "contract": contract,

@@ -7,8 +7,8 @@ from typing import Any
 
 from comity._api.documents.inbound.procedure import Step, is_direct_return, plan_refused_trucks
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.import_conflicts import CONFLICT_TASK
 from comity._contracts.declaration.procedure_marks import UNKNOWN
+from comity._nodes.cli.next_commands import read_task
 
 _View = Mapping[str, Any]
 
@@ -63,7 +63,7 @@ def open_questions(export: _View) -> Iterator[str]:
 
 def conflict_questions(described: _View) -> Iterator[str]:
     """Yield the question about contradicting figures, if the export has that task."""
-    if any(task["event"] == CONFLICT_TASK for task in described["tasks"]):
+    if any(read_task(task).code == "import_conflict" for task in described["tasks"]):
         ucr = described["record"]["ucr"]
         yield (
             f"The imports' figures contradict {ucr}, so its routine clearance waits. Are the figures right?\n"

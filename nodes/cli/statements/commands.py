@@ -114,7 +114,7 @@ def _say_what_is_possible(session: Session, contract: str, subject: str) -> None
     except ClientError:
         return  # the rejection itself is still reported
     kinds = (each["kind"].partition(".") for each in view.get("possible", ()) if not each.get("refused"))
-    names = dict.fromkeys(verb for own, _, event in kinds if own == contract for verb in verbs(view, event))
+    names = dict.fromkeys(verb for own, _, event in kinds if own == contract for verb in verbs(view, [event]))
     parent = click.get_current_context().parent
     commands = parent.command.commands if parent and isinstance(parent.command, click.Group) else {}
     if offered := [name for name in names if name.split()[0] in commands]:

@@ -131,7 +131,7 @@ def test_the_console_and_an_archive_can_be_found():
 
 def test_every_awaited_step_is_a_command_that_the_help_lists():
     listed = {path for path, command in commands() if not command.hidden}
-    for events in ("resolve (the decisions differ)", *(each[0] for each in _NEXT.values())):
+    for events in (["resolve"], *(each[0] for each in _NEXT.values())):
         assert {f"movement {each.split()[0]}" for each in verbs({"contract": "escort"}, events)} <= listed
 
 

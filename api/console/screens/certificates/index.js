@@ -131,8 +131,8 @@ profiles.set("document", {
   party: ({ holders }) => [t("field.holders"), (holders ?? []).map(participantName).join(", ")],
   Body,
   headline({ tasks, record }) {
-    const alert = tasks.find(({ event }) => event === "acknowledge");
-    if (alert) return t(alert.reason?.endsWith("overdrawn") ? "certificate.overdrawn" : "certificate.not_in_force");
+    const alert = tasks.find(({ events }) => events.includes("acknowledge"));
+    if (alert) return t(alert.detail === "overdrawn" ? "certificate.overdrawn" : "certificate.not_in_force");
     const awaited = record.notes?.find(({ pending }) => pending);
     if (awaited) return `${t("remark.note")}: ${t("remark.note.pending")}. ${t("field.settles")}: ${awaited.statement}`;
     return tasks.length ? t("certificate.awaits", { name: authorityName(record.authority) }) : "";

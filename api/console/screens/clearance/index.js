@@ -180,7 +180,7 @@ function goodsText({ goods, goods_list: list }) {
 /** Why the declaration waits: the reason for its main button, or for whoever is to act. */
 function headline(view) {
   const { record, tasks } = view;
-  const event = eventOf(actionsOf(view).main?.kind ?? ".") || (tasks[0]?.event ?? "");
+  const event = eventOf(actionsOf(view).main?.kind ?? ".") || (tasks[0]?.events[0] ?? "");
   const { state, reason, reason_code: code } = record.recognition;
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
@@ -189,8 +189,8 @@ function headline(view) {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
   }
-  if (event.startsWith("amend_import")) return t("imports.conflict");
-  if (event.startsWith("release_import")) return pair(t("declaration.import"), stateName("import", "under_control"));
+  if (event === "amend_import") return t("imports.conflict");
+  if (event === "release_import") return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")
     return pair(stateName("declaration", record.status), valueName("control", record.control));
   if (event === "clear" && hasGoodsLeft(record))
@@ -222,7 +222,7 @@ outlooks.set("declaration", (after, result) => {
 /** The steps of an import are in its own row, unless the record waits for one. */
 function offers({ tasks }, { kind }) {
   const event = eventOf(kind);
-  return !Object.hasOwn(STATES_BEFORE, event) || tasks.some((task) => task.mine && task.event.includes(event));
+  return !Object.hasOwn(STATES_BEFORE, event) || tasks.some((task) => task.mine && task.events.includes(event));
 }
 
 profiles.set("declaration", {

@@ -208,7 +208,7 @@ export function movementHeadline(
   },
   said = [""],
 ) {
-  const alerts = tasks.filter(({ event }) => event === "acknowledge").map(() => t("movement.document_alert"));
+  const alerts = tasks.filter(({ events }) => events.includes("acknowledge")).map(() => t("movement.document_alert"));
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
   const parts = [

@@ -203,7 +203,7 @@ function stepsOfDevices({ record, tasks }) {
   const own = [session.value.caller?.authority, record.truck];
   const events = tasks
     .filter(({ by, roles }) => own.includes(by) && (roles.includes("terminal") || roles.includes("truck")))
-    .map(({ event }) => event.split(/, | or /));
+    .map((task) => task.events);
   // An offer needs no report from the border before it, and one made at the same moment would tell nothing.
   return events.flat().includes("reach_border") ? [["offer"], ...events] : events;
 }
@@ -219,7 +219,8 @@ function suggested(view, awaited) {
   const first = [...proposed, "resume", "answer", "resolve", "rule"].find((each) => awaited.flat().includes(each));
   // The other side can answer its own finding, so a joint ruling is offered and not suggested.
   const isTheirs =
-    view.record.state === "disputed" && view.tasks.some(({ mine, event }) => !mine && event === "answer");
+    view.record.state === "disputed" &&
+    view.tasks.some(({ mine, events, code }) => !mine && events.includes("answer") && !code);
   if (first === "rule" && !proposed.length && isTheirs) return [["none", ...awaited.flat()]];
   // A note about the recovery of duties moves nothing on.
   const tasks = awaited.map((events) => events.filter((event) => event !== "note"));
@@ -272,18 +273,17 @@ outlooks.set("escort", (after, { before, once_agreed: agreed }) => {
   };
 });
 
-const documentAlerts = (tasks) =>
-  tasks.filter(({ event, mine }) => mine && event === "acknowledge").map(({ reason }) => reason.split(": "));
+const documentAlerts = (tasks) => tasks.filter(({ code, mine }) => mine && code === "document_alert");
 
 /** A withdrawn certificate is acknowledged on its own page. */
 const acknowledgeButton = (id) =>
   html`<${Button} small href=${href("sign", "document.acknowledge", id)}>${t("document.do.acknowledge")}<//>`;
 
 function Alerts({ view: { record, tasks } }) {
-  const alert = ([id, state]) => html`
+  const alert = ({ about: id, detail: state }) => html`
     <div class="actions">
       <${RecordLink} contract="document" subject=${id}>${documentNumber(id)}<//>
-      <${Badge} tone="danger">${stateName("document", state.replaceAll(" ", "_"))}<//>
+      <${Badge} tone="danger">${stateName("document", state)}<//>
       ${acknowledgeButton(id)}
     </div>
   `;
@@ -306,7 +306,7 @@ profiles.set("escort", {
   OtherTask: ({ view }) =>
     documentAlerts(view.tasks)
       .slice(0, 1)
-      .map(([id]) => acknowledgeButton(id)),
+      .map(({ about }) => acknowledgeButton(about)),
   headline: movementHeadline,
   turn: (view) => holdTitle(view) ?? recalledTitle(view),
   useInstructions,

@@ -102,16 +102,12 @@ function generalForms(item, offer) {
   return isKept ? [] : (offer?.superseded_by ?? []);
 }
 
-/** The events that a task names in a phrase, such as `resume or abort`, each in its general form. */
-function eventsOfTask(item, { event: phrase }) {
-  return phrase
-    .replace(/ \(.*/, "")
-    .split(/, | or /)
-    .flatMap((event) => {
-      const general = generalForms(item, offerOf(item, event));
-      return general.length ? general.map(({ kind }) => eventOf(kind)) : [event];
-    });
-}
+/** The events of a task, each in its general form. */
+const eventsOfTask = (item, { events }) =>
+  events.flatMap((event) => {
+    const general = generalForms(item, offerOf(item, event));
+    return general.length ? general.map(({ kind }) => eventOf(kind)) : [event];
+  });
 
 export const offerOf = (item, event) => item.possible.find(({ kind }) => eventOf(kind) === event);
 const isObstructed = ({ obstacles = [] }, step) => obstacles.some(({ event }) => event === step);

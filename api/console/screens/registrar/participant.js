@@ -43,15 +43,10 @@ const WITH_REASON = ["suspend_all", "revoke_all"];
 // A new key comes with its owner's request; the envelope key is published by command.
 const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revoke", "assign_kinds"];
 
-/** A task has no code, so the gateway keeps these first words of its reason. */
-const isScaleComparison = ({ reason }) => reason.startsWith("its weighings");
-
-const recallOf = ({ reason }) => /^recall ([0-9a-f]{64})/.exec(reason)?.[1];
-
 export function ParticipantTask({ view: { subject, tasks } }) {
   const button = (task) =>
-    recallOf(task)
-      ? html`<${Button} small data-recall href=${href("recall", recallOf(task) ?? "")}>${t("recall.show")}<//>`
+    task.about
+      ? html`<${Button} small data-recall href=${href("recall", task.about)}>${t("recall.show")}<//>`
       : html`<${Button} small data-action="registry.note" href=${href("sign", "registry.note", subject)}>${actionName("registry.note")}<//>`;
   return html`<div class="queue-actions">${tasks.filter(({ mine }) => mine).map(button)}</div>`;
 }
@@ -63,10 +58,10 @@ function StillCounts({ id, kid }) {
 
 /** A note on a participant is asked for after a recall, or when its scale differs from the others or is outvoted. */
 export function participantHeadline({ tasks }) {
-  const task = tasks.find(({ event, reason }) => event === "note" && reason);
+  const task = tasks.find(({ code }) => code);
   if (!task) return "";
-  if (recallOf(task)) return t("recall.task");
-  return isScaleComparison(task) ? t("scale.differs") : t("scale.outvoted");
+  if (task.about) return t("recall.task");
+  return t(task.code === "scale_differs" ? "scale.differs" : "scale.outvoted");
 }
 
 function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {

@@ -113,5 +113,5 @@ def _obstacles(
 
 
 def _awaits_step(row: dict[str, Any], record: Movement) -> bool:
-    awaits_start = any(task["event"].split()[0].rstrip(",") == "start" for task in row["tasks"])
+    awaits_start = any("start" in task["events"] for task in row["tasks"])
     return awaits_start or timeline_of(record).phase in (DEPARTING, OFFERED)

@@ -49,7 +49,6 @@ from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.next_steps import SECOND_ANSWER
 from comity._contracts.kernel.machine import OFFICER, Issuer
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.registry.record import decode_participant, participant_key
@@ -132,18 +131,17 @@ class QueueFilter:
     now_ms: int
 
     def needs_officer(self, row: dict[str, Any], record: object) -> bool:
-        events = [task["event"] for task in row["tasks"] if task["mine"]]
         if row["urgent"] or row.get("obstacles") or row.get("hold") or row.get("set_aside_in"):
             return True
-        return not all(self._is_for_others(event, row["key"], record) for event in events)
+        return not all(self._is_for_others(task, row["key"], record) for task in row["tasks"] if task["mine"])
 
-    def _is_for_others(self, event: str, key: str, record: object) -> bool:
-        step = event.split()[0].rstrip(",")
+    def _is_for_others(self, task: dict[str, Any], key: str, record: object) -> bool:
+        step = task["events"][0]
         if any(step in report["steps"] and key not in report["left"] for report in self.connectors):
             return True
         if not isinstance(record, Movement):
             return False
-        if event == SECOND_ANSWER:
+        if task["code"] == "second_answer":
             timeline = timeline_of(record)
             awaiting = timeline.supplement.additions.awaiting_second
             return {found.answered_by for found in timeline.findings if found.number in awaiting} == {self.officer.id}

@@ -53,6 +53,7 @@ from comity._contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.identifiers import IdentifierError
+from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER, Contract
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.outcome import Outcome
@@ -104,7 +105,7 @@ _POSSIBLE = {
 }
 _COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
-_TASK = {"event": "resume or abort", "by": "kz-kgd", "roles": ["customs.officer"], "reason": "", "urgent": False}
+_TASK = asdict(Task.of(["resume", "abort"], "kz-kgd", (OFFICER,)))
 DESCRIBED = {
     "key": f"escort/{EXAMPLE_MRN}",
     "contract": "escort",
@@ -328,7 +329,7 @@ async def _queue_rows(
         await add_obstacles(gateway, caller, rows, batch)
         for row, (_, record, _) in zip(rows, batch, strict=True):
             row["possible"] = actions.possible(row["contract"], record)
-            if [each["event"] for each in row["tasks"] if each["mine"]] == ["clear"]:
+            if [each["events"][0] for each in row["tasks"] if each["mine"]] == ["clear"]:
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))

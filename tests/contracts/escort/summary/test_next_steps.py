@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._contracts.escort.summary.next_steps import LIFT_STOP, next_steps
+from comity._contracts.escort.summary.next_steps import next_steps
 from tests.contracts.escort.summary.records_support import ABROAD, HOME, finding, movement, proposal
 from tests.support.harnesses.memory_post import SILK
 
@@ -31,7 +31,7 @@ CASES = {
     "a finding after the end": ("discharged", found(), [ANSWER]),
     "a finding before the end": ("discharged", found(recorded_ms=1), []),
     "an inspection before the end": ("discharged", found("inspection", recorded_ms=1), [ANSWER]),
-    "a hold": ("started", {"state": "held", "flags": ("held",)}, [(LIFT_STOP, HOME)]),
+    "a hold": ("started", {"state": "held", "flags": ("held",)}, [("resume or abort", HOME)]),
     "a dispute": ("at_border", {"state": "disputed", "flags": ("disputed",)}, [("resolve", HOME), ("resolve", ABROAD)]),
     "a difference at unloading": ("handed_over", {"state": "unloaded", **found()}, [ANSWER, ("discrepancy", ABROAD)]),
 }

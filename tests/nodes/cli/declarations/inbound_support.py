@@ -1,6 +1,7 @@
 """Runs `comity inbound` against the real contracts in memory."""
 
 import json
+from dataclasses import asdict
 from hashlib import sha256
 from types import SimpleNamespace
 
@@ -58,7 +59,7 @@ class LedgerClient:
 
     def _view(self, contract, ucr, history_from):
         tasks = work_of(contract, self.ledger.declaration(ucr), WorkingSet(self.ledger.state)).tasks
-        return self.declaration(ucr) | {"tasks": [{"event": task.event} for task in tasks]}
+        return self.declaration(ucr) | {"tasks": [asdict(task) for task in tasks]}
 
     def find(self, number, kind):
         named = (

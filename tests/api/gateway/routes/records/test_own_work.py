@@ -1,5 +1,7 @@
 """What an officer's queue leaves to lanes, connectors and colleagues."""
 
+from dataclasses import asdict
+
 import pytest
 
 from comity._api.gateway.access.access import principal_of
@@ -18,7 +20,7 @@ def is_shown(p, mrn, who, lanes=(), connectors=(), **row):
     officer = principal_of(p.participant(who), b"")
     tasks = [task for task in p.tasks("escort", p.movement(mrn)) if task.by == officer.authority]
     assert tasks
-    row |= {"key": mrn, "urgent": False, "tasks": [{"event": task.event, "mine": True} for task in tasks]}
+    row |= {"key": mrn, "urgent": False, "tasks": [asdict(task) | {"mine": True} for task in tasks]}
     live = [(step, p.participant(FAR if who == CN else GATE)) for step in lanes]
     queue = QueueFilter(officer, connectors, live, read_parameters(p.state.get), p.now_ms)
     return queue.needs_officer(row, p.movement(mrn))
