@@ -13,11 +13,12 @@ from typing import Any
 from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts
 from comity._contracts.declaration.record import ACCEPTED, LODGED, REGISTERED
 from comity._contracts.escort import record as escort
+from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.machine import Machine
 from comity._contracts.kernel.outcome import Outcome
 
 _REOPEN, _RESULT = "reopen", "control_result"
-_ANSWERS = ("accept_amendment", "refuse_amendment")
+_ANSWERS = events_with("on", "amendment")
 # Another record, or the goods themselves, have yet to move.
 _AWAITS_OTHERS = frozenset(
     {
@@ -40,18 +41,7 @@ _MILESTONES = (
     escort.HANDED_OVER,
     escort.ARRIVED,
 )
-_FOLLOWS = {
-    "seal": escort.LOADED,
-    "start": escort.SEALED,
-    "position": escort.STARTED,
-    "incident": escort.STARTED,
-    "reach_border": escort.STARTED,
-    "offer": escort.AT_BORDER,
-    "accept": escort.OFFERED,
-    "accept_with_differences": escort.OFFERED,
-    "arrive": escort.HANDED_OVER,
-    "unload": escort.ARRIVED,
-}
+_FOLLOWS = events_with("follows")
 
 
 @cache

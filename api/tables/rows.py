@@ -27,6 +27,7 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
 from comity._contracts.declaration.procedure_marks import procedure_of
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries.figures.shares import check_share
 from comity._contracts.queries.figures.trade import (
@@ -43,7 +44,7 @@ from comity._ledger.statement import Statement
 
 Rows = Iterator[tuple[str, Row]]
 
-_DECLARATION_CONTROLS = frozenset(f"declaration.{event}" for event in ("control", "control_result", "control_import"))
+_DECLARATION_CONTROLS = kinds_with("control")
 
 
 class Source(NamedTuple):

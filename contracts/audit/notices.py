@@ -22,6 +22,7 @@ from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.remarks import of_breaches
 from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.governance.record import last_change_key
 from comity._contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TRUCK
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
@@ -31,19 +32,9 @@ from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 
 # The statements that are notices by their kind. `_of_statement` has the two exceptions.
-NOTICED_KINDS = {
-    "declaration.withdraw_recognition": Category.WITHDRAWALS,
-    "document.withdraw": Category.WITHDRAWALS,
-    "document.withdraw_recognition": Category.WITHDRAWALS,
-    "equipment.withdraw": Category.WITHDRAWALS,
-    "phytosanitary.withdraw": Category.WITHDRAWALS,
-    "registry.strike_basis": Category.WITHDRAWALS,
-    "registry.rotate": Category.PARTICIPANT_KEYS,
-    "registry.revoke": Category.PARTICIPANT_KEYS,
-    "registry.revoke_all": Category.PARTICIPANT_KEYS,
-}
-_APPOINTING = ("registry.enrol", "registry.change_roles", "registry.assign_steps", "registry.rotate")
-_ATTESTING = ("equipment.attest", "equipment.adopt")
+NOTICED_KINDS = {kind: Category(name) for kind, name in kinds_with("audit").items()}
+_APPOINTING = kinds_with("grants", "power")
+_ATTESTING = kinds_with("grants", "tare")
 _RETRACTING = ("escort.retract_note", "declaration.retract_note")
 _OF_CUSTOMS = ("escort.note", "escort.control", "escort.incident")
 AUTHORITY_KEYS = ("registrar_key", "log_key", "ca")

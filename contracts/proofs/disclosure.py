@@ -32,6 +32,7 @@ from comity._contracts.declaration.commitments import (
 )
 from comity._contracts.declaration.goods_list import unfold
 from comity._contracts.declaration.private_fields import parse_sealed_field
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue, code_of
@@ -42,14 +43,7 @@ from comity._ledger.tlog.proof_check import Check, ProofReport, Verdict, check_p
 FORMAT = 1
 FORMAT_WITH_LIST = 2
 MAX_DISCLOSURE_BYTES = 5 * 1024 * 1024  # a goods list, one long field, a statement and its proof
-DECLARING_KINDS = (
-    "declaration.lodge",
-    "declaration.request_amendment",
-    "declaration.control_result",
-    "declaration.correct",
-    "declaration.declare_import",
-    "declaration.amend_import",
-)
+DECLARING_KINDS = tuple(kinds_with("states"))
 NOT_CHECKED = (
     *proof_check.NOT_CHECKED,
     "that this content is in force: an amendment request is on the ledger as soon as it is made, decided or "

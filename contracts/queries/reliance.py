@@ -35,6 +35,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, observations_of, unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, ENDED, MAX_READINGS_KEPT, MISREAD, Reading
+from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.notes import RETRACTED, notes_of
 from comity._contracts.kernel.recall_notes import is_recalling, open_recalls, recalls_in
 from comity._contracts.registry.record import ACTIVE, Participant
@@ -45,9 +46,9 @@ NOT_SEEN = "not_seen"
 DIFFERS = "differs"
 VOID = "void"
 _BEST_FIRST = (SAME, NOT_SEEN, DIFFERS)
-_LANE_EVENTS = ("load", "seal", "reach_border", "offer", "accept", "arrive", "read", "seen")
+_LANE_EVENTS = events_with("lane")
 # At any other step the truck is loaded, so the other side could only repeat a tare.
-_EMPTY_WEIGHINGS = ("read", "unload")
+_EMPTY_WEIGHINGS = events_with("empty")
 
 
 class Ground(NamedTuple):

@@ -34,6 +34,7 @@ from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import AT_BORDER, Movement, decode_movement, movement_key
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT, Step, Timeline
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.working_set import RecordCache, cached_record
 from comity._contracts.queries.dwell import (
     BORDER_NOT_WAIVED,
@@ -55,8 +56,7 @@ _WAIVE = "document.waive"
 _STEPS_READ = MAX_STEPS_KEPT // 2
 _WAIVERS_COUNTED = 16
 _TRUCK, _GATE = "truck_at_border", "gate_at_border"
-# These come before every interval and end none, so they need no recount.
-_NOT_COUNTED = frozenset(f"escort.{event}" for event in ("position", "plan", "load", "seal", "start"))
+_TIMED_KINDS = kinds_with("timed")
 # After these the truck is still at the border, and needs a new offer.
 _OFFER_VOIDED = ("offer_lapsed", "offer_withdrawn", RULED_DEPARTING)
 _OFFER_ENDS = (*_OFFER_VOIDED, "rerouted")
@@ -228,7 +228,7 @@ def _movements_of(statement: Statement) -> list[str]:
     payload: Any = statement.payload
     if statement.kind == _WAIVE:
         return [payload["mrn"]]
-    if not statement.kind.startswith("escort.") or statement.kind in _NOT_COUNTED:
+    if statement.kind not in _TIMED_KINDS:
         return []
     return [statement.sub, *(each["mrn"] for each in payload.get("also", ()))]
 

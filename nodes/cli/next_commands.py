@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from comity._contracts.escort.special_cases import GENERAL_FORMS
+from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.listing import EVENT_QUALIFIERS, TASK_REASONS, Task
 from comity._contracts.registry.withdrawn_signers import Withdrawal
 
@@ -17,8 +18,8 @@ _OTHER_NAMES = {
     "document.resume_recognition": "resume",
     "document.withdraw_recognition": "withdraw",
 }
-_STEPS_STOPPED_BY_HOLD = ("load", "seal", "start", "reach_border", "offer", "accept")
 _RECALL_ADVICE = {"recall_open": "settle its crossings", "recall_unacknowledged": "acknowledge it"}
+_STEPS_STOPPED_BY_HOLD = events_with("held")
 
 
 def read_task(task: Mapping[str, Any]) -> Task:

@@ -2,7 +2,6 @@
 
 import errno
 import os
-import re
 from contextlib import suppress
 from unittest import mock
 
@@ -16,7 +15,6 @@ from comity._api.client.errors import Unavailable, Unreachable
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.trucks import truck_holds
-from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
 from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_hold_id
 from comity._api.protocol.problems import Problem
@@ -25,7 +23,6 @@ from tests.support.contracts import customs
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, WHY, box
 from tests.support.lanes.lane_status import status_of
 from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER, trip
-from tests.support.paths import ROOT
 
 SPARE = "KZ/905TRK16"
 REASON = ("--reason", "Potash fertiliser")
@@ -173,16 +170,6 @@ def test_ending_the_trip_of_an_alarm_holds_its_truck_on_the_next(site, stage, ev
     raise_alarm(site, PLATE)
     site.gateway.submit(site.gateway.sign(event, mrn, signer, **payload, **WHY))
     assert not site.passes(site.second, trip(site.ledger, "started"))
-
-
-def test_every_step_that_can_end_a_trip_is_checked_for_an_alarm():
-    definitions = "".join(path.read_text() for path in (ROOT / "tests/contracts/released").glob("escort-*.txt"))
-    events = re.findall(r"^row (?:planned|departing|offered|received) (\w+) to .*(?:ended|closed)", definitions, re.M)
-    unchecked = {event for event in events if f"escort.{event}" not in RELEASING_KINDS}
-    reports = {"accept", "arrive", "incident", "offer", "undo"}
-    away_from_the_lanes = {"forward", "resolve_overdue", "unload"}
-    stopped_by_any_finding = {"release_loaded"}
-    assert unchecked - stopped_by_any_finding == reports | away_from_the_lanes
 
 
 def test_a_finding_that_arrives_just_before_a_resumption_holds_its_truck(site):

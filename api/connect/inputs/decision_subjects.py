@@ -40,14 +40,15 @@ from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.links import UNLINKED, DeclarationLink, ExportFile, Links
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload
 
-_ANSWERS = ("declaration.accept_amendment", "declaration.refuse_amendment")
+_ANSWERS = kinds_with("on", "amendment")
 # They report what became of the goods, so a message need not name a version.
-_REPORTS = ("declaration.clear", "declaration.declare_import")
+_REPORTS = kinds_with("on", "goods")
 # They judge the content, though no contract version lets them name it.
-_JUDGEMENTS = ("declaration.accept", "declaration.reject")
+_JUDGEMENTS = kinds_with("on", "content")
 
 
 def makes_version(kind: str, payload: Mapping[str, Any]) -> bool:

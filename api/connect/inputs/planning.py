@@ -28,6 +28,7 @@ from comity._api.documents.inbound.inputs import DeclarationFile, Group, Receipt
 from comity._api.documents.inbound.procedure import AFTER_APPROVAL, undecided
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.catalogue import contract_of, kind_parts
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.execute import main_state
 from comity._contracts.kernel.identifiers import NATIONAL_NUMBERS, IdentifierError, parse_declaration_number
 from comity._contracts.kernel.identify import normalise_identifier
@@ -36,8 +37,8 @@ from comity._contracts.payloads import SCHEMAS
 
 _CANCEL_IMPORT = "declaration.cancel_import"
 _AFTER_APPROVAL = tuple(f"declaration.{event}" for event in AFTER_APPROVAL)
-_IMPORT_DECISIONS = ("declaration.control_import", *_AFTER_APPROVAL, _CANCEL_IMPORT)
-_ABOUT_ONE_EXPORT = ("declaration.amend_import", "declaration.assign_import")
+_IMPORT_DECISIONS = kinds_with("exports", "each")
+_ABOUT_ONE_EXPORT = kinds_with("exports", "one")
 _STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
 _VERSION = next(each for each in SCHEMAS["declaration.release"].fields if each.name == "version")
 

@@ -35,10 +35,11 @@ from typing import Any
 
 from comity._contracts.catalogue import kind_parts
 from comity._contracts.declaration.record import ACCEPTED, UNDER_CONTROL
+from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.outcome import Outcome
 
 _REQUEST, _RESULT = "request_amendment", "control_result"
-_ANSWERS = ("accept_amendment", "refuse_amendment")
+_ANSWERS = events_with("on", "amendment")
 
 
 def overtakes_its_cause(

@@ -21,6 +21,7 @@ from comity._api.messages.formatting import translate as translate
 from comity._api.messages.formatting import word as word
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.escort.alarms import alarm_state, lifter_in
+from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.corridor import Corridor, format_offset
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
@@ -36,8 +37,7 @@ EVENTS: dict[str, str] = {
     for key, said in WORDS.items()
     if key.startswith("event.") and is_certificate_kind(kind := key.removeprefix("event."))
 }
-# From `escort` 4 these are recorded whatever they find, so the state that followed is printed too.
-_OPEN_OUTCOME = ("offer", "accept", "unload", "forward", "release_loaded", "answer", "resolve", "rule")
+_OPEN_OUTCOME = events_with("outcome")
 
 
 def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:

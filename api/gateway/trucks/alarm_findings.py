@@ -20,14 +20,11 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.timeline import CONFIRMED
+from comity._contracts.event_traits import kinds_with
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import Statement, parse_statement, parse_statement_header
 
-_CONFIRMING_EVENTS: Final = ("answer", "resume", "resolve")
-# A truck that is unloaded or sent on has passed the lanes, and the discharge of its trip follows.
-_ENDING_EVENTS: Final = ("abort", "discharge", "end", "give_up", "refuse_start", "rule", "turn_back")
-# After a statement of these kinds, an open finding may no longer stop its truck.
-RELEASING_KINDS: Final = frozenset(f"escort.{event}" for event in (*_CONFIRMING_EVENTS, *_ENDING_EVENTS))
+RELEASING_KINDS: Final = frozenset(kinds_with("frees"))
 
 
 def _movement_keys(statement: Statement) -> list[str]:

@@ -45,6 +45,7 @@ from comity._contracts.escort.summary.crossing import crossing_time_ms
 from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.summary.table import classified
 from comity._contracts.escort.timeline import MAX_READINGS_KEPT, MISREAD, Reading, Timeline
+from comity._contracts.event_traits import events_with
 
 BOTH = "both"
 DEPARTURE = "departure"
@@ -55,10 +56,9 @@ NOT_SHOWN = "not_shown"
 REPEATED = "repeated"  # the source of a reading, but never a witness
 BY_CUSTOMS = (BOTH, DEPARTURE, DESTINATION)
 
-BORDER_STEPS = ("offer", "accept", "accept_with_differences")
+BORDER_STEPS = tuple(events_with("border"))
 YARD_STEPS = ("weigh_in", "load", "seal", "arrive", "weigh_out")
-# A customs system may sign these with figures that somebody else reported.
-REPORTING_STEPS = ("unload", "forward", "release_loaded")
+REPORTING_STEPS = tuple(events_with("relayed"))
 
 
 class Observation(NamedTuple):

@@ -22,9 +22,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from comity._contracts.escort.timeline import DEPARTING, Ruling, Step, Timeline
+from comity._contracts.event_traits import events_with
 
 RULED_DEPARTING, HANDOVER_ANNULLED = "ruled_departing", "handover_annulled"
-ARRIVALS = ("arrived", "unloaded", "partly_unloaded", "forwarded", "released_loaded")
+ARRIVALS = (*events_with("arrival").values(), "partly_unloaded")
 
 
 def departing_rulings(timeline: Timeline) -> list[Ruling]:

@@ -28,13 +28,14 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.order import started_ms
 from comity._contracts.escort.timeline import PLANNED, Reading
+from comity._contracts.event_traits import events_with
 from comity._contracts.queries.figures.trade import HEADING_DIGITS, SEVERAL
 
 PLACES = ("weigh_in", "load", "exit", "entry", "arrival", "weigh_out")
 MILLION = 1_000_000
 # More than fuel and snow explain, and less than a container weighs.
 _MAX_TARE_CHANGE_G = 1_500_000
-_PLACE_OF_EVENT = {"load": "load", "offer": "exit", "accept": "entry", "unload": "arrival"}
+_PLACE_OF_EVENT = events_with("place")
 _PLACE_OF_STEP = {"reach_border": "exit", "offer": "exit", "accept": "entry", "arrive": "arrival"}
 _AMENDMENTS_OF_MASS = frozenset(("vehicle", "trailer", "containers", "declarations", "goods_g", "removed_g"))
 

@@ -14,6 +14,7 @@ from comity._api.messages import Message
 from comity._contracts.catalogue import CONTRACTS, newest_versions
 from comity._contracts.escort.closed_readings import closed_reading_warning
 from comity._contracts.escort.timeline import FINDING_KINDS
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.schema import Schema
@@ -37,8 +38,7 @@ from comity._nodes.cli.truck_hold_review import lift_advice
 _PLAN, _REQUEST = "escort.plan", "trip.request"
 # The field that `--entry` fills, and what the entry is.
 _ENTRY_FIELDS = {"undo": ("statement", "decision"), "retract_note": ("retracts", "note")}
-# These put a plate on record. A reading only says what was seen.
-_NAMING_PLATES = (_PLAN, _REQUEST, "escort.amend", "escort.resume", "escort.send_back", "equipment.register")
+_NAMING_PLATES = kinds_with("plates")
 _DRIVER_ASSUMED = (
     "warning: without --manned, --no-manned or --truck, automatic planning assumes a driver, "
     "and allows for the fuel that such a truck burns"

@@ -15,8 +15,6 @@ from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.timeline import CONFIRMED
 
 HANDED_OVER, RETURNED = "handed_over", "returned"
-# Reports, which are not decisions and cannot be undone.
-_REPORTS = ("position", "control", "seen")
 # These states are about the guarantee, and do not say where the goods are.
 _SETTLING = ("discrepancy", "recovery", "discharged")
 
@@ -98,7 +96,7 @@ class MovementTracker:
             for name, value in self._snapshots.get(payload["statement"], {}).items():
                 setattr(self, name, value)
             return
-        if event not in _REPORTS:
+        if event != "position":  # positions are many, and cannot be undone
             self._snapshots[recorded.statement.id] = self._snapshot()
         if event == "plan":
             self.plan = payload

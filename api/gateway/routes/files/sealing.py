@@ -50,6 +50,7 @@ from comity._contracts.declaration.goods_list import unfold
 from comity._contracts.declaration.private_fields import COMMITMENTS, PARTIES, default_sealed_fields
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
+from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.official_documents.ids import parse_document_id
@@ -59,7 +60,7 @@ from comity._ledger.parsing.json_text import check_value_count
 
 MAX_DRAFT_BYTES = 4 * 1024 * 1024
 _UPLOAD_TIMEOUT_S = 120.0
-_WITH_FIGURES = ("declaration.declare_import", "declaration.amend_import")
+_WITH_FIGURES = kinds_with("states", "figures")
 
 router = APIRouter(tags=["attachments"])
 
