@@ -13,7 +13,7 @@ from typing import Any
 from comity._api.client.errors import ProblemError
 from comity._api.documents.attachments.kinds import RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
-from comity._contracts.kernel.recall_notes import RECALL, citing_note, has_opening_form, opening_note, recalling_note
+from comity._contracts.kernel.recall_notes import RECALL, citing_note, opening_note, recalling_note
 from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, merge_crossings
 from comity._ledger.errors import Malformed, Misuse
 from comity._ledger.statement import Statement
@@ -253,7 +253,7 @@ class RecallProcedure:
         wanted = {"authority": self._authority(), "note": reason}
         notes = self._client.participant(reviewed.signer)["record"].get("notes", ())
         settled_by_suspect = {note["settles"] for note in notes if note["by"] == reviewed.signer}
-        for note in filter(has_opening_form, notes):
+        for note in (note for note in notes if note["role"] == "recall"):
             is_open = note["pending"]
             if note["statement"] in settled_by_suspect:
                 is_open = self._recorded_status(note["statement"])["open"]

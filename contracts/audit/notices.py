@@ -13,7 +13,7 @@ from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling,
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.record import Declaration, load_declaration
 from comity._contracts.equipment.subjects import unescape_plate
-from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in, may_record_lift
+from comity._contracts.escort.alarms import alarm_source, alarm_state, may_record_lift
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
@@ -25,6 +25,7 @@ from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.governance.record import last_change_key
 from comity._contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TRUCK
+from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard

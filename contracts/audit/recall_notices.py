@@ -27,7 +27,8 @@ def recall_notices(working: WorkingSet, statement: Statement) -> Iterator[Notice
         return Notice(Category.RECALLS, what, statement.sub, (recall or b"").hex(), (statement.iss,), reason)
 
     if statement.kind == "registry.note":
-        for note in recalls_in(notes_of(cast(Participant, load_participant(working, statement.sub)).notes)):
+        suspect = cast(Participant, load_participant(working, statement.sub))
+        for note in recalls_in(notes_of(suspect.notes), suspect.id):
             if note.statement in (statement.id, payload.get("settles")):
                 yield notice("recall_opened" if note.status == "pending" else "recall_closed", note.statement)
         return

@@ -25,7 +25,8 @@ from dataclasses import replace
 
 from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER, Context, Guard, refuses
-from comity._contracts.kernel.notes import RETRACTED, RETRACTION, Note, add_note
+from comity._contracts.kernel.note_roles import RETRACTION
+from comity._contracts.kernel.notes import RETRACTED, Note, add_note
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.reasons import REASON_CODE
 from comity._contracts.kernel.schema import Field, Schema, sha256, text

@@ -11,17 +11,13 @@ sign it. It is that officer's word: the ledger cannot check who lifted the hold.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from hashlib import sha256
-from typing import Any, Final
+from typing import Final
 
 from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
 
 ALARM_PREFIX: Final = "alarm of "
-LIFTING_SHA256: Final = sha256(b"Customs have lifted the hold that an alarm had placed on this truck.").digest()
-_REGISTRY: Final = "registry/"
 
 
 def alarm_source(kind: str, seen: object) -> str:
@@ -39,17 +35,6 @@ def alarm_state(verdict: str | None) -> str:
 def alarm_state_of(kind: str, seen: object, verdict: str | None) -> str | None:
     """Return the state of a finding's alarm, or None if it reports none."""
     return alarm_state(verdict) if alarm_source(kind, seen) else None
-
-
-def lifting_note(lifted_by: str) -> dict[str, Any]:
-    return {"kind": "reference", "record": _REGISTRY + lifted_by, "sha256": LIFTING_SHA256}
-
-
-def lifter_in(note: Mapping[Any, Any]) -> str:
-    """Return who has lifted an alarm's hold according to a note's fields, or an empty text for any other note."""
-    lifted_by = str(note.get("record", "")).removeprefix(_REGISTRY)
-    is_lifting = all(note.get(name) == value for name, value in lifting_note(lifted_by).items())
-    return lifted_by if is_lifting and not note.get("ledger") else ""
 
 
 def may_record_lift(working: WorkingSet, signer_id: str, lifter_id: str) -> bool:

@@ -103,7 +103,7 @@ def _scale_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
 
 def _participant_tasks(record: Participant, working: WorkingSet) -> Iterator[Task]:
     notes = notes_of(record.notes)
-    if recalls_in(notes):
+    if recalls_in(notes, record.id):
         yield from recall_tasks(notes, record.id, authorities(working))
     yield from _scale_tasks(record, working)
 

@@ -35,7 +35,7 @@ def _proposal(proposal: Proposal) -> Any:
     return _entry(proposal, terms=_plain(decode(proposal.terms)))
 
 
-def timeline_view(timeline: Timeline) -> TimelineView:
+def timeline_view(timeline: Timeline, mrn: str = "") -> TimelineView:
     mass, live = timeline.measure(GRAMS), live_proposals(timeline)
     signature = ("authority", "by", "statement", "reason_code", "reason")
     manifest, additions = timeline.manifest, timeline.supplement.additions
@@ -87,7 +87,7 @@ def timeline_view(timeline: Timeline) -> TimelineView:
         "lapsed_rulings": [_proposal(each) for each in timeline.proposals if each not in live],
         "rulings": [_entry(each, signatures=_maps(signature, each.signatures)) for each in timeline.rulings],
         "breaches": [_entry(each) for each in timeline.breaches],
-        "notes": notes_view(signed_notes(timeline)),
+        "notes": notes_view(signed_notes(timeline), f"escort/{mrn}"),
         "seal_count": additions.seal_count or None,
         "poor_readings": [_entry(each, forgiven=bool(each.forgiven)) for each in additions.poor_readings],
         "clearances": [_entry(each) for each in additions.clearances],

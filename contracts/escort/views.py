@@ -166,7 +166,7 @@ def movement_view(record: Movement) -> MovementView:
         "flagged": record.flagged,
         "pending": summary.next_steps,
         **_particulars_view(record),
-        **timeline_view(timeline_of(record)),
+        **timeline_view(timeline_of(record), record.plan.mrn),
         "account": [
             cast(
                 AccountEntryView,

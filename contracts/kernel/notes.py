@@ -27,6 +27,7 @@ from comity._contracts.kernel.machine import (
     Transition,
     refuses,
 )
+from comity._contracts.kernel.note_roles import RETRACTION, NoteRole, note_role
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.plain_view import hex_view
 from comity._contracts.kernel.schema import Field, Schema, boolean, choice, integer, sha256, text
@@ -36,7 +37,6 @@ MAX_NOTES_KEPT = 64  # per record; the log has all of them
 MAX_LINE = 1_000_000
 RECORDED = "recorded"
 RETRACTED = "retracted"  # the status of a note that two officers have retracted
-RETRACTION = "retraction"  # the kind under which each of their signatures is stored
 NOTE_KINDS = ("laboratory", "inspection", "reference", "certificate", "legal", "remark")
 
 NOTE_SCHEMA = Schema(
@@ -71,6 +71,9 @@ class Note(NamedTuple):
     by: str
     statement: bytes
     recorded_ms: int
+
+    def role_on(self, record_key: str) -> NoteRole:
+        return note_role(self._asdict() | {"pending": self.status in ("pending", "settled")}, record_key)
 
 
 def note_fault(ctx: Context, notes: tuple[Note, ...]) -> str | None:
@@ -131,9 +134,18 @@ def note_tasks(notes: Iterable[Note]) -> list[Task]:
     return [Task.of(["note"], authority, (OFFICER, SYSTEM)) for authority in authorities]
 
 
-def notes_view(notes: Iterable[Note]) -> list[NoteView]:
+def notes_view(notes: Iterable[Note], record_key: str = "") -> list[NoteView]:
+    """`record_key` is needed for a participant or a movement, whose notes may have roles."""
+    notes = tuple(notes)
+    recalls = {each.statement for each in notes if each.role_on(record_key) == "recall"}
+
+    def role(note: Note) -> str:
+        says_more = note.status or note.result or note.text
+        return "recall_reply" if note.sha256 in recalls and not says_more else note.role_on(record_key)
+
     return [
         {
+            "role": role(each),
             "kind": each.kind,
             "result": each.result or None,
             "pending": each.status == "pending",

@@ -40,10 +40,11 @@ from typing import Any
 
 from comity._contracts.kernel.listing import Task
 from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.note_roles import note_role
 from comity._contracts.kernel.notes import RETRACTED, Note
 
 RECALL = "recall"
-_SIGNED_AS_PENDING = ("pending", "settled")
+OPEN_RECALL_CODES = ("recall_open", "recall_interrupted")
 
 
 def opening_note(suspect: str, reason: str, list_sha256: bytes) -> dict[str, Any]:
@@ -58,30 +59,19 @@ def recalling_note(recall: str, mrn: str) -> dict[str, Any]:
     return citing_note(recall, pending=True, record=f"escort/{mrn}")
 
 
-def has_opening_form(note: Mapping[Any, Any]) -> bool:
-    """`note` is a payload or a view, on a participant."""
-    names_participant = str(note.get("record")).startswith("registry/") and not note.get("ledger")
-    return names_participant and note.get("kind") == "legal" and bool(note.get("sha256"))
-
-
-def _has_recalling_form(note: Mapping[Any, Any], mrn: str) -> bool:
-    names_itself = note.get("record") == f"escort/{mrn}" and not note.get("ledger")
-    return names_itself and note.get("kind") == "reference" and isinstance(note.get("sha256"), bytes)
-
-
-def opens_recall(kind: str, payload: Mapping[Any, Any]) -> bool:
-    return kind == "registry.note" and bool(payload.get("pending")) and has_opening_form(payload)
+def opens_recall(kind: str, subject: str, payload: Mapping[Any, Any]) -> bool:
+    return kind == "registry.note" and note_role(payload, f"registry/{subject}") == "recall"
 
 
 def recalling_id(kind: str, subject: str, payload: Mapping[Any, Any]) -> str | None:
     """Return the id of the recall under which a statement recalls its movement, if it does."""
-    recalls = kind == "escort.note" and payload.get("pending") and _has_recalling_form(payload, subject)
+    recalls = kind == "escort.note" and note_role(payload, f"escort/{subject}") == "recalled_crossing"
     return payload["sha256"].hex() if recalls else None
 
 
 def is_recalling(note: Note, mrn: str) -> bool:
     """Return whether a stored note has recalled its movement. It may be settled by now."""
-    return note.status in _SIGNED_AS_PENDING and _has_recalling_form(note._asdict(), mrn)
+    return note.role_on(f"escort/{mrn}") == "recalled_crossing"
 
 
 def is_recalled(notes: Sequence[Note], mrn: str) -> bool:
@@ -94,13 +84,13 @@ def notes_with_own_task(notes: Sequence[Note], mrn: str) -> list[Note]:
     return [note for note in notes if not is_recalling(note, mrn) or note.statement in reopened]
 
 
-def recalls_in(notes: Sequence[Note]) -> list[Note]:
+def recalls_in(notes: Sequence[Note], suspect: str) -> list[Note]:
     """Return those of a participant's notes that have opened a recall."""
-    return [note for note in notes if note.status in _SIGNED_AS_PENDING and has_opening_form(note._asdict())]
+    return [note for note in notes if note.role_on(f"registry/{suspect}") == "recall"]
 
 
 def open_recalls(notes: Sequence[Note], suspect: str) -> list[Note]:
-    return [recall for recall in recalls_in(notes) if _is_open(recall, notes, suspect)]
+    return [recall for recall in recalls_in(notes, suspect) if _is_open(recall, notes, suspect)]
 
 
 def _is_open(recall: Note, notes: Sequence[Note], suspect: str) -> bool:
@@ -121,7 +111,7 @@ def informed_sides(notes: Sequence[Note], recall: bytes, suspect: str) -> set[st
 
 def recall_tasks(notes: Sequence[Note], suspect: str, authorities: Sequence[str]) -> Iterator[Task]:
     """A side has a task until it closes its recall, and the other side until it acknowledges it."""
-    for recall in recalls_in(notes):
+    for recall in recalls_in(notes, suspect):
         task = partial(Task.of, ["note"], roles=(OFFICER,), about=recall.statement.hex(), detail=recall.text)
         if _is_open(recall, notes, suspect):
             yield task(recall.authority, code="recall_open")

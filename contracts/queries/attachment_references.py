@@ -5,7 +5,7 @@ The result depends on the statement alone, which may be one that no contract has
 
 from __future__ import annotations
 
-from comity._contracts.kernel.recall_notes import opens_recall
+from comity._contracts.kernel.note_roles import note_role
 
 _HASH_BYTES = 32
 
@@ -31,7 +31,8 @@ def attachment_references(kind: str, payload: object) -> dict[bytes, str]:
         places = ((payload.get("batch"), "sha256", "telemetry"),)
     elif kind.startswith("escort."):
         places = ((payload, "sha256" if kind == "escort.control" else "photo_sha256", "photo"),)
-    elif opens_recall(kind, payload):
+    elif kind == "registry.note" and note_role(payload, str(payload.get("record"))) == "recall":
+        # The subject is not known here. Keeping the file of a note that names another participant does no harm.
         places = ((payload, "sha256", "recall"),)
     elif kind.startswith(("declaration.", "document.")):
         found = dict.fromkeys(document_references(kind, payload), "document")

@@ -87,7 +87,7 @@ def _is_in_doubt(reading: Reading, witness: Participant, movement: Movement) -> 
     if open_recalls(notes, witness.id):
         return True
     cited = {note.sha256 for note in timeline_of(movement).notes}
-    doubts = [*recalls_in(notes), *(note for note in notes if note.result == "findings")]
+    doubts = [*recalls_in(notes, witness.id), *(note for note in notes if note.result == "findings")]
     return any(note.recorded_ms >= reading.recorded_ms or note.statement in cited for note in doubts)
 
 

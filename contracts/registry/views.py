@@ -38,5 +38,5 @@ def participant_view(record: Participant) -> ParticipantView:
     if record.steps:
         view["steps"] = list(record.steps)
     if record.notes:
-        view["notes"] = notes_view(notes_of(record.notes))
+        view["notes"] = notes_view(notes_of(record.notes), f"registry/{record.id}")
     return view

@@ -1,6 +1,6 @@
 """The parts that the views of several records have, and the view of an event."""
 
-from typing import Any, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 
 class SinceView(TypedDict):
@@ -27,8 +27,13 @@ class PendingView(TypedDict):
 
 
 class NoteView(TypedDict):
-    """A result, a pending result or a reference that was added to a record."""
+    """A result, a pending result or a reference that was added to a record.
 
+    Its `role` is `ordinary`, `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only
+    acknowledges or closes a recall. Gateways before 0.13.0 give none.
+    """
+
+    role: NotRequired[str]
     kind: str
     result: str | None
     pending: bool

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._api.protocol.lanes import MAX_REASON_CHARS
-from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.kernel.note_roles import lifting_note
 from comity._nodes.cli.text import local_time, printable_line
 
 if TYPE_CHECKING:

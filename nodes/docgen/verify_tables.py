@@ -16,7 +16,7 @@ from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
 from comity._contracts.declaration.record import Recognition
-from comity._contracts.escort.alarms import ALARM_PREFIX, LIFTING_SHA256
+from comity._contracts.escort.alarms import ALARM_PREFIX
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
@@ -44,6 +44,7 @@ from comity._contracts.escort.timeline import (
     Timeline,
 )
 from comity._contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
+from comity._contracts.kernel.note_roles import LIFTING_SHA256
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.official_documents.record import OfficialDocument

@@ -3,7 +3,7 @@
 import pytest
 
 from comity._contracts.audit.notices import NoticingWorkingSet
-from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.kernel.note_roles import lifting_note
 from comity._contracts.kernel.recall_notes import citing_note, recalling_note
 from tests.support.harnesses.memory_post import CN, GATE, KZ, MemoryPost
 

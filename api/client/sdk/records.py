@@ -320,8 +320,12 @@ class Breach(Record):
 
 
 class Note(Record):
-    """A result, a pending result or a reference that was added to a record."""
+    """A result, a pending result or a reference that was added to a record. Its `role` is `ordinary`,
+    `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only acknowledges or closes
+    a recall. Gateways before 0.13.0 give none.
+    """
 
+    role: str | None
     kind: str
     result: str | None
     pending: bool

@@ -298,8 +298,9 @@ export interface Breach {
   statement: string | null;
 }
 
-/** A result, a pending result or a reference that was added to a record. */
+/** A result, a pending result or a reference that was added to a record. Its `role` is `ordinary`, `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only acknowledges or closes a recall. Gateways before 0.13.0 give none. */
 export interface Note {
+  role?: string;
   kind: string;
   result: string | null;
   pending: boolean;

@@ -9,9 +9,10 @@ from typing import Any
 from comity._api.documents.certificates.translations import labelled, mass, translate, utc, word
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.escort.account import CROSSED, Balance, Entry, account_of, balance_of
-from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
+from comity._contracts.escort.alarms import alarm_source, alarm_state
 from comity._contracts.escort.timeline import BY_RULE, GRAMS, Amendment, Breach, Finding, Reading, Ruling, Timeline
-from comity._contracts.kernel.notes import RETRACTED, RETRACTION, Note
+from comity._contracts.kernel.note_roles import RETRACTION, lifter_in
+from comity._contracts.kernel.notes import RETRACTED, Note
 from comity._contracts.kernel.reasons import reason_code_of
 from comity._contracts.proofs.recorded_history import RecordedHistory, SupportingDocument
 

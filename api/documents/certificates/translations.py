@@ -20,9 +20,10 @@ from comity._api.messages.formatting import mass as mass
 from comity._api.messages.formatting import translate as translate
 from comity._api.messages.formatting import word as word
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._contracts.escort.alarms import alarm_state, lifter_in
+from comity._contracts.escort.alarms import alarm_state
 from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.corridor import Corridor, format_offset
+from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory, HistoryEvent, is_certificate_kind
 

@@ -15,7 +15,8 @@ from comity._contracts.declaration.note_retraction import EXCESS_NOTE
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.harmless_notes import make_room
 from comity._contracts.kernel.machine import OFFICER, Context, refuses
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTION, add_note
+from comity._contracts.kernel.note_roles import RETRACTION
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, add_note
 from comity._contracts.kernel.outcome import Outcome
 
 

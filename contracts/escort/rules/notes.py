@@ -15,13 +15,14 @@ from collections.abc import Callable
 from typing import cast
 
 from comity._contracts.declaration.note_retraction import Notes
-from comity._contracts.escort.alarms import lifter_in, may_record_lift
+from comity._contracts.escort.alarms import may_record_lift
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import signed_notes
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.kernel.harmless_notes import make_room
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, Context, refuses
-from comity._contracts.kernel.notes import RETRACTION, Note, notes_of
+from comity._contracts.kernel.note_roles import RETRACTION, lifter_in
+from comity._contracts.kernel.notes import Note, notes_of
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import Participant, load_participant
 

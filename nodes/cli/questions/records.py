@@ -9,7 +9,8 @@ from typing import Any
 
 import click
 
-from comity._contracts.kernel.recall_notes import has_opening_form
+from comity._contracts.kernel.recall_notes import OPEN_RECALL_CODES
+from comity._nodes.cli.next_commands import read_task
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.questions.verdicts import fetch_verdicts
 from comity._nodes.cli.record_text import View, fact_lines, fields_text, flattened, state_text
@@ -64,18 +65,12 @@ def _note_lines(session: Session, contract: str, view: View) -> Iterator[str]:
     record = view["record"]
     if contract != "registry" or record["id"] == session.participant:
         return
-    notes = record.get("notes", ())
-    settled_by = {note["settles"]: note["by"] for note in notes}
-    awaited = (note for note in notes if note["pending"] or note["statement"] in settled_by)
-    recalls = {note["statement"] for note in awaited if has_opening_form(note)}
-    for note in notes:
+    still_open = {task.about for task in map(read_task, view.get("tasks", ())) if task.code in OPEN_RECALL_CODES}
+    for note in record.get("notes", ()):
         signed = f"{note['note'] or ''} ({note['by']}, {local_time(note['recorded_ms'])})"
-        if note["statement"] in recalls:
-            title = "open recall" if note["pending"] else "closed recall"
-            if settled_by.get(note["statement"]) == record["id"]:
-                title = "recall"  # the suspect cannot close it
-            yield f"  {title} {note['statement']}: {signed}"
-        elif note["sha256"] not in recalls or note["pending"] or note["result"] or note["note"]:
+        if note.get("role") == "recall" or note["statement"] in still_open:
+            yield f"  {'open' if note['statement'] in still_open else 'closed'} recall {note['statement']}: {signed}"
+        elif note.get("role") != "recall_reply":
             yield f"  note, {note['result'] or note['kind']}: {signed}"
         if note["result"] == "findings":
             yield f"    what it has signed still counts: see `comity find {record['id']} --relied-on`"

@@ -7,11 +7,12 @@ from unittest.mock import Mock
 import pytest
 
 from comity._contracts.audit import notices
-from comity._contracts.escort.alarms import alarm_state, lifting_note
+from comity._contracts.escort.alarms import alarm_state
 from comity._contracts.escort.record import movement_key
 from comity._contracts.escort.timeline import BY_RULE
 from comity._contracts.execute import BlockExecution
 from comity._contracts.governance.record import last_change_key
+from comity._contracts.kernel.note_roles import lifting_note
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import colleague, lane
 from tests.support.contracts.notes import NotedTruck

@@ -13,11 +13,6 @@ def test_another_finding_is_no_alarm(kind, seen):
     assert alarms.alarm_state_of(kind, seen, None) is None
 
 
-def test_a_participant_of_another_ledger_lifts_no_hold():
-    assert alarms.lifter_in(alarms.lifting_note(KZ)) == KZ
-    assert alarms.lifter_in(alarms.lifting_note(KZ) | {"ledger": "other"}) == ""
-
-
 @pytest.mark.parametrize(("signer", "lifter"), [(KZ, "kz-kgd/nobody"), ("kz-kgd/nobody", KZ)])
 def test_a_lift_needs_an_enrolled_signer_and_lifter(signer, lifter):
     assert not alarms.may_record_lift(WorkingSet(MemoryPost().state), signer, lifter)

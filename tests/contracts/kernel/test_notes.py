@@ -5,7 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.kernel.harmless_notes import make_room
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTION, note_fault, note_tasks
+from comity._contracts.kernel.note_roles import RETRACTION
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, note_fault, note_tasks
 from tests.support.contracts.notes import stored_note
 
 AWAITED = stored_note(b"awaited", status="settled")

@@ -14,13 +14,13 @@ RECALL = stored_note(b"recall", status="pending", **OPENING)
 
 @pytest.mark.parametrize("deviation", DEVIATIONS)
 def test_a_note_that_differs_in_one_field_is_an_ordinary_one(deviation):
-    assert not recall_notes.opens_recall("registry.note", {**OPENING, "pending": True, **deviation})
+    assert not recall_notes.opens_recall("registry.note", SUSPECT, {**OPENING, "pending": True, **deviation})
     assert recall_notes.recalling_id("escort.note", "MRN", {**RECALLING, "pending": True, **deviation}) is None
 
 
 def test_each_form_counts_only_on_its_own_kind_of_record():
-    assert recall_notes.opens_recall("registry.note", {**OPENING, "pending": True})
-    assert not recall_notes.opens_recall("escort.note", {**OPENING, "pending": True})
+    assert recall_notes.opens_recall("registry.note", SUSPECT, {**OPENING, "pending": True})
+    assert not recall_notes.opens_recall("escort.note", SUSPECT, {**OPENING, "pending": True})
     assert recall_notes.recalling_id("escort.note", "MRN", {**RECALLING, "pending": True}) == b"recall".hex()
     assert recall_notes.recalling_id("registry.note", "MRN", {**RECALLING, "pending": True}) is None
 
@@ -43,7 +43,7 @@ def test_a_recall_was_signed_as_pending_in_its_form():
     assert recall_notes.open_recalls([stored_note(**OPENING), stored_note(status="pending"), RECALL], SUSPECT) == [
         RECALL
     ]
-    assert recall_notes.recalls_in([stored_note(**OPENING)]) == []
+    assert recall_notes.recalls_in([stored_note(**OPENING)], SUSPECT) == []
 
 
 @pytest.mark.parametrize(

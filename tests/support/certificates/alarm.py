@@ -1,6 +1,6 @@
 """The certificate of a truck with a dismissed alarm, a confirmed one, and a lifted hold."""
 
-from comity._contracts.escort.alarms import lifting_note
+from comity._contracts.kernel.note_roles import lifting_note
 from tests.support.certificates.form import NamedPost
 from tests.support.harnesses.memory_post import GATE, KZ, WHY
 

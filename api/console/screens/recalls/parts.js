@@ -9,7 +9,10 @@ import { href } from "../../core/router.js";
 import { Button, Card, ErrorNotice, html, Notice, Review, Table } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { tripColumns } from "../fleet/trips.js";
-import { isRecall, recallingNotes } from "./procedure.js";
+
+/** A movement's notes that are still open in a recall. */
+export const recallingNotes = ({ notes }) =>
+  (notes ?? []).filter(({ role, pending }) => role === "recalled_crossing" && pending);
 
 export function crossingColumns() {
   const { vehicle, mrn, planned } = tripColumns();
@@ -51,25 +54,21 @@ export function BatchReview({ action, rows, danger, onSign, onBack, children }) 
   `;
 }
 
-function noteTitle(note, notes) {
-  const closing = notes.find(({ settles }) => settles === note.statement);
-  if (isRecall(note) && (note.pending || closing)) {
-    // The suspect cannot close its own recall.
-    const settledTitle = `registry/${closing?.by}` === note.record ? "recall.title" : "recall.closed";
-    return html`<a class="record-link" href=${href("recall", note.statement)}>${t(note.pending ? "recall.open" : settledTitle)}</a>`;
+function noteTitle(note, tasks) {
+  if (note.role === "recall") {
+    const isOpen = tasks.some(({ code, about }) => about === note.statement && code !== "recall_unacknowledged");
+    return html`<a class="record-link" href=${href("recall", note.statement)}>${t(isOpen ? "recall.open" : "recall.closed")}</a>`;
   }
   const result = note.pending ? "pending" : note.result;
   return [word("timeline.note", note.kind), result && word("remark.note", result)].filter(Boolean).join(": ");
 }
 
 /** A participant's notes, without those that only close or acknowledge a recall. */
-export function ParticipantNotes({ notes = [] }) {
-  const saysMore = (note) => note.pending || note.result || note.note;
-  const recalls = new Set(notes.filter(isRecall).map(({ statement }) => statement));
-  const rows = notes.filter((note) => !recalls.has(note.sha256) || saysMore(note)).toReversed();
+export function ParticipantNotes({ notes = [], tasks }) {
+  const rows = notes.filter(({ role }) => role !== "recall_reply").toReversed();
   const columns = [
     { title: t("entry.time"), type: "time", value: (note) => note.recorded_ms },
-    { title: t("field.kind"), cell: (note) => noteTitle(note, notes) },
+    { title: t("field.kind"), cell: (note) => noteTitle(note, tasks) },
     { title: t("field.note"), value: (note) => note.note },
     { title: t("entry.by"), value: (note) => participantLabel(note.by) },
   ];

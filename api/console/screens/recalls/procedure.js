@@ -14,14 +14,6 @@ const TIMEOUT_MS = 120_000;
 const BEST_FIRST = ["same", "not_seen", "differs"];
 const FILE_IS_ABSENT = ["not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept"];
 
-export const isRecall = ({ kind, record, ledger, sha256 }) =>
-  kind === "legal" && record?.startsWith("registry/") && !ledger && sha256;
-/** A movement's notes that are still open in a recall. */
-export const recallingNotes = ({ mrn, notes }) =>
-  (notes ?? []).filter(
-    ({ kind, pending, record, ledger, sha256 }) =>
-      kind === "reference" && pending && record === `escort/${mrn}` && !ledger && sha256,
-  );
 const isVoid = ({ state }) => state === "void";
 const citing = (id, fields) => ({ kind: "reference", sha256: fromHex(id), ...fields });
 const onMovement = (mrn, payload) => ({ kind: "escort.note", subject: mrn, payload });

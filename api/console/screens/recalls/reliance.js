@@ -27,7 +27,7 @@ import {
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { useRef, useState } from "../../vendor/hooks.js";
 import { BatchReview, crossingColumns, Incomplete, periodText, useChoice } from "./parts.js";
-import { holdTrucks, isRecall, loadRecall, loadReliance, recallCrossings, sendNote, signOpening } from "./procedure.js";
+import { holdTrucks, loadRecall, loadReliance, recallCrossings, sendNote, signOpening } from "./procedure.js";
 
 const DEFAULT_DAYS = 7;
 const mrnsOf = (rows) => rows.map(({ mrn }) => mrn);
@@ -132,7 +132,7 @@ export function Reliance({ params, query, caller }) {
     html`<${Notice} title=${t("recall.open")} action=${html`<${Button} small href=${href("recall", statement)}>${t("help.open")}<//>`}>${note}<//>`;
   return html`
     <${Page} title=${t("recall.reliance")} subtitle=${t("recall.reliance.about")} back=${{ href: href("participant", signer), label: participantLabel(signer) }}>
-      ${notes.filter((note) => isRecall(note) && note.pending).map(openRecall)}
+      ${notes.filter((note) => note.role === "recall" && note.pending).map(openRecall)}
       <div class="filters">
         <${PeriodPicker} period=${period} />
         <select name="kid" aria-label=${t("nav.keys")} value=${kid} onChange=${({ target }) => setQuery({ kid: target.value })}>

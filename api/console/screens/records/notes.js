@@ -8,7 +8,7 @@ import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { Button, html, Notice, RadioField, SelectField } from "../../ui/index.js";
-import { recallingNotes } from "../recalls/procedure.js";
+import { recallingNotes } from "../recalls/parts.js";
 
 const ownNotes = ({ record, caller }) => record.notes.filter(({ authority }) => authority === caller.authority);
 const adverseNotes = (context) =>
@@ -29,7 +29,7 @@ function spelled(name, { form, record }) {
 function MistakenNote(context) {
   const signatures = (statement) =>
     context.record.notes
-      .filter(({ kind, pending, settles }) => kind === "retraction" && pending && settles === statement)
+      .filter(({ role, pending, settles }) => role === "retraction" && pending && settles === statement)
       .map(({ by, note }) => `${pair(t("event.escort.retract_note"), participantName(by))} · ${reasonText(note)}`);
   const options = adverseNotes(context).map((note) => ({
     value: note.statement,
@@ -42,7 +42,7 @@ function MistakenNote(context) {
 /** The caller's pending notes that a recall lists. Any other note may have that form too, so the gateway is asked. */
 function useRecallNotes(context) {
   const { mrn } = context.record;
-  const marked = recallingNotes({ mrn, notes: ownNotes(context) });
+  const marked = recallingNotes({ notes: ownNotes(context) });
   const pendingIn = async ({ sha256 }) => {
     const recall = await get(query(`v1/recalls/${sha256}`, { among: mrn })).catch((error) => {
       if (error.code !== "not_found") throw error;

@@ -186,7 +186,7 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
       ${isAgency && !kinds.length && html`<${Notice} tone="warning">${t("certificate.no_kinds")}<//>`}
       ${caller.seesAll && isInDoubt && !headline && html`<${StillCounts} id=${record.id} />`}
       <${Card}><${Facts} columns items=${facts} /><//>
-      ${caller.seesAll && html`<${ParticipantNotes} notes=${record.notes} />`}
+      ${caller.seesAll && html`<${ParticipantNotes} notes=${record.notes} tasks=${tasks} />`}
       <${KeyTable} keys=${record.keys} history=${history} may=${(event) => events.includes(event)} onAction=${setAction} />
       <${History} id=${record.id} history=${history} keys=${record.keys} isComplete=${history_next === null} />
       ${action && html`<${KeyAction} record=${record} ...${action} onClose=${() => setAction(null)} />`}

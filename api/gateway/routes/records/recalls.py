@@ -90,7 +90,7 @@ async def list_reliance(
 async def _describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
     found = await gateway.pool.statement(recall)
     statement = parse_statement(found.statement) if found.found else None
-    if statement is None or not opens_recall(statement.kind, statement.payload):
+    if statement is None or not opens_recall(statement.kind, statement.sub, statement.payload):
         raise Problem("not_found", "there is no recall with this id")
     stored = await gateway.pool.records({participant_key(statement.sub), participant_key(statement.iss)})
     notes = notes_of(decode_participant(stored[participant_key(statement.sub)]).notes)

@@ -31,11 +31,12 @@ from comity._api.gateway.trucks.truck_holds import LiftRecord, TruckHold, holds_
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.alarms import alarm_source, alarm_state, lifter_in
+from comity._contracts.escort.alarms import alarm_source, alarm_state
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
 from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.queries.search import fold
 
 # Officers must see the holds even if the validators give no answer.

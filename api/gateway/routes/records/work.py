@@ -333,7 +333,7 @@ async def _queue_rows(
                 # The task arose with the last truck, which leaves no time in the declaration's own record.
                 query = partial(last_movement_ms, gateway, row["subject"])
                 row["since_ms"] = max(row["since_ms"], await gateway.reports.get(("ended", row["key"]), 30, query))
-            if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes))):
+            if row["contract"] == "registry" and (recalls := recalls_in(notes_of(record.notes), record.id)):
                 row["since_ms"] = recalls[-1].recorded_ms
         return rows
 

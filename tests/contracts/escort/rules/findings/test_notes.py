@@ -5,8 +5,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from comity._contracts.escort.alarms import lifting_note
 from comity._contracts.escort.rules.notes import change_notes
+from comity._contracts.kernel.note_roles import lifting_note
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, notes_of
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._contracts.kernel.working_set import WorkingSet
