@@ -19,6 +19,8 @@ jobs:
           - demo
           - planted
           - archive
+          - containers
+          - services
           - ledger
           - consensus
           - contracts

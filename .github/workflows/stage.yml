@@ -19,7 +19,8 @@ jobs:
       image: python:3.11-bookworm
       # Tests make namespaces and mount disks of their own, and need an init process that reaps what they kill.
       options: --privileged --init --shm-size 2g
-    timeout-minutes: 45
+    # This container has no engine, so the part `containers` runs under emulation.
+    timeout-minutes: ${{ endsWith(inputs.arguments, 'containers') && 150 || 45 }}
     steps:
       - uses: actions/checkout@v4
         with:

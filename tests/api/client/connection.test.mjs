@@ -188,6 +188,15 @@ test("a call has one deadline, whether the answer is missing, endless or a porta
     await assert.rejects((await connect(url, { ...options, timeout_s: 0.1, fetch })).traffic(), Unreachable);
 });
 
+test("a failed connection names its cause, and a proxy that Node.js ignores", async (context) => {
+  const refused = new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED") });
+  context.mock.method(globalThis, "fetch", () => Promise.reject(refused));
+  const connection = await connect(url, { ...options, attempts: 1 });
+  process.env.http_proxy = "http://proxy.invalid";
+  context.after(() => delete process.env.http_proxy);
+  await assert.rejects(connection.traffic(), /connect ECONNREFUSED; Node.js ignores http_proxy/);
+});
+
 test("a failure has the verdict of its vector", async () => {
   for (const { verdict, status, type, body } of JSON.parse(readFileSync("failures.json"))) {
     const fetch = async () => new Response(JSON.stringify(body), { status, headers: { "content-type": type } });
