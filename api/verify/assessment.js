@@ -2,7 +2,8 @@
 // the fields that `comity verify --json` prints, and tests compare the two.
 
 import { ofDocument } from "./documents.js";
-import { judgeLaterEvents, ofDeclaration } from "./later_events.js";
+import { judgeLaterEvents, ofDeclaration, readDeclaration } from "./later_events.js";
+import { ofLiftedRefusals } from "./lifted_refusals.js";
 import { overviewOf } from "./overview.js";
 import { hasKey, readRecord } from "./records.js";
 import { classified, notShown, ofMovement, ofStatements, specificKind } from "./remarks.js";
@@ -46,6 +47,8 @@ export function assessCertificate(certificate, signers, replayed) {
   if (!movement?.timeline) remarks.push(...ofStatements(statements, certificate.mrn, !movement));
   for (const [ucr, value] of declarations)
     if (!value) remarks.push(...notShown("declaration", ucr), ...ofStatements(statements, ucr));
+  for (const value of declarations.values())
+    if (value && movement?.timeline) remarks.push(...ofLiftedRefusals(movement, readDeclaration(value), statements));
   return assessed({
     remarks,
     as_of_ms: certificate.entries.findLast(({ block }) => block).block.time_ms,

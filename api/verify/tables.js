@@ -2163,7 +2163,8 @@ export const RECORD_SHAPES = {
                             "container_tares",
                             "tags",
                             "weather_gains",
-                            "blockages"
+                            "blockages",
+                            "predecessors"
                           ],
                           "parts": {
                             "poor_readings": {
@@ -2387,6 +2388,22 @@ export const PROCEDURE_MARKS = {
 export const RELEASING = [
   "release",
   "from_storage"
+];
+
+export const REFUSING = [
+  "refusal",
+  "late_refusal"
+];
+
+export const POSSIBLY_REFUSING = [
+  "refusal",
+  "late_refusal",
+  "unknown"
+];
+
+export const REFUSING_REASON_CODES = [
+  "health",
+  "goods_differ"
 ];
 
 export const WHOLE_LOAD_PERCENT = 90;
@@ -3174,7 +3191,15 @@ export const TOPICS = {
     "words": "remark.unassigned_import",
     "values": {
       "cancelled": "pending",
-      "under_control": "pending"
+      "under_control": "pending",
+      "reloaded": "pending"
+    },
+    "curable": []
+  },
+  "lifted_refusal": {
+    "words": "remark.lifted_refusal",
+    "values": {
+      "lifted": "notice"
     },
     "curable": []
   },

@@ -11,7 +11,10 @@ from typing import Any, cast
 
 from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling, reasons_of, signers_of
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
+from comity._contracts.declaration.freed_trucks import ends_unlisted_refusal, freed_trucks
+from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.record import Declaration, load_declaration
+from comity._contracts.declaration.v6.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.escort.alarms import alarm_source, alarm_state, may_record_lift
 from comity._contracts.escort.changeover import timeline_of
@@ -49,6 +52,8 @@ class NoticingWorkingSet(WorkingSet):
         super().__init__(view)
         self._earlier_breaches: dict[str, tuple[Remark, ...]] = {}
         self._key_changes: list[Notice] = []
+        self._earlier_export: Declaration | None = None
+        self._closes_open_refusal = False
 
     def put(self, key: str, value: Record | Row | None) -> None:
         if isinstance(value, Movement):
@@ -62,6 +67,10 @@ class NoticingWorkingSet(WorkingSet):
             )
             if is_eventful and mrn not in self._earlier_breaches:
                 self._earlier_breaches[mrn] = _standing_breaches(load_movement(self, mrn))
+        elif isinstance(value, Declaration) and value.all_imports and self._earlier_export is None:
+            self._earlier_export = load_declaration(self, value.ucr)
+        elif value is None and key.startswith(OPEN_REFUSAL_PREFIX):
+            self._closes_open_refusal = True
         elif key.startswith(_KEY_CHANGES) and isinstance(value, tuple):
             *_, kind, authority = key.split("/")
             self._key_changes.append(Notice(Category.AUTHORITY_KEYS, kind, authority, about=str(value[0])))
@@ -78,6 +87,10 @@ class NoticingWorkingSet(WorkingSet):
             notices += _of_retraction(self, statement)
         elif statement is not None and statement.kind == "escort.note":
             notices += _of_lift(self, statement)
+        elif statement is not None and is_import_statement(statement.kind):
+            notices += self._of_lifted_refusal(statement)
+        self._earlier_export = None
+        self._closes_open_refusal = False
         if statement is not None and statement.kind in _OF_CUSTOMS:
             notices += _of_yard(self, statement)
         if statement is not None and statement.kind in RECALL_KINDS:
@@ -91,6 +104,20 @@ class NoticingWorkingSet(WorkingSet):
             if (record := load_movement(self, mrn)) is not None:
                 notices += _of_movement(record, earlier, statement, time_ms)
         return notices
+
+    def _of_lifted_refusal(self, statement: Statement) -> Iterator[Notice]:
+        """Yield a notice for each truck that a statement frees, or one for the export if the refusal named none."""
+        before = self._earlier_export
+        after = load_declaration(self, statement.sub)
+        if before is None or after is None:
+            return
+        payload: Any = statement.payload
+        subjects = freed_trucks(before, after)
+        if ends_unlisted_refusal(before, after, closes_open_refusal=self._closes_open_refusal):
+            subjects.append(statement.sub)
+        for subject in subjects:
+            reason = payload.get("note") or payload.get("reason", "")
+            yield Notice(Category.WITHDRAWALS, "refusal_lifted", subject, payload["number"], (statement.iss,), reason)
 
 
 def _standing_breaches(record: Movement | None) -> tuple[Remark, ...]:

@@ -20,6 +20,21 @@ def freed_trucks(before: Declaration, after: Declaration) -> list[str]:
     return sorted((cancelled_before | (approved_before - approved_after)) - cancelled_after)
 
 
+def ends_unlisted_refusal(before: Declaration, after: Declaration, *, closes_open_refusal: bool) -> bool:
+    """Return whether a statement gives an empty list to a refusal that had none, and so stood against every truck."""
+    has_new_empty_list = _count_empty_lists(after) > _count_empty_lists(before)
+    return has_new_empty_list and (closes_open_refusal or _count_unlisted(after) < _count_unlisted(before))
+
+
+def _count_empty_lists(record: Declaration) -> int:
+    return sum(each.movements == () for each in record.all_imports)
+
+
+def _count_unlisted(record: Declaration) -> int:
+    unlisted = (each for each in record.all_imports if each.movements is None)
+    return sum(marks.is_return(each) or marks.is_approved(each, marks.REFUSING) for each in unlisted)
+
+
 def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:
     cancelled: set[str] = set()
     approved: set[str] = set()

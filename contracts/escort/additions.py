@@ -132,6 +132,8 @@ class Additions(NamedTuple):
     tags: tuple[str, ...] = ()  # the radio tags of tractor and trailer, in this order; one of them may be empty
     weather_gains: tuple[WeatherGain, ...] = ()
     blockages: tuple[Blockage, ...] = ()
+    # Since version 11.
+    predecessors: tuple[int, ...] = ()  # a `trip_tag` for each trip whose goods this truck may have loaded again
 
     def uses_fuel(self, is_manned: bool) -> bool:
         return is_manned if self.burns_fuel is None else bool(self.burns_fuel)

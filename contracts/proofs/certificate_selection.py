@@ -33,9 +33,12 @@ from dataclasses import dataclass, field, replace
 
 from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.record import Declaration, decode_declaration
+from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary.imports import of_imports
+from comity._contracts.escort.summary.lifted_refusals import of_lifted_refusals
 from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
@@ -170,9 +173,10 @@ class StatementSelector:
 
     def add(self, index: int, statement: Statement) -> SelectedStatement | None:
         """Consider the next statement of the log. Return None if it has no place in this certificate."""
-        if not self._belongs(statement):
-            return None
-        selected = SelectedStatement(index, statement)
+        return self._consider(SelectedStatement(index, statement)) if self._belongs(statement) else None
+
+    def _consider(self, selected: SelectedStatement) -> SelectedStatement:
+        statement = selected.statement
         if statement.kind == _PLAN:
             self._plan = selected
         self._counts[statement.sub, statement.kind] += 1
@@ -274,11 +278,12 @@ class StatementSelector:
         return 100 * count <= percent * MAX_CERTIFICATE_STATEMENTS and 100 * size_bytes <= percent * room_bytes
 
 
-def _unrelated_imports(record: Declaration, mrn: str) -> set[str]:
+def _unrelated_imports(record: Declaration, movement: Movement) -> set[str]:
     """Return the numbers of a lot's imports that neither name this truck nor count against it."""
     if truck_count(record) <= 1:
         return set()
-    related = {remark.subject for remark in of_imports(record, mrn) if verdict_of([remark]) != "yes"}
+    mrn, predecessors = movement.plan.mrn, timeline_of(movement).supplement.additions.predecessors
+    related = {remark.subject for remark in of_imports(record, mrn, predecessors) if verdict_of([remark]) != "yes"}
     related.update(declared.number for declared in record.all_imports if mrn in (declared.movements or ()))
     return {declared.number for declared in record.all_imports} - related
 
@@ -291,7 +296,16 @@ class TimelineSelector(StatementSelector):
         super().__init__(record.plan.mrn, [each.ucr for each in declarations], genesis, log_size)
         self._story = None
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
-        self._unrelated_imports = {each.ucr: _unrelated_imports(each, self._mrn) for each in declarations}
+        self._unrelated_imports = {each.ucr: _unrelated_imports(each, record) for each in declarations}
+        self._record = record
+        self._exports = declarations
+        self._refusals = {
+            (each.ucr, declared.number)
+            for each in declarations
+            for declared in filter(possibly_refuses, each.all_imports)
+        }
+        # The statements about refusals. Only the last of them show whether one has ever stood against this truck.
+        self._about_refusals: list[SelectedStatement] = []
         statements = named_statements(record)
         needed = [
             each for each in (record.plan.planned_statement, record.custody.since_statement) if each in statements
@@ -307,11 +321,27 @@ class TimelineSelector(StatementSelector):
         selected = super().add(index, statement)
         if statement.id in self._named:
             self._named[statement.id] = selected
+        if is_import_statement(statement.kind) and (statement.sub, statement.payload["number"]) in self._refusals:
+            selected = selected or SelectedStatement(index, statement)
+            self._about_refusals.append(selected)
         return selected
 
+    def _add_lifted_refusals(self) -> None:
+        statements = [each.statement for each in self._about_refusals]
+        lifted = {
+            (each.ucr, remark.subject)
+            for each in self._exports
+            for remark in of_lifted_refusals(self._record, each, statements)
+        }
+        for each in self._about_refusals:
+            statement = each.statement
+            if (statement.sub, statement.payload["number"]) in lifted and statement.id not in self._named:
+                self._named[statement.id] = each if self._belongs(statement) else self._consider(each)
+
     def select(self, record: Movement | None = None) -> Selection:
+        self._add_lifted_refusals()
         if self._all is not None:
-            return Selection(tuple(self._all), None)
+            return Selection(tuple(sorted(self._all, key=lambda each: each.index)), None)
         named: list[SelectedStatement] = []
         size_bytes = 0
         for each in filter(None, self._named.values()):

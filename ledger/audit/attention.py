@@ -12,7 +12,7 @@ The report of a valid archive opens with its exceptional events. They do not cha
 | `breaches` | goods that crossed against the rules; one that a later ruling lifted says so |
 | `rulings` | joint rulings, with their result, mass and signers |
 | `corrections` | bad news about the goods that one officer dismissed or corrected, and each second answer |
-| `withdrawals` | withdrawn recognitions, official documents and tares, retracted notes, and struck-out legal bases |
+| `withdrawals` | withdrawn recognitions, documents and tares, retracted notes, lifted refusals, and struck-out bases |
 | `recalls` | recalls and their crossings, each still open or with the entry that settled it, and who gave each result |
 | `yards` | notes, settlements, controls and incidents that a yard signed before `escort` 11, for officers to review |
 | `authority_keys` | a registrar's key, log key or CA, at the block in which its replacement took effect |

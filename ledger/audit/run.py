@@ -338,8 +338,8 @@ class Audit:
         signers, blocks = view.signers, checks.blocks
         if blocks.attention.lacks_yards:
             signers.remarks.append(
-                "periods that were saved before release 0.13.0 list no statements of yards: audit them again to "
-                "see those"
+                "periods that were saved before release 0.13.0 list no statements of yards and no lifted refusals: "
+                "audit them again to see those"
             )
         if blocks.attention.lacks_appointments:
             signers.remarks.append(

@@ -14,8 +14,16 @@ from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration import additions, import_conflicts, import_coverage
 from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.declaration.note_retraction import EXCESS_NOTE
-from comity._contracts.declaration.procedure_marks import PROCEDURE_MARKS, RELEASED_STATES, RELEASING, RETURN_CODE
+from comity._contracts.declaration.procedure_marks import (
+    POSSIBLY_REFUSING,
+    PROCEDURE_MARKS,
+    REFUSING,
+    RELEASED_STATES,
+    RELEASING,
+    RETURN_CODE,
+)
 from comity._contracts.declaration.record import Recognition
+from comity._contracts.declaration.v6.refusals import REFUSING_REASON_CODES
 from comity._contracts.escort.alarms import ALARM_PREFIX
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
@@ -130,6 +138,9 @@ def tables_js() -> str:
         "NATIONAL_CHAPTERS": import_conflicts.NATIONAL_CHAPTERS,
         "PROCEDURE_MARKS": PROCEDURE_MARKS,
         "RELEASING": RELEASING,
+        "REFUSING": REFUSING,
+        "POSSIBLY_REFUSING": POSSIBLY_REFUSING,
+        "REFUSING_REASON_CODES": REFUSING_REASON_CODES,
         "WHOLE_LOAD_PERCENT": import_coverage.WHOLE_LOAD_PERCENT,
         "RETURN_CODE": RETURN_CODE,
         "RELEASED_STATES": RELEASED_STATES,

@@ -11,8 +11,8 @@ NET_G = 33_000_000  # of the example's import declaration
 GROSS_G = 33_066_000
 
 
-def crossed_lot(corridor, count):
-    """Return the reference of an export, and its finished trips."""
+def crossed_lot(corridor, count, crossing=None):
+    """Return the reference of an export, and its trips. All are finished, or the first `crossing` of them."""
     trips = [corridor.trip() for _ in range(count)]
     first = trips[0]
     first.ucr = f"KZ26-LOT-{corridor.serial()}"
@@ -23,11 +23,16 @@ def crossed_lot(corridor, count):
         trip.ucr = first.ucr
         trip.container = first.container
         trip.mass_g = GROSS_G
-        for step in (trip.plan, trip.load, trip.seal, trip.start, trip.reach_border, trip.offer, trip.answer):
-            corridor.do(step())
-        corridor.do(trip.terminal(trip.enters, "gate", "arrive", {}))
-        corridor.do(trip.unload())
+    for trip in trips[:crossing]:
+        cross(corridor, trip)
     return first.ucr, trips
+
+
+def cross(corridor, trip):
+    for step in (trip.plan, trip.load, trip.seal, trip.start, trip.reach_border, trip.offer, trip.answer):
+        corridor.do(step())
+    corridor.do(trip.terminal(trip.enters, "gate", "arrive", {}))
+    corridor.do(trip.unload())
 
 
 def certified_verdicts(corridor, mrns, reader=f"{CN}/officer", authority=CN):

@@ -2,6 +2,7 @@
 
 import json
 from collections import Counter
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -15,6 +16,7 @@ from tests.support.harnesses.signed_chain import POLICY, SignedChain
 from tests.support.lots.checks import play, verdict
 from tests.support.lots.lot import Lot
 from tests.support.lots.readers import readers_of
+from tests.support.lots.second_attempts import Story
 from tests.support.lots.stories import FEW_LOADS_KEPT, STORIES
 from tests.support.lots.year import Year
 from tests.support.releases.history import RELEASES, Checkout
@@ -89,6 +91,34 @@ def test_all_readers_agree_after_each_event_of_a_year(seed, readers, node, tmp_p
     year = Year(readers.post, seed, has_new_versions=True)
     assert not play(year, after_event=lambda: comparison.after_event([truck.mrn for truck in year.trucks]))
     comparison.finish(node, tmp_path)
+
+
+@pytest.mark.parametrize("first", range(0, 500, 50))
+def test_both_verifiers_agree_on_second_attempts(first, node, tmp_path):
+    cases = []
+    for seed in range(first, first + 50):
+        folder = tmp_path / str(seed)
+        folder.mkdir()
+        with readers_of(IndexedPost(), folder) as readers:
+            story = Story(readers.post, seed)
+            story.play(after_action=partial(add_changed_cases, story, readers, {}, cases))
+            for load in story.loads:
+                topics = {
+                    each.topic for each in Case("", readers.certificate(load.trip.mrn)).expected().assessment.remarks
+                }
+                assert "lifted_refusal" in topics or not load.was_freed or story.refusals_of(load), seed
+    assert_same_answers(cases, run(node, cases, tmp_path))
+
+
+def add_changed_cases(story, readers, known, cases):
+    """Add the certificate of each truck whose verdict, stage or imports have changed."""
+    readers.catch_up()
+    for trip, answer in story.verdicts().items():
+        facts = (answer, trip.stage, trip.ucr, readers.post.declaration(trip.ucr).all_imports)
+        if known.get(trip.mrn) != facts:
+            known[trip.mrn] = facts
+            cases.append(Case(trip.mrn, readers.certificate(trip.mrn)))
+            assert cases[-1].expected().assessment.in_order == answer
 
 
 def test_the_verifiers_of_0_8_0_never_call_an_assigned_refusal_in_order(readers, node, tmp_path):

@@ -2,12 +2,44 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
+from tests.browser.lots_support import certified_verdicts, cross, crossed_lot, import_number
 from tests.browser.scenes import address, client_of, record_of, say, weighed_short
 from tests.support.browser.console import go, sign
 from tests.support.commands import run_command
 from tests.support.formats.decmessage import example, receipt
 from tests.support.harnesses.demo_network import CN, KZ
+
+
+def test_an_officer_names_the_truck_that_has_loaded_refused_goods_again(computers, corridor):
+    ucr, (crossed, planned, again) = crossed_lot(corridor, 3, crossing=1)
+    corridor.do(planned.plan())
+    number = import_number(corridor)
+    say(corridor, f"{CN}/system", "declaration.declare_import", ucr, {"number": number})
+    say(
+        corridor,
+        f"{CN}/system",
+        "declaration.assign_import",
+        ucr,
+        {"number": number, "movements": [crossed.mrn, planned.mrn]},
+    )
+    say(corridor, f"{CN}/system", "declaration.cancel_import", ucr, {"number": number, "reason_code": "health"})
+    say(corridor, f"{KZ}/system", "escort.end", planned.mrn, {"result": "cancelled", "reason": "no driver"})
+    cross(corridor, again)
+    assert certified_verdicts(corridor, [crossed.mrn, again.mrn]) == ["no", "not_yet"]
+
+    page = computers.enter(corridor, authority=CN)
+    go(page, "#/decide")
+    row = page.locator("#work tr", has_text=ucr)
+    expect(row).to_contain_text("Have the refused goods been loaded again?")
+    row.locator("[data-action='declaration.assign_import']").click()
+    expect(page.locator("label.choice", has_text=planned.mrn)).to_contain_text("this trip was given up")
+    page.uncheck(f"[data-name='#trucks'][value='{planned.mrn}']")
+    page.check(f"[data-name='#trucks'][value='{again.mrn}']")
+    sign(page)
+
+    assert certified_verdicts(corridor, [crossed.mrn, again.mrn]) == ["no", "no"]
+    go(page, "#/decide")
+    expect(row).to_have_count(0)
 
 
 def test_one_truck_of_five_is_refused(computers, corridor, tmp_path):

@@ -87,6 +87,19 @@ def lot_with_open_questions():
     return lot.post.certificate(lot.trucks[0])
 
 
+@shows("unassigned_import", "lifted_refusal")
+def truck_that_followed_a_refused_one():
+    lot = Lot(0, 60, post=NamedPost())
+    refused = lot.post.trip(lot.ucr, "started")
+    lot.post.do("end", KZ, refused, {"result": "returned", **REASON})
+    mrn = lot.post.trip(lot.ucr, "discharged")
+    for serial in (1, 2):
+        lot.declare(serial, "cancel")
+        lot.do("assign", serial, movements=[refused])
+    lot.do("assign", 2, movements=[])
+    return lot.post.certificate(mrn)
+
+
 @shows("import_procedure")
 def lot_with_every_procedure():
     lot = Lot(post=NamedPost())

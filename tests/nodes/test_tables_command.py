@@ -127,7 +127,7 @@ def test_every_text_of_the_page_is_in_the_catalogue():
     names |= {f"attention.count.{category}" for category in Category}
     names |= {f"attention.what.{name}" for name in (*RESULTS, *NOTICED_KINDS, *AUTHORITY_KEYS, "confirmed", "vehicle")}
     others = ("misread", "weather", "second_answer", "appointed", "key_added", "equipment.attest", "equipment.adopt")
-    others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted")
+    others += ("note_retracted", "alarm_dismissed", "alarm_confirmed", "hold_lifted", "refusal_lifted")
     others += ("recall_opened", "recall_closed", "yard_note", "yard_settlement", "yard_control", "yard_incident")
     others += ("crossing_recalled", "crossing_adverse", "crossing_cleared", "crossing_settled")
     names |= {f"attention.what.{name}" for name in others}

@@ -46,6 +46,7 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 | positions in one track | {contracts.escort.base.fields:MAX_BATCH_FIXES} |
 | removals of goods from one movement | {contracts.escort.rules.payloads:MAX_REMOVALS} |
 | declarations taken off one movement | {contracts.escort.rules.guards:MAX_PARTED} |
+| given-up trips that an export remembers | {contracts.escort.rules.second_attempts:MAX_GIVEN_UP_TRIPS} |
 | movements in one joint ruling | {contracts.escort.rules.payloads:MAX_RULED_MOVEMENTS} |
 | statements that one ruling declares wrong | {contracts.escort.rules.payloads:MAX_DENIED} |
 | how long before its plan a ruling may date a movement | {contracts.escort.rules.ruling_guards:MAX_BACKDATING_MS} |

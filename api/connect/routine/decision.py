@@ -105,6 +105,7 @@ from comity._api.connect.routine.unplanned import NotPlannedError, PlanNotDueErr
 from comity._api.connect.routine.unused_plans import CANCELLATION, due_ms, is_untouched, may_replace, request_of
 from comity._api.documents.assessment_text import remark_text
 from comity._contracts.corridors.in_force import corridor_in_state
+from comity._contracts.declaration.additions import UNDER_CONTROL
 from comity._contracts.declaration.consignment import remaining_g
 from comity._contracts.declaration.import_conflicts import has_unconfirmed_conflict
 from comity._contracts.declaration.record import Declaration, load_declaration
@@ -125,7 +126,7 @@ from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}
 _UNLOADING_S = 4 * 3600
-_AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "unassigned_import", "import_procedure")
+_AWAITED_BY_CLEARANCE_ONLY = ("dismissal", "import_procedure")
 
 
 class _WholeState(dict[str, bytes | None]):
@@ -277,8 +278,9 @@ class RoutineJudge:
         declarations = self._declarations([ucr for ucr, _ in plan.declarations])
         _check_limits(rule, plan.carrier, (plan.exit_post, plan.entry_post), declarations)
         for each in summarise(record, declarations, _WholeState(self.state)).remarks:
-            # Only the clearance waits for a second source, or for news that may be about another truck.
-            can_wait = each.topic in _AWAITED_BY_CLEARANCE_ONLY and record.state != DISCHARGED
+            # Only the clearance waits for a second source, a procedure, or an examination that may be another truck's.
+            is_examination = (each.topic, each.value) == ("unassigned_import", UNDER_CONTROL)
+            can_wait = (each.topic in _AWAITED_BY_CLEARANCE_ONLY or is_examination) and record.state != DISCHARGED
             is_passable = each.topic == "movement" or can_wait
             is_open = each.severity is Severity.PENDING and not is_passable
             if each.stands or is_open or each.severity is Severity.NOT_SHOWN:

@@ -28,8 +28,8 @@ console and `comity inbound assign` also ask when you name a refused truck on an
 gets no task, and must change the cancellation's list itself.
 
 If an import's assigned trip ends before the handover, the import has no truck again. A refused truck that turns back
-stays refused. If the same goods come again on a new trip, the record cannot tell that, so the importing side must add
-that trip to the cancellation's list.
+stays refused. If its goods may have come again on a new trip, [the importing side is
+asked](docs/reference/border-rules.md#imports).
 """
 
 from __future__ import annotations

@@ -10,12 +10,13 @@ from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.working_set import WorkingSet
 
+OPEN_REFUSAL_PREFIX = "open_refusal/"
 _NO_RECEIPT = ("", 0)
 
 
 def _receipt_key(cancelled: ImportDeclaration) -> str:
     """Return the key of a cancellation's own receipt, which `return` may replace until the refusal has a list."""
-    return f"open_refusal/{cancelled.since_statement.hex()}"
+    return f"{OPEN_REFUSAL_PREFIX}{cancelled.since_statement.hex()}"
 
 
 def _lost_list_key(ucr: str) -> str:

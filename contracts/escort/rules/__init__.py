@@ -76,6 +76,7 @@ enough to follow an ordinary crossing.
     - `settlement`: keeps all balances in step
     - `queries`: what other contracts ask
     - `assigned_imports`: the imports of a trip that was given up
+    - `second_attempts`: the trucks that may have its goods
 
 7. Interventions
     - `stops`: incidents, time limits and undoing

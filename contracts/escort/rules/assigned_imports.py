@@ -7,23 +7,24 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
+from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.v6.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.second_attempts import is_given_up
 from comity._contracts.governance.changes import contract_version
 
 
 def release_assignments(draft: MovementDraft) -> None:
     """Unassign the imports that name this movement, if the statement leaves their goods with the departure side."""
-    milestone = draft.timeline.milestone
-    has_ended = milestone != draft.before.milestone and milestone in (states.REFUSED, states.RETURNED, states.ABORTED)
+    has_ended = is_given_up(draft)
     if draft.has_crossed or not (has_ended or draft.plan.declarations != draft.record.plan.declarations):
         return
     remaining = () if has_ended else dict(draft.plan.declarations)
     # A refusal stays with a truck that has gone home because of it.
-    keeps_refusals = has_ended and milestone != states.REFUSED
+    keeps_refusals = has_ended and draft.timeline.milestone != states.REFUSED
     for ucr, _ in draft.record.plan.declarations:
         if ucr not in remaining:
             _unassign(draft, ucr, keeps_refusals=keeps_refusals)
@@ -48,12 +49,21 @@ def _mark(draft: MovementDraft, ucr: str) -> None:
         draft.working.put(declaration_key(ucr), marked)
 
 
+def _names_another_truck(draft: MovementDraft, ucr: str, declared: ImportDeclaration) -> bool:
+    """Return whether a list also has a truck that goes on. Without the list, that one would not be refused any more."""
+    if not draft.rules.refusals_stay_with_goods:
+        return False
+    return bool(set(declared.movements or ()).difference(given_up_trips(draft.working, ucr), [draft.plan.mrn]))
+
+
 def _unassign(draft: MovementDraft, ucr: str, *, keeps_refusals: bool) -> None:
     record = draft.declaration(ucr)
     imports = []
     for declared in record.all_imports:
         is_named = draft.plan.mrn in (declared.movements or ())
-        is_kept = keeps_refusals and declared.state == CANCELLED
+        is_kept = (
+            is_named and declared.state == CANCELLED and (keeps_refusals or _names_another_truck(draft, ucr, declared))
+        )
         if is_named and not is_kept:
             # It was for this trip, so its release must not come to count for an earlier refusal under its number.
             imports.append(replace(declared, movements=None, follows_refusal=False))

@@ -27,6 +27,7 @@ from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.room import trim_lists
 from comity._contracts.escort.rules.scales import count_outvoted
 from comity._contracts.escort.rules.seals import seals_in_force
+from comity._contracts.escort.rules.second_attempts import follow_goods
 from comity._contracts.escort.rules.second_source import update_second_sources
 from comity._contracts.escort.rules.settlement import balances_may_have_changed, judge_goods_abroad, settle
 from comity._contracts.escort.rules.wrong_declarations import forget_dropped_lots
@@ -91,6 +92,8 @@ def commit(draft: MovementDraft) -> Movement:
         settle(draft)
     if rules.drops_wrong_declarations and draft.plan is not draft.record.plan:
         forget_dropped_lots(draft)
+    if rules.refusals_stay_with_goods:
+        follow_goods(draft)
     if rules.imports_follow_goods:
         release_assignments(draft)
         mark_open_refusals(draft)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from itertools import accumulate
 
+from comity._contracts.declaration.given_up_trips import given_up_trips
 from comity._contracts.declaration.recognised_content import recognised_content
 from comity._contracts.declaration.record import Content, Declaration
 from comity._contracts.declaration.required_documents import declared_goods
@@ -135,9 +136,13 @@ def _movements(ctx: Context, declaration: Declaration) -> Iterator[MovementDraft
 
 
 def carries_declaration(ctx: Context, mrn: str) -> bool:
-    """Return whether a movement has or had the statement's declaration, and is not a cancelled plan."""
+    """Return whether a movement has or had the statement's declaration, and is not a cancelled plan.
+
+    Version 11 leaves a trip that is given up on a refusal's list, so the list can be signed again with it.
+    """
     record = load_movement(ctx.working, mrn)
-    return record is not None and record.state != REFUSED and ctx.record.ucr in record.came_with()
+    is_carrier = record is not None and record.state != REFUSED and ctx.record.ucr in record.came_with()
+    return is_carrier or mrn in given_up_trips(ctx.working, ctx.record.ucr)
 
 
 def is_with_destination(ctx: Context, mrn: str) -> bool:

@@ -142,7 +142,7 @@ class Rules:
     imports_follow_goods: bool = False
     # A refusal that loses its list in that way does not become a typing error (`assigned_imports`).
     refusals_outlast_trips: bool = False
-    # An approved refusal, too, keeps a declaration from being replaced (`wrong_declarations`).
+    # A refusal outlasts another truck's plan, a second attempt and a replaced declaration (`second_attempts`).
     refusals_stay_with_goods: bool = False
     # Write-offs follow a second crossing, and leave out exactly the goods that were ruled to be undeclared.
     write_offs_follow_rulings: bool = False

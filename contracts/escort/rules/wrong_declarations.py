@@ -15,7 +15,8 @@ replace a declaration in these cases:
 
 - Its recognition or one of its documents is no longer in force.
 - It or one of its documents has a note with findings, or awaits a result.
-- An import that may be this truck's is being examined, is cancelled, or declares other goods or more.
+- An import that may be this truck's is being examined, is cancelled, may refuse the goods, or declares other goods or
+  more.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from typing import Any
 
 from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
 from comity._contracts.declaration.comparison import six_digit_codes
-from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING, is_approved
+from comity._contracts.declaration.import_decisions import Concern, decisions_on
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort import record as states
@@ -96,10 +97,10 @@ def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
     if not record.recognised_under_way() or _may_be_adverse(record.notes):
         yield "it is not recognised, or has findings or an awaited result"
     own_imports = [each for each in record.all_imports if each.movements is None or mrn in each.movements]
-    for declared in own_imports:
-        if declared.state in (UNDER_CONTROL, CANCELLED):
+    for declared, concern in decisions_on(record, mrn, draft.additions.predecessors):
+        if concern != Concern.RELOADED and declared.state in (UNDER_CONTROL, CANCELLED):
             yield f"its import {declared.number} is examined or cancelled"
-        elif draft.rules.refusals_stay_with_goods and is_approved(declared, POSSIBLY_REFUSING):
+        elif draft.rules.refusals_stay_with_goods:
             yield f"its import {declared.number} may refuse the goods"
     if own_imports and _figures_differ(record, own_imports):
         yield "its imports declare other goods, or more"

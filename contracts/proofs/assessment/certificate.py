@@ -8,6 +8,7 @@ from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import DISCHARGED, Movement
 from comity._contracts.escort.summary import remarks
+from comity._contracts.escort.summary.lifted_refusals import of_lifted_refusals
 from comity._contracts.escort.summary.movement import Consignment, MovementSummary, added_up, summarise, summarise_shown
 from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.corridor import Corridor
@@ -44,6 +45,10 @@ def assess_certificate(report: CertificateReport) -> Assessment:
     else:
         summary = summarise_shown(record, states)
     found = [*(summary.remarks if summary else ()), *_of_missing_records(certificate, story, record, declarations)]
+    if record is not None and record.timeline is not None:
+        statements = [each for _, each in certificate.statements]
+        for export in filter(None, declarations.values()):
+            found += of_lifted_refusals(record, export, statements)
     return Assessment(
         authentic=True,
         remarks=worst_first(found),

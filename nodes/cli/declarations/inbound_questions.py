@@ -54,10 +54,13 @@ def answer_steps(export: _View, mrns: Collection[str], *, frees: bool) -> Iterat
             yield plan_refused_trucks(refusal, refusal["movements"])
 
 
-def open_questions(export: _View) -> Iterator[str]:
-    """Yield each question of the export's task `assign_import`, with the commands that answer it."""
+def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
+    """Yield each question of the export's tasks `assign_import`, with the commands that answer it."""
+    reloaded = {task.about for task in map(read_task, tasks) if task.code == "reloaded"}
     for declared in all_imports(export):
-        if "question" in declared:
+        if declared["since"]["statement"] in reloaded:
+            yield _reloading_question(export["ucr"], declared)
+        elif "question" in declared:
             yield "\n  ".join(_question_lines(export["ucr"], declared))
 
 
@@ -89,6 +92,17 @@ def procedure_questions(export: _View) -> Iterator[str]:
             )
         else:
             yield f"By {number}, goods are destroyed, abandoned or sent back. Whose are they?\n  {refusal}"
+
+
+def _reloading_question(ucr: str, declared: _View) -> str:
+    number = declared["number"]
+    assign = f"comity inbound assign --ucr {ucr} {number} --cancellation {declared['since']['statement']}"
+    return (
+        f"{number} refuses the goods of {', '.join(declared['movements'])}. A refused trip was given up, and another "
+        "truck has loaded since. Which trucks have refused goods now?\n"
+        f"  name them all, and drop that trip: {assign} MRN... --drop MRN\n"
+        f"  none, which ends the refusal: {assign} --none"
+    )
 
 
 def _question_lines(ucr: str, declared: _View) -> Iterator[str]:

@@ -353,7 +353,7 @@ class Recorder:
         exports = [self._client._view("declaration", ucr, history_from=0) for ucr in ucrs]
         self.questions += [question for each in exports for question in conflict_questions(each)]
         self.questions += [question for each in exports for question in procedure_questions(each["record"])]
-        questions = [question for each in exports for question in open_questions(each["record"])]
+        questions = [question for each in exports for question in open_questions(each["record"], each["tasks"])]
         if questions and self._can_assign():
             self.questions += questions
 

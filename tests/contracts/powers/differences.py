@@ -9,6 +9,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from comity._contracts.catalogue import read_record
+from comity._contracts.declaration.import_decisions import possibly_refuses
+from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement
 from comity._contracts.escort.summary.movement import summarise_in_state
@@ -26,8 +28,8 @@ from tests.support.harnesses.memory_post import present
 
 SUCCESSORS = {"escort": (10, 11), "document": (3, 4), "weather": (1, 2)}
 _YARDS_EVENTS = ("load", "seal", "reach_border", "arrive", "read", "consent")
-# Where a document's deadline stands, and who has presented it.
-_BOOKKEEPING = ("contract/", "due", "documents/by/")
+# Where a document's deadline stands, who has presented it, and which trips were given up. Lots have a model for those.
+_BOOKKEEPING = ("contract/", "due", "documents/by/", "given_up_trips/")
 
 
 class Side(NamedTuple):
@@ -140,13 +142,11 @@ def _weather_signer_is_withdrawn(found):
 
 
 def _refusal_stays(found):
-    declarations = (
-        read_record("declaration", raw)[1] for key, raw in found.state.items() if key[:12] == "declaration/"
-    )
-    return bool(found.movement) and any(each.all_imports for each in declarations) and found.kind in _END_OR_AMEND
-
-
-_END_OR_AMEND = ("escort.amend",)
+    """A trip is amended or its plan is cancelled, and one of its exports has a refusal."""
+    if not found.movement or found.kind not in ("escort.amend", "escort.end", "escort.refuse_start"):
+        return False
+    exports = (load_declaration(WorkingSet(found.state), ucr) for ucr in found.movement.came_with())
+    return any(possibly_refuses(declared) for export in exports for declared in export.all_imports)
 
 
 def _tare_counts_once(found):

@@ -57,7 +57,7 @@ FIELDS = {
         | load_number load_changed_ms list_rulings keeps_documents""",
     "Removal": "fate | ucr container mass_g abroad undeclared hs |",
     "Part": "| ucr hs mass_g |",
-    "escort.additions.Additions": """awaiting_second
+    "escort.additions.Additions": """awaiting_second predecessors
         | burns_fuel seal_count tare_unknown poor_readings assistance vehicle_changes witnesses tare_basis
         container_tares weather_gains calls blockages referrals stand_ins
         | clearances tare_has_containers by_crane tags""",

@@ -7,6 +7,7 @@ from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.escort.summary.remark import verdict_of
 from tests.support.harnesses.memory_post import MemoryPost, T
 from tests.support.lots.careless_buyers import CarelessYear
+from tests.support.lots.world import REFUSED
 from tests.support.lots.year import Year
 
 EVENTS = 60
@@ -78,7 +79,11 @@ def _has_task(post, truck):
 
 
 def _has_own_obstacle(truck):
-    return truck.has_flooded_papers() or any(export.asks_invalidation or export.pending_note for export in truck.tonnes)
+    """A cancellation that names no truck may be about this one."""
+    return truck.has_flooded_papers() or any(
+        export.asks_invalidation or export.pending_note or export.unassigned("deleted", *REFUSED)
+        for export in truck.tonnes
+    )
 
 
 def play(year, *, activation=None, after_event=lambda: None):

@@ -88,7 +88,12 @@ export function TruckChoice({
   without = "",
   alternatives = /** @type {any[]} */ ([]),
 }) {
-  const { data: trucks = [], error } = useTrucks(record.ucr);
+  const { data, error } = useTrucks(record.ucr);
+  const trucks = data ?? [];
+  // A refusal can still name a cancelled plan, which the export does not list.
+  const givenUp = (declared?.movements ?? [])
+    .filter((mrn) => data?.every((trip) => trip.mrn !== mrn))
+    .map((mrn) => ({ value: mrn, label: mrn, hint: t("assignment.given_up") }));
   const containers = useData(`containers-of/${record.ucr}`, { load: () => fetchContainers(record.ucr) }).data;
   const [text, setText] = useState("");
   const chosen = form.get(name) ?? [];
@@ -105,7 +110,7 @@ export function TruckChoice({
     ${trucks.length > TRUCKS_PER_PAGE && html`<${TruckFilter} text=${text} onText=${setText} />`}
     <div class="truck-choice">
       <${CheckboxesField} form=${form.intercepted({ set })} name=${name} label=${label} hint=${hint}
-        options=${[...alternatives, ...truckOptions(shown, record, declared, containers)]} />
+        options=${[...alternatives, ...givenUp, ...truckOptions(shown, record, declared, containers)]} />
     </div>
   `;
 }

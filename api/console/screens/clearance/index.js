@@ -184,7 +184,7 @@ function headline(view) {
   const { state, reason, reason_code: code } = record.recognition;
   if (event.includes("amendment")) return t("amendment.title");
   if (event.includes("invalidat")) return t("declaration.withdrawal_asked");
-  if (event === "assign_import") return questionText(record);
+  if (event === "assign_import") return questionText(view);
   if (event === "cancel_import") {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");

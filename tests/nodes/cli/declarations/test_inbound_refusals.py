@@ -12,7 +12,7 @@ from comity._nodes.cli.declarations import inbound, inbound_recorder
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run
 from tests.support.commands import run_command
 from tests.support.formats.decmessage import EXAMPLES, NUMBER
-from tests.support.harnesses.memory_post import MemoryPost
+from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost
 from tests.support.lots.lot import Lot, number
 from tests.support.lots.returns import return_file
 
@@ -26,8 +26,8 @@ def make_lot(tmp_path, monkeypatch):
     run_command("keys", "new", "key")
     Path("return.xml").write_bytes(return_file())
 
-    def make(trucks, escort=9):
-        lot = Lot(trucks, post=MemoryPost(escort))
+    def make(trucks, escort=9, tonnes=None):
+        lot = Lot(trucks, tonnes, post=MemoryPost(escort))
         client = LedgerClient(lot.post)
         monkeypatch.setattr(inbound, "open_client", lambda *_: nullcontext(client))
         return lot
@@ -44,10 +44,10 @@ def lot(make_lot):
     return refused
 
 
-def answer(done, word, mrn=""):
+def answer(done, word, mrn="", dropped=""):
     """Run the command that another one has printed for an answer."""
     command = re.search(f"{word}: +comity inbound (.*)", done.stderr)[1]
-    return run(*command.replace("MRN...", mrn).split())
+    return run(*command.replace("MRN...", mrn).replace("MRN", dropped).split())
 
 
 @pytest.mark.parametrize("batches", [[RETURN + RECEIPTS], [RETURN, RECEIPTS], [RECEIPTS, RETURN]])
@@ -161,3 +161,18 @@ def test_the_receipts_of_a_return_are_reported_as_no_decision(make_lot):
     done = run("record", *RECEIPTS, "--ucr", lot.ucr)
     assert "but about a direct return" in done.output
     assert (done.exit_code, lot.verdicts()) == (0, ["no"])
+
+
+@pytest.mark.parametrize(("word", "expected"), [("drop that trip", "no"), ("ends the refusal", "yes")])
+def test_the_printed_commands_answer_whether_refused_goods_were_loaded_again(make_lot, word, expected):
+    lot = make_lot(0, escort=11, tonnes=60)
+    returned = lot.post.trip(lot.ucr, "started")
+    lot.post.do("end", KZ, returned, {"result": "returned", **WHY})
+    lot.trucks.append(lot.post.trip(lot.ucr, "discharged"))
+    lot.declare(1, "cancel")
+
+    done = run("assign", number(1), returned, "--ucr", lot.ucr)
+    assert lot.verdicts() == ["not_yet"]
+
+    assert answer(done, word, lot.trucks[0], dropped=returned).exit_code == 0
+    assert (lot.verdicts(), lot.partners_tasks()) == ([expected], [])

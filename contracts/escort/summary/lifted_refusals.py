@@ -1,0 +1,82 @@
+"""Finds who has lifted a refusal of a truck's goods. `api/verify/lifted_refusals.js` does the same.
+
+An export's record has only the present lists, so this follows the statements of a certificate.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.import_decisions import may_have_reloaded
+from comity._contracts.declaration.procedure_marks import REFUSING, procedure_in
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.v6.refusals import REFUSING_REASON_CODES
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.summary.table import classified
+from comity._ledger.statement import Statement
+
+
+@dataclass
+class _Import:
+    """What the statements so far have said about an import."""
+
+    number: str
+    procedure: str = ""
+    trucks: frozenset[str] = frozenset()
+    cancellation: bytes = b""
+    refuses: bool = False
+
+
+def of_lifted_refusals(movement: Movement, export: Declaration, statements: Iterable[Statement]) -> Iterator[Remark]:
+    """Yield a notice for each statement that ends a refusal which may have stood against this truck."""
+    mrn, predecessors = movement.plan.mrn, timeline_of(movement).supplement.additions.predecessors
+    for statement, before, after in _changed_refusals(export.ucr, statements):
+        may_have_concerned = mrn in before or may_have_reloaded(export, mrn, predecessors, before - after)
+        is_lifted_for_all = not (before or after)
+        if is_lifted_for_all or (may_have_concerned and mrn not in after):
+            number = str(statement.payload["number"])
+            yield from classified("lifted_refusal", "lifted", number, seen=statement.iss)
+
+
+def _changed_refusals(
+    ucr: str, statements: Iterable[Statement]
+) -> Iterator[tuple[Statement, frozenset[str], frozenset[str]]]:
+    """Yield each statement that gives a refusal a new list, with its trucks before and after."""
+    imports: list[_Import] = []
+    for statement in (each for each in statements if each.sub == ucr and is_import_statement(each.kind)):
+        payload: Mapping[Any, Any] = statement.payload
+        event = statement.kind.removeprefix("declaration.")
+        target = None if event == "declare_import" else _target(imports, event, payload)
+        if target is None:
+            target = _Import(payload["number"])
+            imports.append(target)
+        if event == "assign_import" or payload.get("refused") is False:
+            trucks = frozenset(payload.get("movements", ()))
+            if target.refuses:
+                yield statement, target.trucks, trucks
+            target.trucks = trucks
+        if event in ("declare_import", "amend_import"):
+            target.procedure = payload.get("procedure", procedure_in(payload.get("figures")))
+        elif event == "release_import":
+            target.refuses = target.procedure in REFUSING
+        elif event == "cancel_import":
+            target.cancellation = statement.id
+            is_refused = target.refuses or payload.get("reason_code") in REFUSING_REASON_CODES
+            target.refuses = payload.get("refused", is_refused) or bool(target.trucks)
+        elif event == "assign_import" and target.cancellation:
+            target.refuses = bool(target.trucks)
+
+
+def _target(imports: Collection[_Import], event: str, payload: Mapping[str, Any]) -> _Import | None:
+    """Return the import that a statement is about, as the contract's `assigned_import` does."""
+    candidates = [each for each in imports if each.number == payload["number"]]
+    if "cancellation" in payload:
+        candidates = [each for each in candidates if each.cancellation == payload["cancellation"]]
+    elif event == "assign_import" and not payload["movements"]:
+        candidates = [each for each in candidates if each.cancellation]
+    return candidates[-1] if candidates else None

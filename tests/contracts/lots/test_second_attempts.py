@@ -1,0 +1,164 @@
+"""A refusal stays with its goods when a trip is amended, cancelled or sent home, and when the load comes again."""
+
+import pytest
+
+from comity._contracts.declaration.given_up_trips import given_up_trips
+from comity._contracts.escort.rules.second_attempts import MAX_GIVEN_UP_TRIPS
+from comity._contracts.kernel.working_set import WorkingSet
+from tests.support.harnesses.memory_post import CN, CN_SYSTEM, GATE, KZ, KZ_SYSTEM, WHY, MemoryPost, T
+from tests.support.lots.checks import routine_obstacle, verdict
+from tests.support.lots.lot import Lot
+from tests.support.lots.second_attempts import Story
+
+
+@pytest.mark.parametrize("seeds", [(20, 318), range(500)], ids=["few", "many"])
+def test_a_refused_load_is_never_in_order_until_china_frees_it(seeds):
+    for seed in seeds:
+        assert Story(MemoryPost(), seed).play() == {}
+
+
+def test_the_model_finds_the_faults_of_escort_10():
+    broken = {promise for seed in range(150) for promise in Story(MemoryPost(10), seed).play()}
+    assert broken >= {"yes with a refused load", "a no improves without China", "a routine step for a refused load"}
+
+
+def lot_of(loads, escort=11):
+    return Lot(0, 30 * loads, MemoryPost(escort))
+
+
+def truck(lot, until):
+    lot.trucks.append(lot.post.trip(lot.ucr, until))
+    return lot.trucks[-1]
+
+
+def refuse(lot, *mrns):
+    lot.declare(1, "cancel")
+    lot.do("assign", 1, movements=list(mrns))
+
+
+def turn_back(lot, mrn):
+    lot.post.do("end", KZ, mrn, {"result": "returned", **WHY})
+
+
+def cancel_plan(lot, mrn):
+    lot.post.do("end", KZ_SYSTEM, mrn, {"result": "cancelled", **WHY})
+
+
+def is_asked(lot):
+    return [task.code for task in lot.post.tasks("declaration", lot.post.declaration(lot.ucr))].count("reloaded") == 1
+
+
+@pytest.mark.parametrize("escort", [10, 11])
+def test_china_is_asked_when_an_exports_only_load_comes_again(escort):
+    lot = lot_of(1, escort)
+    first = truck(lot, "handed_over")
+    lot.declare(1, "cancel")
+    lot.post.do("send_back", CN, first, {"reason_code": "health"})
+    lot.post.do("take_back", KZ, first, lot.post.weighed(first, 45))
+    assert not is_asked(lot)
+
+    second = truck(lot, "discharged")
+    lot.declare(2, "release", tonnes=30)
+    lot.do("assign", 2, movements=[second])
+
+    assert (verdict(lot.post, second), lot.partners_tasks()) == ("not_yet", ["assign_import"])
+    assert lot.view()["imports"][0]["question"]["only_truck"] == second
+    lot.do("assign", 1, movements=[first, second])
+    assert (verdict(lot.post, second), is_asked(lot)) == ("no", False)
+
+
+def test_only_the_trucks_that_start_after_the_return_are_in_doubt():
+    lot = lot_of(4)
+    refused, earlier, sealed = truck(lot, "started"), truck(lot, "started"), truck(lot, "sealed")
+    turn_back(lot, refused)
+    later = truck(lot, "discharged")
+    refuse(lot, refused)
+
+    verdicts = [
+        verdict(lot.post, mrn) for mrn in (*(lot.post.on(each, "discharged") for each in (earlier, sealed)), later)
+    ]
+
+    assert (verdicts, is_asked(lot)) == (["yes", "not_yet", "not_yet"], True)
+
+
+def test_the_question_comes_with_the_loading_and_goes_with_that_plan():
+    lot = lot_of(2)
+    refused = truck(lot, "started")
+    refuse(lot, refused)
+    turn_back(lot, refused)
+    second = truck(lot, "planned")
+    assert not is_asked(lot)
+
+    lot.post.on(second, "sealed")
+    assert is_asked(lot)
+    assert "may have loaded them" in routine_obstacle(lot.post, second)
+
+    cancel_plan(lot, second)
+    assert not is_asked(lot)
+
+
+@pytest.mark.parametrize("who", [CN, CN_SYSTEM])
+def test_a_cancelled_plan_stays_on_the_list_and_can_be_signed_again(who):
+    lot = lot_of(3)
+    arrived, planned, other = truck(lot, "discharged"), truck(lot, "planned"), truck(lot, "discharged")
+    refuse(lot, arrived, planned)
+
+    cancel_plan(lot, planned)
+    assert (verdict(lot.post, arrived), verdict(lot.post, other), lot.partners_tasks()) == ("no", "yes", [])
+
+    lot.do("assign", 1, who=who, movements=[planned], frees=[arrived])
+    assert (verdict(lot.post, arrived), verdict(lot.post, truck(lot, "discharged"))) == ("yes", "not_yet")
+
+
+def test_a_refusal_whose_plans_are_all_cancelled_stands_against_the_only_truck():
+    lot = lot_of(1)
+    plans = truck(lot, "planned"), truck(lot, "planned")
+    refuse(lot, *plans)
+    for mrn in plans:
+        cancel_plan(lot, mrn)
+
+    assert verdict(lot.post, truck(lot, "discharged")) == "no"
+
+
+def test_a_cancelled_plan_that_no_import_names_is_not_remembered():
+    lot = lot_of(2)
+    cancelled = truck(lot, "sealed")
+    cancel_plan(lot, cancelled)
+
+    assert given_up_trips(WorkingSet(lot.post.state), lot.ucr) == {}
+    lot.declare(1, "cancel")
+    assert lot.say("assign", 1, movements=[cancelled]) == "declaration_not_carried"
+
+
+@pytest.mark.parametrize("event", ["load", "amend"])
+def test_goods_that_are_taken_off_a_refused_truck_stay_in_doubt(event):
+    lot = lot_of(2)
+    refused = truck(lot, "loaded" if event == "load" else "started")
+    refuse(lot, refused)
+    if event == "load":
+        lot.post.do("load", GATE, refused, {"containers": [], "mass_g": 16 * T, "tare_g": 15 * T})
+    else:
+        lot.post.do("amend", KZ, refused, {"removed": [{"ucr": lot.ucr, "mass_g": 29 * T, "fate": "returned"}], **WHY})
+
+    assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"
+
+
+def test_other_returns_do_not_push_a_refused_trip_out():
+    lot = lot_of(2)
+    refused = truck(lot, "started")
+    refuse(lot, refused)
+    turn_back(lot, refused)
+    for _ in range(MAX_GIVEN_UP_TRIPS):
+        turn_back(lot, truck(lot, "started"))
+
+    assert len(given_up_trips(WorkingSet(lot.post.state), lot.ucr)) == MAX_GIVEN_UP_TRIPS
+    assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"
+
+
+@pytest.mark.parametrize(("event", "waits"), [("cancel", True), ("control", False)])
+def test_routine_steps_wait_for_a_cancellation_without_trucks_and_not_for_an_examination(event, waits):
+    lot = lot_of(3)
+    truck(lot, "discharged")
+    lot.declare(1, event)
+
+    assert bool(routine_obstacle(lot.post, truck(lot, "sealed"))) == waits
