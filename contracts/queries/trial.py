@@ -15,6 +15,7 @@ from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.containment import ContainedError
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
+from comity._contracts.queries.repeated_notes import repeated_findings
 from comity._contracts.queries.signing_warnings import signing_warnings
 from comity._contracts.queries.work import LISTINGS, Work, work_of
 from comity._contracts.registry.record import load_participant
@@ -72,7 +73,7 @@ class _Trial(BlockExecution):
         consulted = tuple(sorted(key for key in self._watched.asked if key.partition("/")[0] in CONTRACT_NAMES))
         if outcome is not Outcome.ACCEPTED:
             failure = self.failures[-1][1] if outcome is Outcome.EXECUTION_FAILED else None
-            return Prediction(outcome, self.detail, consulted, failure=failure)
+            return Prediction(outcome, self.detail, consulted, before=before, failure=failure)
         name = kind_parts(statement.kind)[0]
         record = self._subject_of(statement)
         work = work_of(name, record, self._working) if name in LISTINGS else None
@@ -82,7 +83,7 @@ class _Trial(BlockExecution):
 
     def _refuse_or_execute(self, statement: Statement) -> Outcome:
         """Execute a statement, unless a validator would refuse it at intake."""
-        fault = mistyped_mass(statement.kind, statement.payload)
+        fault = mistyped_mass(statement.kind, statement.payload) or repeated_findings(self._working, statement)
         if fault is None:
             return self.execute(statement, lambda _statement, _key: None)
         outcome, self.detail = fault

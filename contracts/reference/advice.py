@@ -257,7 +257,7 @@ ADVICE: dict[Outcome, Advice] = {
         "own values with `comity inbound record`, or leave them out.",
     ),
     O.NOTHING_CHANGES: Advice(
-        "The declaration already has what the statement says, or a later receipt of the national system.",
+        "The record already has what the statement says, or a later receipt of the national system.",
         "Nothing is left to do. If a program sent it, check that the program does not repeat itself.",
     ),
     O.CONTENT_INCONSISTENT: Advice(

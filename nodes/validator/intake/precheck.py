@@ -5,8 +5,8 @@ Every proposed statement stays in the Raft logs of both authorities for days, ev
 the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
 What the contracts reject in the current state is refused only if the payload itself is invalid or reveals a hidden
-field. So is a mistyped mass, which earlier versions accept. Any other statement is proposed, because a pending
-statement may change its result.
+field. So are a mistyped mass and repeated findings, which contracts may accept. Any other statement is proposed,
+because a pending statement may change its result.
 
 The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
 so a validator that is behind must not refuse a statement permanently because of it.
@@ -21,7 +21,8 @@ from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.containment import ContainedError, is_machine_error
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.working_set import UnreadableRecord
+from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
+from comity._contracts.queries.repeated_notes import repeated_findings
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.chain.chain import Chain
@@ -49,10 +50,11 @@ def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
     """Return the rejection of a correctly signed statement whose payload is invalid, or None if it should be
     proposed for the Raft log.
     """
-    if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
-        return None
+    has_goods = statement.kind.startswith("declaration.") and statement.payload.keys() & {"content", "figures"}
     for _ in range(ATTEMPTS):
         try:
+            if not has_goods:
+                return _refusal_if_new(chain, statement, repeated_findings(WorkingSet(chain.state), statement))
             return _refusal_of_mistyped_mass(chain, statement) or _rejection_by_contract(chain, statement)
         except ReleaseNeeded:  # the ledger needs a newer release
             return None
@@ -84,6 +86,10 @@ def _refusal_of_mistyped_mass(chain: Chain, statement: Statement) -> Rejected | 
             "mass_check_failed", statement=statement.id_hex, error=contained.name, traceback=contained.traceback
         )
         return None
+    return _refusal_if_new(chain, statement, fault)
+
+
+def _refusal_if_new(chain: Chain, statement: Statement, fault: tuple[Outcome, str] | None) -> Rejected | None:
     # A validator of an earlier release may have admitted it. Its sender must then get the original result.
     if fault is None or chain.find_cti(statement.iss, statement.cti) is not None:
         return None

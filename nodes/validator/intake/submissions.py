@@ -23,7 +23,9 @@ import structlog
 
 from comity._api.proto import validator_pb2
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.queries.repeated_notes import reports_findings
 from comity._contracts.registry.record import participant_key
+from comity._ledger.cbor import encode
 from comity._ledger.chain.chain import Chain
 from comity._ledger.chain.gap import OldEntriesMissing
 from comity._ledger.errors import Malformed
@@ -123,6 +125,8 @@ class SubmissionHandler:
         self._log = structlog.get_logger().bind(part="service")
         # Retry timers of statements whose key is unknown.
         self._retry_timers: set[asyncio.TimerHandle] = set()
+        # The state does not show queued findings yet, so `precheck_payload` would admit a burst of copies.
+        self._queued_findings: dict[tuple[str, str, bytes], bytes] = {}
 
     def stream(self, requests: AsyncIterator[validator_pb2.SubmitRequest]) -> ResultStream:
         """Start reading a stream of requests, and return the stream of results."""
@@ -274,8 +278,15 @@ class SubmissionHandler:
                 replies.put(to_result(tag, rejection))
             return
         cost_bytes = 0 if budgets is None else budgets.cost_bytes(statement)
+        findings = (statement.iss, statement.sub, encode(statement.payload)) if reports_findings(statement) else None
+        if findings and self._queued_findings.setdefault(findings, statement.cti) != statement.cti:
+            self._checks.forget([raw])
+            replies.put(to_result(tag, TemporaryRefusal(False, "the same findings are being recorded", RETRY_MS)))
+            return
 
         def answered(result: object) -> None:
+            if findings:
+                self._queued_findings.pop(findings, None)
             self._rejections.ended(issuer)
             if budgets is not None:
                 budgets.release(issuer, cost_bytes)
