@@ -12,6 +12,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.closed_readings import closed_reading_warning
 from comity._contracts.escort.listing import explain_withdrawal
 from comity._contracts.escort.record import Movement
+from comity._contracts.escort.rules.listed_producers import CHECK_PRODUCERS, has_unclear_producers
 from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
@@ -48,6 +49,9 @@ def _of_movement(working: WorkingSet, statement: Statement, before: Movement, af
     timeline = timeline_of(before)
     if warning := closed_reading_warning(statement.kind, payload, timeline.phase):
         yield warning
+    adds_goods = statement.kind == "escort.amend" and "declarations" in payload
+    if (statement.kind == "escort.start" or adds_goods) and has_unclear_producers(working, after):
+        yield CHECK_PRODUCERS
     signed = {signature[2] for ruling in timeline_of(after).rulings for signature in ruling.signatures}
     for proposal in timeline.proposals:
         if proposal.statement in signed and (withdrawal := withdrawal_of(working, proposal.by, proposal.recorded_ms)):

@@ -72,6 +72,7 @@ enough to follow an ordinary crossing.
     - `bookings`: its share of a declaration
     - `documents`: its certificates and permits
     - `goods_lines`: how many lines those must cover at most
+    - `listed_producers`: the producers of a goods list
     - `order`: which truck comes first on a document
     - `settlement`: keeps all balances in step
     - `queries`: what other contracts ask

@@ -12,9 +12,6 @@ shows the net mass, so customs must check that it is plausible.
 - A declaration may have wheat, which needs a certificate, and salt, which does not. A certificate that lists no goods
   is then used only by the wheat. To have the salt written off too, list both in the certificate.
 - After an amendment, the documents must cover both the recognised and the present version of the goods.
-- A large declaration keeps its items in a separate goods list, of which the ledger sees only a summary. That does not
-  say which producer made which item. If the list has several producers, an unapproved one can go unnoticed, so an
-  officer must check the list itself.
 
 ### Which document it uses
 

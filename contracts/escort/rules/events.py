@@ -43,6 +43,7 @@ from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.goods_lines import amended_lines_are_few_enough, goods_lines_are_few_enough
 from comity._contracts.escort.rules.guards import has_occasion, reason_is_given
 from comity._contracts.escort.rules.lanes import seals_are_as_many_as_expected
+from comity._contracts.escort.rules.listed_producers import officer_checks_listed_producers
 from comity._contracts.escort.rules.notes import (
     officer_records_lift,
     sender_is_not_the_suspect,
@@ -210,7 +211,12 @@ def _departure(rules: Rules) -> Iterator[Event]:
         name="start",
         phases=(PLANNED,),
         senders=by.DEPARTURE,
-        guards=(has_occasion("start"), *only_if(rules.limits_goods_lines, amended_lines_are_few_enough), *may_start),
+        guards=(
+            has_occasion("start"),
+            *only_if(rules.limits_goods_lines, amended_lines_are_few_enough),
+            *may_start,
+            *only_if(rules.officer_checks_listed_producers, officer_checks_listed_producers),
+        ),
         change=departure.start,
         to=(DEPARTING,),
     )

@@ -148,6 +148,8 @@ class Rules:
     write_offs_follow_rulings: bool = False
     # A truck takes only as many goods lines as a handover can match with documents quickly (`goods_lines`).
     limits_goods_lines: bool = False
+    # Only an officer starts a truck whose goods list may hide an unapproved producer (`listed_producers`).
+    officer_checks_listed_producers: bool = False
 
     # Joint rulings.
 
@@ -274,6 +276,7 @@ VERSION_11 = replace(
     changed_tare_counts_once=True,
     every_note_ends_silence=True,
     refusals_stay_with_goods=True,
+    officer_checks_listed_producers=True,
 )
 _NEWEST_FIRST = (VERSION_11, VERSION_10, VERSION_9, VERSION_8, VERSION_7, VERSION_6, VERSION_5, VERSION_4)
 _Item = TypeVar("_Item")

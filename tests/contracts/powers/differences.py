@@ -160,6 +160,14 @@ def _note_ends_silence(found):
     return found.new.outcomes == [Outcome.DECISION_STILL_AWAITED] and len(found.timeline.notes) > 1
 
 
+def _list_names_producers(found):
+    if found.kind != "escort.start" or found.new.outcomes != [Outcome.OFFICER_NEEDED]:
+        return False
+    records = (found.state[f"declaration/{ucr}"] for ucr, _ in found.movement.plan.declarations)
+    contents = (read_record("declaration", raw)[1].content.payload() for raw in records)
+    return any("producers" in each.get("goods_list", {}) for each in contents)
+
+
 class Change(NamedTuple):
     words: str  # of the changelog
     explains: Callable
@@ -175,6 +183,7 @@ CHANGES = (
     Change("Harmless notes no longer fill a document", _document_has_many_notes),
     Change("A withdrawn signer does not count for snow", _weather_signer_is_withdrawn),
     Change("A refusal stays with its goods", _refusal_stays),
+    Change("whose goods list may hide an unapproved producer", _list_names_producers),
     Change("An amended tare is not deducted twice", _tare_counts_once),
     Change("A note keeps a trip from counting as abandoned", _note_ends_silence),
 )
