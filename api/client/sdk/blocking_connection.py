@@ -266,29 +266,28 @@ class Connection(statements.NewMovement[Result[records.Movement]]):
         elif payload and has_short_posts(kind, payload):
             payload = self._with_client(partial(plans.completed_posts, kind, payload), deadline_s)
         statement = self._sign(kind, subject, payload, idempotency_key)
-        may_free_implicitly = kind == ASSIGN_IMPORT and "frees" not in statement.payload
-        freed = self._freed_trucks(statement, deadline_s) if may_free_implicitly else []
+        trial = self._trial_for_warnings(statement, deadline_s) if kind == ASSIGN_IMPORT else {}
         result = self._send(self._delivery.repeated(statement), deadline_s, is_own=True)
         # The property `record` would raise an error if the signer may not read it.
         phase = result._record.json.get("phase") if isinstance(result._record, records.Movement) else None
         if warning := closed_reading_warning(kind, statement.payload, phase):
             warn(f"{statement.sub}: {warning}")
-        means_latest = payload is not None and payload.get(LATEST)
-        if kind == ASSIGN_IMPORT and result._record is not None and not means_latest:
-            warn_if_import_is_ambiguous(statement, result.record.json)
-        warn_if_trucks_are_freed(statement, freed)
+        if not (payload or {}).get(LATEST):
+            warn_if_import_is_ambiguous(statement, trial)
+        if kind == ASSIGN_IMPORT and "frees" not in statement.payload:
+            warn_if_trucks_are_freed(statement, trial)
         return result
 
-    def _freed_trucks(self, statement: Statement, deadline_s: float) -> list[str] | None:
-        """Ask the gateway whose refusal an assignment would end. It only serves a warning, so it gets half the time."""
+    def _trial_for_warnings(self, statement: Statement, deadline_s: float) -> dict[str, Any]:
+        """Ask the gateway what a statement would do. That only serves warnings, so it gets half the time."""
         halfway_s = deadline_s - self._delivery.settings.timeout_s / 2
         try:
             trial: dict[str, Any] = self._with_client(
                 lambda client: client._trial(statement.kind, statement.sub, statement.payload), halfway_s
             )
         except ClientError:
-            return None
-        return [] if trial.get("outcome") == "nothing_changes" else trial.get("freed_trucks")
+            return {}
+        return trial
 
     def _statement(self, kind: str, arguments: Payload) -> Result[records.Movement]:
         """Do what the inherited `plan` describes."""

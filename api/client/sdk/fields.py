@@ -46,22 +46,19 @@ def warn_if_unsealed(statement: Statement) -> None:
         warn(f"{statement.sub}: {', '.join(names)} will be on the ledger unsealed, for ever: {advice}", UnsealedWarning)
 
 
-def warn_if_import_is_ambiguous(statement: Statement, export: Mapping[str, Any]) -> None:
-    """Warn of a recorded `assign_import` that fits several of the imports in an export's view."""
-    payload = statement.payload
-    imports = (*export.get("earlier_imports", ()), *export["imports"])
-    fitting = [each for each in imports if each["number"] == payload["number"]]
-    if not payload["movements"]:
-        fitting = [each for each in fitting if each["state"] == "cancelled"]
-    if len(fitting) > 1 and "cancellation" not in payload:
+def warn_if_import_is_ambiguous(statement: Statement, trial: Mapping[str, Any]) -> None:
+    """Warn of a recorded `assign_import` that fits several imports, according to its trial."""
+    if others := trial.get("also_fitting"):
+        number, state = trial["assigned_import"]["number"], trial["assigned_import"]["state"]
         warn(
-            f"{statement.sub}: {payload['number']!s} fits {len(fitting)} imports, and the list was recorded for the "
-            f"latest ({fitting[-1]['state']}): pass cancellation to change an earlier refusal, or else {LATEST}=True"
+            f"{statement.sub}: {number} fits {1 + len(others)} imports, and the list was recorded for the "
+            f"latest ({state}): pass cancellation to change an earlier refusal, or else {LATEST}=True"
         )
 
 
-def warn_if_trucks_are_freed(statement: Statement, freed: list[str] | None) -> None:
+def warn_if_trucks_are_freed(statement: Statement, trial: Mapping[str, Any]) -> None:
     """Warn of a recorded `assign_import` that has ended refusals, or that could not be checked for it."""
+    freed = [] if trial.get("outcome") == "nothing_changes" else trial.get("freed_trucks")
     if freed is None:
         warn(f"{statement.sub}: the gateway did not say which refusals this list ends, so check whom it has freed")
     elif freed:

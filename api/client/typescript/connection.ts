@@ -35,7 +35,7 @@ import {
   readStatement,
   type Statement,
 } from "./identity.js";
-import { type Assignment, trialBody, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
+import { type Assignment, type Trial, trialBody, warnIfImportIsAmbiguous, warnIfTrucksAreFreed } from "./imports.js";
 import { type LodgedContent, Lodging, type LodgingOptions } from "./lodging.js";
 import { checked, checkSubject, isSelected } from "./options.js";
 import * as payloads from "./payloads.js";
@@ -304,21 +304,20 @@ export class Connection {
       return result;
     }
     if (kind !== "declaration.assign_import") return this.send<T>(statement, { signal, photo });
-    const freed = "frees" in payload ? [] : await this.freedTrucks(trialBody(kind, subject, payload), options);
+    const trial = await this.trial(trialBody(kind, subject, payload), options);
     const result = await this.send<T>(statement, { signal });
     const assignment = { ...given, ...payload } as Assignment;
-    if (result.record) warnIfImportIsAmbiguous(assignment, result.record as unknown as records.Declaration);
-    warnIfTrucksAreFreed(subject, assignment, freed);
+    warnIfImportIsAmbiguous(subject, assignment, trial);
+    if (!("frees" in payload)) warnIfTrucksAreFreed(subject, assignment, trial);
     return result;
   }
 
   /** The trial only serves a warning, so a failure must not keep the statement from being sent. */
-  private async freedTrucks(body: Uint8Array, options: Abortable): Promise<string[] | undefined> {
-    type Answer = { results: [{ outcome?: string; freed_trucks?: string[] }] };
+  private async trial(body: Uint8Array, options: Abortable): Promise<Trial> {
     return this.call(options)
-      .json<Answer>("v1/trials", { method: "POST", type: "application/json", body })
-      .then(({ results: [trial] }) => (trial.outcome === "nothing_changes" ? [] : trial.freed_trucks))
-      .catch(() => undefined);
+      .json<{ results: [Trial] }>("v1/trials", { method: "POST", type: "application/json", body })
+      .then(({ results: [trial] }) => trial)
+      .catch(() => ({}));
   }
 
   /** Send a signed statement and the photo that it names, wait until it is final, and verify its proof. */

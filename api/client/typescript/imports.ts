@@ -1,25 +1,22 @@
 // Checks which import declaration an `assign_import` was about, and whose refusal it has ended.
 
 import { hex } from "../../console/core/bytes.js";
-import type { Declaration } from "./records.js";
+import type { Import } from "./records.js";
 
 export type Assignment = { number: string; movements: string[]; cancellation?: Uint8Array; latest?: boolean };
+export type Trial = { outcome?: string; freed_trucks?: string[]; assigned_import?: Import; also_fitting?: Import[] };
 
 /** Warn of a recorded assignment that fits several of an export's imports. */
-export function warnIfImportIsAmbiguous(assignment: Assignment, record: Declaration): void {
-  const { number, movements, cancellation, latest } = assignment;
-  if (cancellation || latest) return;
-  const fitting = [...(record.earlier_imports ?? []), ...record.imports]
-    .filter((each) => each.number === number)
-    .filter(({ state }) => movements.length > 0 || state === "cancelled");
-  if (fitting.length < 2) return;
-  const outcome = `the list was recorded for the latest (${fitting.at(-1)?.state})`;
+export function warnIfImportIsAmbiguous(ucr: string, { number, latest }: Assignment, trial: Trial): void {
+  if (latest || !trial.also_fitting?.length) return;
+  const outcome = `the list was recorded for the latest (${trial.assigned_import?.state})`;
   const advice = "pass cancellation to change an earlier refusal, or else latest: true";
-  console.warn(`comity: ${record.ucr}: ${number} fits ${fitting.length} imports, and ${outcome}: ${advice}`);
+  console.warn(`comity: ${ucr}: ${number} fits ${1 + trial.also_fitting.length} imports, and ${outcome}: ${advice}`);
 }
 
 /** Warn of a recorded assignment that has ended refusals, or that could not be checked for it. */
-export function warnIfTrucksAreFreed(ucr: string, assignment: Assignment, freed: string[] | undefined): void {
+export function warnIfTrucksAreFreed(ucr: string, assignment: Assignment, trial: Trial): void {
+  const freed = trial.outcome === "nothing_changes" ? [] : trial.freed_trucks;
   if (!freed) {
     console.warn(`comity: ${ucr}: the gateway did not say which refusals this list ends, so check whom it has freed`);
     return;

@@ -62,7 +62,6 @@ from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.declarations.inbound_questions import (
     all_imports,
     answer_steps,
-    assigned_import,
     conflict_questions,
     freeing_question,
     open_questions,
@@ -157,18 +156,16 @@ def _has_in_force(export: _View, number: str) -> bool:
     return recorded is not None and recorded["state"] != CANCELLED
 
 
-def _require_one_import(export: _View, payload: _View) -> None:
+def _require_one_import(fitting: Sequence[_View], payload: _View) -> None:
     """End the command if an assignment fits several imports."""
     choices = []
-    for each in all_imports(export):
-        if each["number"] != payload["number"]:
-            continue
+    for each in reversed(fitting):
         movements = each.get("movements")
         trucks = "unassigned" if movements is None else f"names {' '.join(movements) or 'no truck'}"
         facts = f"{each['state'].replace('_', ' ')} since {time_text_ms(each['since']['time_ms'])}, {trucks}"
         if each["state"] == CANCELLED:
             choices.append(f"--cancellation {each['since']['statement']} for the trucks that stay refused ({facts})")
-        elif payload["movements"]:
+        else:
             choices.append(f"--latest for the trucks that had the goods of the new import ({facts})")
     if len(choices) > 1:
         stop("\n  ".join([f"{payload['number']} was used more than once. Add one of these:", *choices]), EXIT_USAGE)
@@ -282,14 +279,15 @@ class Recorder:
             return
         for other in [] if ucr else self._other_exports(number, export):
             self.record_event(event, payload, other["ucr"])
-        if event == "assign_import" and not is_latest and "cancellation" not in payload:
-            _require_one_import(export, payload)
+        fitting = self._fitting_imports(export, payload) if event == "assign_import" else []
+        if not is_latest:
+            _require_one_import(fitting, payload)
         latest = _import_of(export, number)
         # The ledger would apply the empty list to an earlier, cancelled import.
         if is_latest and not payload["movements"] and latest and latest["state"] != CANCELLED:
             stop(f"the latest import {number} is not cancelled: name its trucks, or leave out --latest", EXIT_USAGE)
         steps = plan_event(event, payload, latest)
-        target = assigned_import(export, payload) if event == "assign_import" else None
+        target = next(iter(fitting), None)
         is_in_force = target is not None and target["state"] != CANCELLED
         # It would read as if it freed the trucks that it names, but a cancellation's list refuses them.
         if frees and not is_in_force and payload["movements"]:
@@ -302,6 +300,17 @@ class Recorder:
         self._run(steps, number, export)
         if event == "release_import" and latest is not None and "procedure" in latest:
             self._name_refused_truck(number, export)
+
+    def _fitting_imports(self, export: _View, payload: _View) -> list[_View]:
+        """Ask the gateway which imports an assignment fits. The first would get its list."""
+        stated = {name: payload[name] for name in ("number", "movements", "cancellation") if name in payload}
+        trial = self._client._trial("declaration.assign_import", export["ucr"], stated)
+        if "assigned_import" in trial:
+            return list(filter(None, (trial["assigned_import"], *trial["also_fitting"])))
+        with_number = [each for each in all_imports(export) if each["number"] == payload["number"]]
+        if len(with_number) > 1:
+            stop(f"{payload['number']} was used more than once: this needs a gateway of 0.13.0 or later", EXIT_USAGE)
+        return with_number
 
     def _name_refused_truck(self, number: str, export: _View) -> None:
         steps = plan_approved_refusal(_import_of(self._view(export["ucr"]), number))

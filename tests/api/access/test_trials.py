@@ -13,7 +13,7 @@ from tests.support.access.wheat import WheatPost, reader_of
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.both_gateways import both_gateways
 from tests.support.harnesses.chained_post import ChainedPost
-from tests.support.harnesses.memory_post import AGRO, CN, KZ, KZ_REGISTRAR, WHY, bolt, grams
+from tests.support.harnesses.memory_post import AGRO, CN, KZ, KZ_REGISTRAR, SILK, WHY, bolt, grams
 
 CARRIER, RIVAL, AGENCY = "kz/carrier/steppe", "kz/declarant/rival", "kz/agency/plants"
 FREE_UCR = c.make_ucr(900)
@@ -259,3 +259,27 @@ async def test_a_decision_on_an_import_predicts_the_certificates_of_its_own_truc
             post.do(kind, CN, subject, payload)
         async with reader_of(post, tmp_path) as reader:
             assert [(mrn, (await reader.assessment(CN, mrn)).in_order) for mrn, _ in predicted] == predicted
+
+
+async def test_a_trial_names_the_import_that_the_contract_assigns(tmp_path):
+    post = WheatPost()
+    lot = post.export(tonnes=60)
+    post.health_certificate(lot)
+    mrn, number = post.truck(lot), {"number": c.make_cn_number(900)}
+    post.do("declaration.declare_import", CN, lot, number)
+    post.do("declaration.cancel_import", CN, lot, number | {"reason_code": "data_error"})
+    post.do("declaration.assign_import", CN, lot, number | {"movements": []})
+    post.do("declaration.declare_import", CN, lot, number)
+    cases = [
+        (number | {"movements": [mrn]}, "accepted", "declared", ["cancelled"]),
+        (number | {"movements": []}, "rejected", "cancelled", []),
+        ({"number": c.make_cn_number(901), "movements": [mrn]}, "rejected", None, []),
+        (number, "rejected", None, []),
+    ]
+    answers = await tried(post, tmp_path, CN, *([("declaration.assign_import", lot, case[0])] for case in cases))
+    for (result,), (_, outcome, state, others) in zip(answers, cases, strict=True):
+        assert result["result"] == outcome
+        assert (result["assigned_import"] or {}).get("state") == state
+        assert [each["state"] for each in result["also_fitting"]] == others
+    ((hidden,),) = await tried(post, tmp_path / "stranger", SILK, [("declaration.assign_import", lot, cases[0][0])])
+    assert "assigned_import" not in hidden

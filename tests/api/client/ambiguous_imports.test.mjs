@@ -9,10 +9,10 @@ const { options, record, calls, freeing } = JSON.parse(process.env.GIVEN, withBy
 const officer = await connect("http://gateway.invalid", { ...options, fetch: () => assert.fail("a request was sent") });
 officer.send = async (statement) => ({ statement, record });
 
-for (const [given, isWarned] of calls)
+for (const [given, trial, isWarned] of calls)
   test(JSON.stringify(given), async ({ mock }) => {
     const warn = mock.method(console, "warn", () => {});
-    mock.method(officer, "freedTrucks", async () => []);
+    mock.method(officer, "trial", async () => trial);
     const { statement } = await officer.declaration(record.ucr).assignImport(given);
     assert.equal(warn.mock.callCount(), Number(isWarned));
     assert.ok(!Buffer.from(statement.raw).includes("latest"));

@@ -9,8 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._api.client.sdk.records import Declaration
 from comity._api.client.sdk.results import Result
+from comity._api.gateway.routes.records.predicted_verdicts import assigned_imports
+from comity._contracts.declaration.views import declaration_view
 from comity.client import connect
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -36,7 +37,11 @@ def export():
     lot = Lot()
     for serial, event in ((1, "cancel"), (1, "release"), (2, "cancel"), (2, "cancel"), (3, "cancel")):
         lot.declare(serial, event)
-    return lot.view()
+    return lot.post.declaration(lot.ucr)
+
+
+def trial_of(export, arguments):
+    return {"freed_trucks": [], **assigned_imports(export, arguments)}
 
 
 # Further arguments of a call, the result of the gateway's trial, and a part of each warning.
@@ -62,10 +67,10 @@ def test_python_names_the_trucks_that_a_list_frees(arguments, trial, expected):
 @pytest.mark.parametrize(("arguments", "is_warned"), CALLS)
 def test_python_warns(export, arguments, is_warned):
     with connect("http://gateway.invalid", participant=CN, key=key_of(CN), trust=Periods().trust_file()) as officer:
-        officer._freed_trucks = lambda *_: []
-        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), Declaration(export), None)
+        officer._with_client = lambda work, _: work(SimpleNamespace(_trial=lambda *_: trial_of(export, arguments)))
+        officer._send = lambda statement, *_, **__: Result(statement, 1, b"", None, (), None, None)
         with warnings.catch_warnings(record=True, action="always") as caught:
-            result = officer.declaration(export["ucr"]).assign_import(**arguments)
+            result = officer.declaration(export.ucr).assign_import(**arguments)
     assert [each.filename for each in caught if "fits 2 imports" in str(each.message)] == [__file__] * is_warned
     assert result.statement.payload == {name: value for name, value in arguments.items() if name != "latest"}
 
@@ -74,6 +79,9 @@ def test_typescript_warns(export, tmp_path):
     installed_typescript.project(tmp_path, tools=False)
     run_command("keys", "new", tmp_path / "key")
     options = {"participant": CN, "key": (tmp_path / "key").read_text(), "trust": Periods().trust_file().decode()}
-    given = json.dumps({"options": options, "record": export, "calls": CALLS, "freeing": FREEING}, default=list)
+    calls = [(arguments, trial_of(export, arguments), is_warned) for arguments, is_warned in CALLS]
+    given = json.dumps(
+        {"options": options, "record": declaration_view(export), "calls": calls, "freeing": FREEING}, default=list
+    )
     shutil.copy(Path(__file__).with_name("ambiguous_imports.test.mjs"), tmp_path)
     installed_typescript.run(tmp_path, "node", "ambiguous_imports.test.mjs", env=os.environ | {"GIVEN": given})

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from comity._api.gateway.access.viewers import Principal
@@ -14,6 +14,8 @@ from comity._api.gateway.routes.records.verdicts import verdicts_of
 from comity._contracts.declaration.freed_trucks import freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.record import Declaration, declaration_key
+from comity._contracts.declaration.v5.imports import assigned_import
+from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import REFUSED, decode_movement, movement_key
 from comity._ledger.statement import Statement
 
@@ -53,6 +55,17 @@ async def predicted_verdicts(
         "more_verdicts": following is not None or len(trucks) > len(judged),
         "freed_trucks": freed_trucks(before, after),
     }
+
+
+def assigned_imports(record: Declaration, payload: Mapping[Any, Any]) -> dict[str, Any]:
+    """Return the import that the contract gives an assignment to, and those that would get it in its absence."""
+    view = declaration_view(record)
+    views = {each["since"]["statement"]: each for each in (*view.get("earlier_imports", ()), *view["imports"])}
+    fitting = []
+    while {"number", "movements"} <= payload.keys() and (target := assigned_import(record, payload)):
+        fitting.append(views[target.since_statement.hex()])
+        record = record.with_additions(imports=tuple(each for each in record.all_imports if each is not target))
+    return {"assigned_import": next(iter(fitting), None), "also_fitting": fitting[1:]}
 
 
 def _trucks_concerned(before: Declaration, after: Declaration) -> list[str]:

@@ -38,6 +38,7 @@ from comity._api.gateway.routes.records.blocked_steps import TRUCKS_COMPARED, ne
 from comity._api.gateway.routes.records.predicted_verdicts import (
     TRUCKS_JUDGED,
     PredictedVerdict,
+    assigned_imports,
     is_decision_on_imports,
     predicted_verdicts,
 )
@@ -119,6 +120,10 @@ class TrialResult(Model):
     freed_trucks: list[str] | None = Field(
         None, description="Beside `verdicts`: the MRNs that a refusal names before the statements, and not after them."
     )
+    assigned_import: dict[str, Any] | None = Field(
+        None, description="For `assign_import`, even if it is rejected: the import that it is about, as it is before."
+    )
+    also_fitting: list[dict[str, Any]] = Field([], description="The earlier imports that it fits too, newest first.")
     assumes_free: bool = Field(
         False, description="It creates a record, whose number may be that of one which the caller may not see."
     )
@@ -179,6 +184,8 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
             if not await _may_know(gateway, caller, statement, prediction, subjects):
                 break  # the later statements depend on this one
             results.append(_result(caller, statement, prediction))
+            if statement.kind == "declaration.assign_import" and prediction.before is not None:
+                results[-1] |= assigned_imports(prediction.before, statement.payload)
         are_accepted = all(each.outcome is Outcome.ACCEPTED for each in predictions)
         if caller.sees_all and are_accepted and is_decision_on_imports(statements):
             results[-1] |= await predicted_verdicts(gateway, caller, predictions[0].before, predictions[-1].record)

@@ -6,6 +6,7 @@ from hashlib import sha256
 from types import SimpleNamespace
 
 from comity._api.client.http import NotFound, RejectedStatement
+from comity._api.gateway.routes.records.predicted_verdicts import assigned_imports
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
@@ -47,7 +48,8 @@ class LedgerClient:
         self.statements[self.ledger.last_statement.id_hex] = raw
 
     def _trial(self, kind, ucr, payload):
-        return {"freed_trucks": freed_by_assignment(self.ledger.declaration(ucr), payload)}
+        record = self.ledger.declaration(ucr)
+        return {"freed_trucks": freed_by_assignment(record, payload), **assigned_imports(record, payload)}
 
     def statement(self, statement_id):
         return SimpleNamespace(raw=self.statements[statement_id])
