@@ -1,4 +1,4 @@
-"""Finds the imports whose figures contradict their export. Notices, tasks and the routine clearance all use this."""
+"""Finds the imports that contradict their export, or another export's copy. Notices, tasks and clearances use this."""
 
 from __future__ import annotations
 
@@ -7,11 +7,18 @@ from collections.abc import Iterator
 from itertools import takewhile
 from typing import Literal, NamedTuple
 
-from comity._contracts.declaration.additions import ImportDeclaration
+from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_far_beyond
-from comity._contracts.declaration.import_coverage import imported_items, released_once_g, releases_of, stated_mass_g
-from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.import_coverage import (
+    imported_items,
+    is_superseded,
+    released_once_g,
+    releases_of,
+    stated_mass_g,
+)
+from comity._contracts.declaration.record import Declaration, load_declaration, number_key
 from comity._contracts.kernel.notes import RETRACTED
+from comity._contracts.kernel.working_set import WorkingSet
 
 CHAPTER_DIGITS = 2
 # Each country uses these for itself, such as for parcels or mixed market goods, so they say nothing about the goods.
@@ -49,16 +56,31 @@ def import_conflicts(record: Declaration) -> Iterator[ImportConflict]:
 
 def has_unconfirmed_conflict(record: Declaration) -> bool:
     """Return whether the partner has yet to correct a contradiction, or to confirm it by a note."""
-    return not all(_is_confirmed(record, conflict) for conflict in import_conflicts(record))
+    return not all(_is_confirmed(record, conflict.imports) for conflict in import_conflicts(record))
 
 
-def _is_confirmed(record: Declaration, conflict: ImportConflict) -> bool:
+def differing_numbers(record: Declaration, working: WorkingSet) -> Iterator[str]:
+    """Yield each import that is refused or examined here but not on another export, until a remark confirms that."""
+    for declared in record.all_imports:
+        may_refuse = declared.state == CANCELLED and declared.movements != () and not is_superseded(record, declared)
+        if not (may_refuse or declared.state == UNDER_CONTROL) or _is_confirmed(record, (declared,)):
+            continue
+        # A cancellation takes its export off this row, so only the export with the bad news can find the others.
+        for ucr in set(working.row(number_key(record.partner_country, declared.number)) or ()) - {record.ucr}:
+            other = load_declaration(working, str(ucr))
+            copies = [each for each in other.all_imports if each.number == declared.number] if other else []
+            states = [each.state for each in copies if each.movements != ()]
+            if states and declared.state not in states:
+                yield declared.number
+
+
+def _is_confirmed(record: Declaration, imports: tuple[ImportDeclaration, ...]) -> bool:
     """A laboratory result or a note on another matter must not end the task, so a remark has to quote the import."""
-    last_step_ms = max(declared.since_ms for declared in conflict.imports)
+    last_step_ms = max(declared.since_ms for declared in imports)
     # From version 6, an amendment that follows a remark leaves a note.
-    amendments = {declared.figures_statement for declared in conflict.imports}
+    amendments = {declared.figures_statement for declared in imports}
     later_notes = takewhile(lambda note: note.statement not in amendments, reversed(record.notes))
     remarks = (note for note in later_notes if note.authority == record.partner and note.kind == "remark")
     texts = (note.text for note in remarks if note.recorded_ms >= last_step_ms and note.status != RETRACTED)
-    quoted = re.compile("|".join(f"(?<![0-9]){re.escape(each.number)}(?![0-9])" for each in conflict.imports))
+    quoted = re.compile("|".join(f"(?<![0-9]){re.escape(each.number)}(?![0-9])" for each in imports))
     return any(map(quoted.search, texts))

@@ -19,6 +19,9 @@ its figures, and `release_import` records customs' approval of any procedure.
 The row for `back_to_storage` holds only if a `release` or a `storage` is recorded too. Otherwise every `from_storage`
 counts, so record the first entry into the warehouse.
 
+A cancelled refusal keeps no mass that could be deducted. Instead, a `storage` stops counting once goods of its export
+are refused, unless both name their trucks and share none. What is released from the warehouse then counts.
+
 The record stores the mark in place of the first item's `extension`, and a mark that is sent there counts too.
 **An import without a procedure or a mark is a release.** It ends no refusal, and after one
 [the queue asks](#the-trucks-of-an-import) whether the goods stay refused. `comity inbound` and the connector
@@ -50,11 +53,13 @@ from comity._contracts.declaration.procedure_marks import (
     RELEASING,
     STORAGE,
     UNKNOWN,
+    is_return,
     procedure_in,
     procedure_of,
 )
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.v6.open_refusals import may_refuse
 
 _DESCRIPTIONS = {
     STORAGE: "entry into a warehouse or a free zone",
@@ -89,9 +94,23 @@ def counted_procedures(figures: Iterable[Mapping[str, Any] | None]) -> tuple[str
     return (RELEASE, STORAGE) if has_more_entries or has_counted_exits else RELEASING
 
 
+def entries_of_refused_goods(record: Declaration) -> set[str]:
+    """Return the numbers of the first entries into a warehouse whose goods may since have been refused."""
+    ended = (each for each in record.all_imports if may_refuse(each) and each.movements != ())
+    refusals = [each for each in ended if each.movements or each.state != CANCELLED or is_return(each)]
+    if not refusals or any(procedure_of(each) == BACK_TO_STORAGE for each in record.imports):
+        return set()
+    refused = {mrn for each in refusals for mrn in each.movements or ()}
+    are_named = all(each.movements for each in refusals)
+    entries = [each for each in record.imports if procedure_of(each) == STORAGE]
+    spared = {each.number for each in entries if are_named and each.movements and refused.isdisjoint(each.movements)}
+    return {each.number for each in entries} - spared
+
+
 def counted_imports(record: Declaration) -> list[ImportDeclaration]:
     """Return the imports in which each of an export's goods counts once."""
-    in_force = [each for each in record.imports if each.state != CANCELLED]
+    left_out = entries_of_refused_goods(record)
+    in_force = [each for each in record.imports if each.state != CANCELLED and each.number not in left_out]
     has_storage = any(procedure_of(each) in (STORAGE, FROM_STORAGE) for each in in_force)
     counted = counted_procedures(each.figures_payload() for each in in_force) if has_storage else RELEASING
     return [each for each in in_force if procedure_of(each) in counted]

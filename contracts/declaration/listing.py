@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from comity._contracts.declaration.additions import CANCELLED, UNDER_CONTROL
 from comity._contracts.declaration.export_trucks import truck_count
 from comity._contracts.declaration.given_up_trips import given_up_trips
-from comity._contracts.declaration.import_conflicts import has_unconfirmed_conflict
+from comity._contracts.declaration.import_conflicts import differing_numbers, has_unconfirmed_conflict
 from comity._contracts.declaration.import_coverage import (
     FIRST_ASSIGNING_VERSION,
     awaiting_assignment,
@@ -45,6 +45,8 @@ def _tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:
     if truck_count(record):
         yield from _import_tasks(record, working)
         yield from note_tasks(record.notes)
+    for number in differing_numbers(record, working):  # the other exports may have trucks, even if this one has none
+        yield Task.of(["note"], record.partner, (OFFICER, SYSTEM), "shared_import_differs", about=number)
 
 
 def _reloading_tasks(record: Declaration, working: WorkingSet) -> Iterator[Task]:

@@ -30,6 +30,7 @@ TASK_REASONS = {
     ),
     "reloaded": "the goods that {detail} refuses may have been loaded again; name the trucks that have them now",
     "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
+    "shared_import_differs": "{about} covers other exports; decide there too, or quote it in a remark if they differ",
     "scale_outvoted": "other scales have outvoted this one repeatedly: check it",
     "scale_differs": "its weighings differ from those of other scales: check it",
     "recall_open": "recall {about}: settle its crossings",
@@ -47,7 +48,7 @@ class Task:
 
     - `events`: the statements that would complete it. The first goes forward, and the others are its alternatives.
     - `code`: why it is there, as a key of `TASK_REASONS`. It is empty for an ordinary next step.
-    - `about`: the id of the document, recall or cancellation that it concerns.
+    - `about`: the id of the document, recall or cancellation that it concerns, or the number of a shared import.
     - `detail`: a document's status, a recall's reason, an import's number, or why a signature does not count.
 
     `event` and `reason` say the same in English, such as `recognise or refuse`. Urgent tasks come first.

@@ -133,6 +133,7 @@ class ImportView(TypedDict):
     movements: NotRequired[list[str]]  # the trucks that it concerns, once the partner has said
     procedure: NotRequired[ImportProcedureView]
     question: NotRequired[ImportQuestionView]
+    may_have_refused_goods: NotRequired[bool]  # of an entry into a warehouse, which then does not count as imported
 
 
 class ImportDifferenceView(TypedDict):

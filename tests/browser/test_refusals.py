@@ -122,6 +122,23 @@ def test_the_review_names_the_truck_that_a_new_list_frees(computers, corridor):
     expect(page.locator(".review")).to_contain_text(f"This ends the refusal of: {lot.plates[0]}")
 
 
+def test_a_shared_imports_form_and_task_name_its_other_export(computers, corridor):
+    lot, other, number = Lot(corridor, 1), Lot(corridor, 1), import_number(corridor)
+    for each in (lot, other):
+        each.report(number, "declare", shared=True)
+    page = computers.enter(corridor, authority=CN, viewport=LAPTOP)
+    go(page, address("sign", "declaration.cancel_import", lot.ucr))
+    expect(page.locator("#decision .other-export")).to_contain_text([other.ucr])
+    assert accessibility_faults(page) == []
+
+    lot.report(number, "cancel", reason_code="health")
+    go(page, address("queue"))
+    expect(page.locator("#work tr", has_text=lot.ucr)).to_contain_text("another decision on other exports")
+    go(page, address("declaration", lot.ucr))
+    expect(page.locator(".other-export")).to_contain_text([other.ucr])
+    expect(shown_verdict(page.locator("#trucks"), lot.plates[0])).to_have_attribute("data-verdict", "no")
+
+
 def approved_procedure(lot, mark):
     number = import_number(lot.corridor)
     item = {"hs": lot.record()["content"]["goods"][0]["hs"], "mass_g": 2_000_000, "extension": mark}

@@ -1008,6 +1008,7 @@ class Import(Record):
     movements: list[str] | None
     procedure: ImportProcedure | None
     question: ImportQuestion | None
+    may_have_refused_goods: bool | None
 
 
 class ImportDifference(Record):

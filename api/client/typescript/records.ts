@@ -888,6 +888,7 @@ export interface Import {
   movements?: Array<string>;
   procedure?: ImportProcedure;
   question?: ImportQuestion;
+  may_have_refused_goods?: boolean;
 }
 
 /** A figure on which the export and its imports differ. */

@@ -31,6 +31,7 @@ class ImportSide:
     state: str
     figures: _Declared | None
     sealed_because: str = ""
+    may_have_refused_goods: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,8 +57,8 @@ def comparison_report(
     `export` is the content in the form of a payload, opened where possible. Values are in whole units of a currency.
     """
     in_force = [each for each in imports if each.state != CANCELLED]
-    counted = counted_procedures(each.figures for each in in_force)
-    current = [each for each in in_force if procedure_in(each.figures) in counted]
+    counted = counted_procedures(each.figures for each in in_force if not each.may_have_refused_goods)
+    current = [each for each in in_force if procedure_in(each.figures) in counted and not each.may_have_refused_goods]
     figures = [each.figures for each in current if each.figures is not None]
     gaps = [
         UncomparedItem(

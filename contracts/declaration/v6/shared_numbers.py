@@ -4,7 +4,10 @@
 
 Send `declare_import` for each of up to 20 exports, with the same `number`, `shared` true, and only that export's
 figures. Each export then has its own import, so send every later decision for each too: a refusal on one export
-changes no verdict of the others, and raises no task for them.
+changes no verdict of the others. The console's forms name them.
+
+If the import is refused or examined on one export but not on another, the first has a task for the importing side.
+Record the same decision on the others. If it concerns only this export, add a `remark` that quotes the import's number.
 
 An export's own number is never shared. Recognise the exports without a number, or after their imports are declared.
 """

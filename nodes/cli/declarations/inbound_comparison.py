@@ -141,7 +141,7 @@ class _LocalComparison:
                 figures = open_sealed(self._ucr, figures, gateway_fetch(self._client, signed), self._keys, figures=True)
             except (LedgerError, ProblemError) as error:
                 reason = str(error)
-        return ImportSide(view["number"], view["state"], figures, reason)
+        return ImportSide(view["number"], view["state"], figures, reason, view.get("may_have_refused_goods", False))
 
 
 def _print(report: Mapping[str, Any]) -> None:

@@ -17,16 +17,6 @@ def all_imports(export: _View) -> list[_View]:
     return [*export.get("earlier_imports", ()), *export.get("imports", ())]
 
 
-def assigned_import(export: _View, payload: _View) -> _View | None:
-    """Return the import in an export's view that the contract would give this assignment to."""
-    candidates = [each for each in all_imports(export) if each["number"] == payload["number"]]
-    if "cancellation" in payload or not payload["movements"]:
-        candidates = [each for each in candidates if each["state"] == CANCELLED]
-    if "cancellation" in payload:
-        candidates = [each for each in candidates if each["since"]["statement"] == payload["cancellation"].hex()]
-    return candidates[-1] if candidates else None
-
-
 def _refusals(export: _View) -> list[_View]:
     return [each for each in all_imports(export) if each["state"] == CANCELLED and each.get("movements")]
 
@@ -65,7 +55,13 @@ def open_questions(export: _View, tasks: Sequence[_View] = ()) -> Iterator[str]:
 
 
 def conflict_questions(described: _View) -> Iterator[str]:
-    """Yield the question about contradicting figures, if the export has that task."""
+    """Yield the questions about contradicting figures and decisions, if the export has those tasks."""
+    for number in (task.about for task in map(read_task, described["tasks"]) if task.code == "shared_import_differs"):
+        yield (
+            f"{number} covers other exports, which `comity find {number}` lists. Does this decision concern them?\n"
+            "  yes: repeat it for each of them, with --ucr\n"
+            "  no:  add a remark that quotes the import's number, with `comity declaration note`"
+        )
     if any(read_task(task).code == "import_conflict" for task in described["tasks"]):
         ucr = described["record"]["ucr"]
         yield (

@@ -4,12 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from comity._api.documents.inbound.comparison import ImportSide, comparison_report
 from comity._contracts.declaration import import_coverage
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.import_procedures import counted_imports, counted_procedures, import_state_text
 from comity._contracts.declaration.procedure_marks import is_return, procedure_of, with_procedure
-from tests.support.harnesses.memory_post import MACHINES, MemoryPost, grams
+from comity._contracts.queries.figures.trade import trade_share
+from tests.support.harnesses.memory_post import CN, MACHINES, MemoryPost, grams
 from tests.support.lots.lot import Lot, number
 
 
@@ -103,3 +105,68 @@ def test_another_list_frees_only_trucks_that_were_refused(procedure, change, fre
         freed_by_assignment(record.with_additions(imports=(declared,)), {"number": number(1), "movements": ["OTHER"]})
         == freed
     )
+
+
+def warehoused(trucks=2):
+    """Return a lot whose goods have all entered a warehouse, under the import 1."""
+    lot = Lot(trucks, 30 * trucks, MemoryPost())
+    declare(lot, 1, "storage", 30 * trucks)
+    return lot
+
+
+def declare(lot, serial, procedure, tonnes):
+    lot.do("declare", serial, procedure=procedure, figures={"goods": [{"hs": MACHINES, "mass_g": grams(tonnes)}]})
+    lot.do("release", serial)
+
+
+def imported_t(lot):
+    return trade_share(record_of(lot), "imported_g") / grams(1)
+
+
+def test_stored_goods_that_are_refused_do_not_count_before_or_after_the_cancellation():
+    lot = warehoused()
+    declare(lot, 2, "from_storage", 30)
+    assert imported_t(lot) == 60
+    declare(lot, 3, "refusal", 30)
+    assert imported_t(lot) == 30
+    lot.do("cancel", 3)
+    assert imported_t(lot) == 30
+    lot.do("assign", 3, movements=lot.trucks[:1])
+    assert imported_t(lot) == 30
+    assert [each.get("may_have_refused_goods") for each in lot.view()["imports"]] == [True, None, None]
+    assert [each["kind"] for each in lot.view()["differences"]] == ["short"]
+
+
+def test_stored_goods_count_again_once_the_refusal_is_lifted():
+    lot = warehoused()
+    declare(lot, 2, "refusal", 60)
+    lot.do("cancel", 2)
+    assert imported_t(lot) == 0
+    lot.post.do("declaration.assign_import", CN, lot.ucr, {"number": number(2), "movements": []})
+    assert imported_t(lot) == 60
+
+
+@pytest.mark.parametrize(("refused", "counted_t"), [(0, 0), (1, 30)])
+def test_an_entry_counts_if_only_other_trucks_are_refused(refused, counted_t):
+    lot = Lot(2, 60, MemoryPost())
+    declare(lot, 1, "storage", 30)
+    lot.do("assign", 1, movements=lot.trucks[:1])
+    declare(lot, 2, "refusal", 30)
+    lot.do("assign", 2, movements=[lot.trucks[refused]])
+    assert imported_t(lot) == counted_t
+
+
+def test_a_mistyped_import_leaves_stored_goods_counted():
+    lot = warehoused()
+    declare(lot, 2, "from_storage", 30)
+    lot.do("cancel", 2)
+    assert imported_t(lot) == 60
+
+
+def test_the_comparison_leaves_out_an_entry_of_refused_goods():
+    figures = {"goods": [{"hs": MACHINES, "mass_g": grams(30)}]}
+    entry = ImportSide(number(1), "released", with_procedure(figures, "storage"), may_have_refused_goods=True)
+    assert comparison_report("UCR", 1, figures, [entry])["result"] == "incomplete"
+    assert [each["reason"] for each in comparison_report("UCR", 1, figures, [entry])["not_compared"]] == [
+        "other_procedure"
+    ]

@@ -37,5 +37,5 @@ def test_only_a_later_remark_of_the_partner_that_still_stands_confirms_an_import
     record = export_with(60)
     (conflict,) = import_conflicts(record)
     remark = stored_note(authority="cn-gacc", text=number(1), recorded_ms=record.imports[0].since_ms)
-    assert _is_confirmed(record.with_additions(notes=(remark,)), conflict)
-    assert not _is_confirmed(record.with_additions(notes=(remark._replace(**change),)), conflict)
+    assert _is_confirmed(record.with_additions(notes=(remark,)), conflict.imports)
+    assert not _is_confirmed(record.with_additions(notes=(remark._replace(**change),)), conflict.imports)

@@ -11,6 +11,7 @@ import { CheckboxesField, ErrorNotice, html, SelectField, stateName, TextField }
 import { useState } from "../../vendor/hooks.js";
 import { matches } from "../fleet/trips.js";
 import { importByKey, importKey, importsOfTruck } from "./import-steps.js";
+import { OtherExports } from "./shared-import.js";
 import { isForDisposal, isOnlyApproved, TRUCKS_PER_PAGE, TruckFilter, truckLabel, useTrucks } from "./trucks.js";
 
 export const IMPORT = "#import";
@@ -54,7 +55,9 @@ export function ImportChoice({ form, record, options, resets = [], label = t("de
     form.replace({ ...form.values, ...cleared, ...valuesFor(importByKey(record, key)), [IMPORT]: key });
   // A draft may name an import that has been decided since.
   const check = (key) => options.every(({ value }) => value !== key) && t("sign.missing", { what: label });
-  return html`<${SelectField} form=${form.intercepted({ set })} name=${IMPORT} label=${label} hint=${hint} options=${options} check=${check} />`;
+  const number = chosenImport({ record, form })?.number;
+  return html`<${SelectField} form=${form.intercepted({ set })} name=${IMPORT} label=${label} hint=${hint} options=${options} check=${check} />
+    ${number && html`<${OtherExports} record=${record} number=${number} />`}`;
 }
 
 /** By MRN. An import declaration often has its container's number, but not its truck's plate. */

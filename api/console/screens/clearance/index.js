@@ -41,6 +41,7 @@ import { STATES_BEFORE } from "./import-steps.js";
 import { Imports } from "./imports.js";
 import { SHORT_FORMS } from "./refusal.js";
 import { hasGoodsLeft, isScaleDifference } from "./remainder.js";
+import { OtherExports } from "./shared-import.js";
 import { RefusedBadge, Trucks, trucksSource } from "./trucks.js";
 
 /** @import { Declaration } from "../../records.js" */
@@ -165,10 +166,13 @@ function Actions({ view: { subject, record }, caller }) {
   `;
 }
 
+const differingImports = (tasks) => tasks.filter(({ code, mine }) => mine && code === "shared_import_differs");
+
 /** A declarant who finds a mistake before customs receive the declaration has no button for it yet. */
-function Advice({ view: { record } }) {
+function Advice({ view: { record, tasks } }) {
   const isOwn = session.value.caller?.id === record.declarant;
-  if (!isOwn || record.status !== "lodged") return null;
+  if (!isOwn || record.status !== "lodged")
+    return differingImports(tasks).map(({ about }) => html`<${OtherExports} record=${record} number=${about} />`);
   return html`<p id="amend-later" class="muted">${t("declaration.amend_later")}</p>`;
 }
 
@@ -189,6 +193,7 @@ function headline(view) {
     const isUnknown = record.imports.some(({ procedure }) => procedure?.awaits_answer && procedure.kind === "unknown");
     return t(isUnknown ? "imports.procedure.meaning" : "imports.procedure.question");
   }
+  if (event === "note" && differingImports(tasks).length) return t("imports.shared.differs");
   if (event === "amend_import") return t("imports.conflict");
   if (event === "release_import") return pair(t("declaration.import"), stateName("import", "under_control"));
   if (event === "control_result")

@@ -28,6 +28,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.goods_list import LISTED
+from comity._contracts.declaration.import_procedures import entries_of_refused_goods
 from comity._contracts.declaration.record import Declaration, declaration_key
 
 router = APIRouter(tags=["formats"])
@@ -120,19 +121,22 @@ async def compare_imports(ucr: UcrInPath, gateway: GatewayDep, caller: Declarati
                 record, content, reason = opened.record, opened.content, _reason(opened.reason)
             except Problem as problem:
                 reason = _reason(problem)
-        imports = [await _import_side(gateway, caller, ucr, each) for each in record.imports]
+        refused = entries_of_refused_goods(record)
+        imports = [await _import_side(gateway, caller, ucr, each, each.number in refused) for each in record.imports]
         report = await asyncio.to_thread(comparison_report, ucr, record.version, content, imports, reason)
     return json_response(report, 200, NO_STORE)
 
 
-async def _import_side(gateway: Gateway, caller: Principal, ucr: str, declared: ImportDeclaration) -> ImportSide:
+async def _import_side(
+    gateway: Gateway, caller: Principal, ucr: str, declared: ImportDeclaration, may_be_refused: bool
+) -> ImportSide:
     figures, reason = declared.figures_payload(), ""
     if figures is not None and has_sealed_values(figures):
         try:
             figures = await gateway.opener.figures(caller, ucr, figures, purpose=_PURPOSE)
         except Problem as problem:
             reason = _reason(problem)
-    return ImportSide(declared.number, declared.state, figures, reason)
+    return ImportSide(declared.number, declared.state, figures, reason, may_be_refused)
 
 
 def _reason(problem: Problem | None) -> str:

@@ -269,7 +269,8 @@ def test_each_export_of_an_import_can_get_its_own_decision(lot_of):
     second = ChineseLot(post=first.post, serial=2)
     for lot in (first, second):
         assert inbound("declare", NUMBER, "--ucr", lot.ucr, "--shared").exit_code == 0
-    inbound("cancel", NUMBER, "--ucr", first.ucr, "--reason", "pests", "--refused")
+    refusal = inbound("cancel", NUMBER, "--ucr", first.ucr, "--reason", "pests", "--refused")
+    assert f"{NUMBER} covers other exports" in refusal.output
     inbound("cancel", NUMBER, "--reason", "withdrawn", "--not-refused")
     assert first.imports() == [("cancelled", (*first.trucks,))]
     assert second.imports() == [("cancelled", ())]
