@@ -294,7 +294,10 @@ class Operations:
         self._run(self._driver.gate(lane, need))
 
     def _for_lanes(self, name: str, step: str = "") -> Iterator[dict[str, Any]]:
-        """Iterate over the `trucks` that a terminal expects for a step, or over the `plates` in use."""
+        """Iterate over the `trucks` that a terminal expects for a step, or over the `plates` in use.
+
+        If some may be missing, one row has only `incomplete`.
+        """
         return self._pages(lambda cursor: self._driver._lanes_page(name, step, cursor))
 
     def _live_lanes(self) -> dict[str, Any]:

@@ -187,8 +187,9 @@ class RequestDriver:
         return exchange.page_of("/v1/movements", "movements", query, self.retry, self._rng)
 
     def _lanes_page(self, name: str, step: str, cursor: str | None) -> Conversation[Page]:
-        query = {"step": step or None, "cursor": cursor}
-        return exchange.page_of(f"/v1/lanes/{name}", name, query, self.retry, self._rng)
+        page = yield from self.queried(f"/v1/lanes/{name}", {"step": step or None, "cursor": cursor})
+        marks = [{"incomplete": True}] if page.get("incomplete") else []
+        return [*page[name], *marks], page.get("next")
 
     def declarations_page(self, filters: dict[str, str], cursor: str | None, page_items: int) -> Conversation[Page]:
         query = {**{name: value or None for name, value in filters.items()}, "cursor": cursor, "limit": page_items}

@@ -48,10 +48,9 @@ from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.signer_monitor import SignerMonitor
-from comity._api.gateway.trucks.alarm_findings import AlarmFindings
 from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
+from comity._api.gateway.trucks.ledger_holds import LedgerHolds
 from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
@@ -156,8 +155,6 @@ class Gateway:
         )
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = RejectionFilter(pool, access)
-        self._alarm_findings = AlarmFindings(config.authority, self.lane_board.holds, pool, access)
-        self.submit = SignedTruckHolds(config.authority, self.lane_board, pool, access, self.refusals.submit).submit
         self._release = current_release()  # now, before an upgrade replaces it on disk
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
@@ -172,6 +169,10 @@ class Gateway:
         signers = SignerMonitor(config.authority, self.access, store)
         self._health = GatewayHealth(config, pool, self.metrics, self.endings, _store_record, signers, self.lane_board)
         self.unreadable = self._health.unreadable
+        self.ledger_holds = LedgerHolds(
+            config.authority, self.lane_board, pool, access, self.unreadable, self.refusals.submit
+        )
+        self.submit = self.ledger_holds.submit
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared
         self.metrics.read_backup_times = export_backup_times(stamps, self.metrics.registry)
@@ -267,10 +268,7 @@ class Gateway:
         await self.listing.require(signed)
         if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:
             raise Problem("overloaded", "too many statements are waiting for their answer", retry_after_ms=1_000)
-        trips = await self._alarm_findings.trips_released_by(signed.raw)
-        # Anybody can repeat an old statement, which then decides nothing.
-        if trips and not await self._is_on_log(signed.id):
-            await self._alarm_findings.hold(parse_statement(signed.raw), trips)
+        await self.ledger_holds.hold_before_forwarding(signed.raw)
 
     def _only_reserve_in_flight(self) -> bool:
         """Return whether the remaining capacity for in-flight statements is reserved for customs."""

@@ -14,6 +14,7 @@ OrderResult = Literal["done", "gone", "not_now"]
 # What a lane has said of a hold. `waiting` and `silent` lanes have not confirmed it. `lifted`: it was lifted there by
 # way of another gateway, or on the lane's machine.
 HoldDelivery = Literal["confirmed", "waiting", "silent", "lifted"]
+HoldKind = Literal["officer", "alarm", "recall"]
 # The incident by which an officer holds a truck, and the obstacle that a gateway shows for its own side's hold.
 CUSTOMS_HOLD: Final = "customs_hold"
 _ALARM_HOLD: Final = "alarm-"
@@ -27,6 +28,7 @@ MAX_LIVE_PHOTO_BYTES: Final = 2 * 1024 * 1024
 MAX_ORDERS_PER_LANE: Final = 32
 MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
+MAX_HOLD_NAMES: Final = 16
 MAX_OTHER_HOLDS: Final = 200
 MAX_LOCAL_LIFTS: Final = 50
 MAX_LOCAL_STOPS: Final = 50

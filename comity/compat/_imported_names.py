@@ -332,7 +332,6 @@ IMPORTED_NAMES: Final[dict[str, dict[str, str]]] = {
         "ProblemDocument": "_api.gateway.models.records:ProblemDocument",
     },
     "_api.gateway.server.serve": {
-        "Problem": "_api.protocol.problems:Problem",
         "add_GatewayServicer_to_server": "_api.proto.gateway_pb2_grpc:add_GatewayServicer_to_server",
     },
     "_api.gateway.upstream.pool": {

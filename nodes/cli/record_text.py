@@ -295,12 +295,10 @@ def fact_lines(described: View) -> Iterator[str]:
     facts = [("in order", verdict_text(described["verdict"]))] if described.get("verdict") else []
     if hold := described.get("hold"):
         origin = f"by {hold['by'] or hold['authority']} since {local_time(hold['since_ms'])}"
-        facts.append(
-            (
-                "held",
-                "; ".join(filter(None, (origin, hold.get("alarm") and "after an alarm", *hold.get("reasons", ())))),
-            )
-        )
+        causes = [hold.get("alarm") and "after an alarm", *hold.get("reasons", ())]
+        causes += ["for a recall" for each in hold.get("holds", ()) if each["kind"] == "recall"]
+        facts.append(("held", "; ".join(filter(None, dict.fromkeys((origin, *causes))))))
+    facts += [("stopped", f"at lane {each['lane']}: {each['reason']}") for each in described.get("lane_stops", ())]
     facts += [("obstacle", obstacle_text(each)) for each in described.get("obstacles", ())]
     facts += (
         [(name, text) for name, text in _FACTS[contract](described["record"]) if text] if contract in _FACTS else []

@@ -39,14 +39,20 @@ def names_text(row: Row) -> str:
     return " ".join(filter(None, dict.fromkeys((row.get("movement"), *names)))) or "unidentified"
 
 
+def _decisions(holds: Iterable[Row], alarm_state: str | None = None) -> dict[str, list[Row]]:
+    """Group holds by the decision that placed them, which may place several, a few seconds apart."""
+    alarm = f"alarm {alarm_state}" if alarm_state in ("confirmed", "dismissed") else "alarm"
+    groups: dict[tuple[str, str], list[Row]] = {}
+    for hold in holds:
+        recall = f"recall of {hold['signer'] or 'a signer'}" if hold.get("kind") == "recall" else ""
+        why = ": ".join(filter(None, (hold["alarm"] and alarm, recall, hold["reason"]))) or NO_REASON
+        groups.setdefault((why, hold["by"]), []).append(hold)
+    return {f"{why} ({by}, {local_time(group[0]['since_ms'])})": group for (why, by), group in groups.items()}
+
+
 def placements_text(row: Row) -> str:
-    """Say why, by whom and since when. One decision may place several holds, a few seconds apart."""
-    first_ms: dict[tuple[str, str], int] = {}
-    for hold in row["holds"]:
-        alarm = f"alarm {row['alarm']}" if row.get("alarm") in ("confirmed", "dismissed") else "alarm"
-        why = ": ".join(filter(None, (hold["alarm"] and alarm, hold["reason"]))) or NO_REASON
-        first_ms.setdefault((why, hold["by"]), hold["since_ms"])
-    return "; ".join(f"{why} ({by}, {local_time(since_ms)})" for (why, by), since_ms in first_ms.items())
+    """Say why, by whom and since when."""
+    return "; ".join(_decisions(row["holds"], row.get("alarm")))
 
 
 def held_text(truck: Row) -> str:
@@ -135,18 +141,34 @@ def confirm_unlisted(name: str) -> None:
         click.confirm("Lift the hold?", abort=True, err=True)
 
 
-def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
-    """Return every truck that the holds of a trip stop, with only those holds. A vehicle's hold may stop two trips."""
-    ids = {hold["id"] for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]}
+def _narrowed(trucks: Sequence[Row], holds: Iterable[Row]) -> list[Row]:
+    ids = {hold["id"] for hold in holds}
     narrowed = [{**truck, "holds": [hold for hold in truck["holds"] if hold["id"] in ids]} for truck in trucks]
     return [truck for truck in narrowed if truck["holds"]]
+
+
+def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
+    """Return every truck that the holds of a trip stop, with only those holds. A vehicle's hold may stop two trips."""
+    return _narrowed(trucks, (hold for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]))
+
+
+def _chosen(holds: list[Row]) -> list[Row]:
+    """If several decisions hold a truck, ask a person which to lift. A script lifts them all, as it always has."""
+    decisions = _decisions(holds)
+    if len(decisions) == 1 or not _is_interactive():
+        return holds
+    chosen = [text for text in decisions if click.confirm(printable_line(f"Include {text}?"), err=True)]
+    if not chosen:
+        raise click.Abort
+    return [hold for text in chosen for hold in decisions[text]]
 
 
 def lift_after_review(session: Session, trucks: Sequence[Row], reason: str) -> None:
     """Lift exactly the holds that are shown, and sign the note for each trip that an alarm had held."""
     from comity._api.client.exchange import ClientError
 
-    holds = [hold for truck in trucks for hold in truck["holds"]]
+    holds = _chosen([hold for truck in trucks for hold in truck["holds"]])
+    trucks = _narrowed(trucks, holds)
     has_alarm = any(hold["alarm"] for hold in holds)
     lines = [*map(held_text, trucks), *_open_alarm_lines(trucks)]
     if has_alarm and any(truck["movement"] for truck in trucks):

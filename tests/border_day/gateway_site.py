@@ -1,4 +1,4 @@
-"""Two real lanes of one side, their real gateway and the officer's commands, in one process and in virtual time."""
+"""Two real lanes of one side, their real gateways and the officer's commands, in one process and in virtual time."""
 
 import asyncio
 import json
@@ -15,7 +15,8 @@ from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.files.storage import threads
-from comity._api.gateway.routes.records import alarm_holds
+from comity._api.gateway.routes.records import alarm_holds, live_lanes
+from comity._api.gateway.trucks import ledger_holds
 from comity._nodes.cli import session as sessions
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
@@ -50,7 +51,20 @@ class SiteLink(PassLink):
         return self.ledger.gateway.ask(path, self.participant, method, **body)
 
     async def _report_lane(self, status):
-        return self.ask("lanes/status", "PUT", json=status) | {"wanted_photos": []}
+        return await StatusLink(self, self._ledger.gateway)._report_lane(status)
+
+
+class StatusLink:
+    """A lane's connection to one of the site's gateways."""
+
+    def __init__(self, link, gateway):
+        self._link = link
+        self._gateway = gateway
+
+    async def _report_lane(self, status):
+        if self._link.is_down or self._gateway.is_down:
+            raise Unreachable("no answer")
+        return self._gateway.ask("lanes/status", self._link.participant, "PUT", json=status) | {"wanted_photos": []}
 
 
 class SiteLane(PassGate):
@@ -59,7 +73,9 @@ class SiteLane(PassGate):
     def start(self):
         super().start()
         self.reporter = StatusReporter(self.lane, self.link, DeviceHealth(), [], id)
-        report_to_all(self.lane, [self.reporter])
+        links = [StatusLink(self.link, gateway) for gateway in self.ledger.gateways[1:]]
+        self.further_reporters = [StatusReporter(self.lane, link, DeviceHealth(), [], id) for link in links]
+        report_to_all(self.lane, [self.reporter, *self.further_reporters])
         self.file = written(self.folder.parent)
         self.file.write_text(self.file.read_text().replace('data = "lane"', f'data = "{self.folder.name}"'))
 
@@ -77,6 +93,9 @@ class SiteLane(PassGate):
         self.link.ask(f"gates/{quote(name)}", "PUT" if alert else "DELETE", **body)
 
     async def run_once(self):
+        for reporter in self.further_reporters:
+            with suppress(ClientError):
+                await reporter.report(reporter.status())
         with suppress(ClientError):
             await self.reporter.report(self.reporter.status())
             await self.renew()
@@ -88,10 +107,12 @@ class SiteLane(PassGate):
 class Site:
     """The portal stands at `first`."""
 
-    def __init__(self, gateway, loop, folder, signs, rules):
-        self.gateway = gateway
-        self.ledger = gateway.border
-        self.ledger.gateway = gateway
+    def __init__(self, gateways, loop, folder, signs, rules):
+        self.gateways = gateways
+        self.gateway = gateways[0]
+        self.ledger = self.gateway.border
+        self.ledger.gateway = self.gateway
+        self.ledger.gateways = gateways
         self._loop = loop
         self.lanes = []
         for name in ("first", "second"):
@@ -110,6 +131,8 @@ class Site:
     def wait(self, *pauses_s):
         for pause_s in pauses_s or (1, 1, 6, 6):
             self.ledger.now_ms += pause_s * 1000
+            for gateway in self.gateways:
+                gateway.follow()
             for lane in self.lanes:
                 self.run(lane)
 
@@ -199,15 +222,20 @@ class Site:
 
 
 @contextmanager
-def gateway_site(folder, side="kz", **rules):
+def gateway_site(folder, side="kz", gateways=1, **rules):
     authority, signs = ("kz-kgd", EXIT) if side == "kz" else ("cn-gacc", ENTRY)
     with ExitStack() as stack:
         stack.enter_context(capture_logs())
         # These limits are in real time, which a busy machine must not bring into a story.
         stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(alarm_holds, "_TAKE_OVER_TIMEOUT_S", None))
-        gateway = stack.enter_context(local_gateway(authority, SharedLedger()))
-        site = Site(gateway, stack.enter_context(closing(asyncio.new_event_loop())), folder, signs, rules)
+        stack.enter_context(mock.patch.object(live_lanes, "_CATCH_UP_TIMEOUT_S", None))
+        stack.enter_context(mock.patch.object(ledger_holds, "_SENDER_TIMEOUT_S", None))
+        ledger = SharedLedger()
+        started = [stack.enter_context(local_gateway(authority, ledger)) for _ in range(gateways)]
+        for gateway in started:
+            gateway.follow()
+        site = Site(started, stack.enter_context(closing(asyncio.new_event_loop())), folder, signs, rules)
         for lane in site.lanes:
             stack.callback(lambda lane=lane: lane.device.close())
         yield site

@@ -1,6 +1,7 @@
 """Every hold is listed, every lift is kept, and that of an alarm's hold is a task until the ledger has its note."""
 
 import json
+from contextlib import suppress
 from unittest import mock
 
 import pytest
@@ -11,6 +12,7 @@ from comity._api.client.http import Client
 from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
+from comity._api.gateway.server import maintenance
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS, MAX_REASON_CHARS
 from comity._api.protocol.problems import Problem
@@ -272,6 +274,29 @@ def test_a_lifting_that_does_not_fit_into_a_lanes_report_is_a_task_too(site, mrn
     newer = [{"id": f"{n}", "names": [STRANGER], "by": KZ, "since_ms": 1, "entry": 0} for n in range(MAX_LOCAL_LIFTS)]
     site.gateway.report(status_of(mrn) | {"holds": ids, "lifted_holds": ids, "local_lifts": newer})
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_lift_at_a_lane_stays_a_task_although_nobody_reads_the_list_for_several_trips(site):
+    hold_for_alarm(site, STRANGER)
+    mrn = trip(site.ledger, "started", vehicle=STRANGER)
+    site.command("lift", STRANGER, site.first.file, "--reason", "Clean", status=0)
+    site.wait()
+    one_round = mock.patch.object(maintenance, "asyncio", mock.Mock(sleep=mock.AsyncMock(side_effect=InterruptedError)))
+    with one_round, suppress(InterruptedError):
+        site.gateway._portal.call(maintenance.sweep_notices, site.gateway.gateway, 0)
+    site.answer_findings(mrn, "misread")
+    site.ledger.on(mrn, "discharged")
+    for _ in range(3):
+        trip(site.ledger, "discharged", vehicle=STRANGER)
+    assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_person_chooses_which_holds_to_lift(site, mrn, monkeypatch):
+    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
+    site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": "Tip-off"})
+    result = movement(site, "resume", mrn, input="n\ny\nSearched\ny\n", status=1)
+    assert "still has another hold" in result.stderr
+    assert {hold["kind"] for hold in listed(site)["trucks"][0]["holds"]} == {"alarm"}
 
 
 def test_a_change_of_tractor_ends_no_task(site):

@@ -102,6 +102,19 @@ async def test_a_truck_that_came_in_time_is_recorded_as_of_then_and_was_never_ov
     assert "overdue" not in repr(of_movement(record))
 
 
+async def test_a_lane_keeps_its_passes_and_plates_while_the_gateways_lists_are_incomplete(x):
+    async def incomplete_list(*_):
+        yield {"incomplete": True}
+
+    mrn = trip(x.p, "started")
+    await x.exit.renew()
+    x.p.now_ms += 10 * MINUTE * 1000
+    x.exit.link._for_lanes = incomplete_list
+    await x.cut()
+    assert x.p.movement(mrn).vehicle in x.exit.lane.offline.store.plates
+    assert await drives_in(x.exit, mrn)
+
+
 @EITHER_FIRST
 async def test_a_light_truck_stays_out_even_if_it_comes_back_with_ballast_after_a_restart(x, first):
     mrn = await x.started()

@@ -13,7 +13,7 @@ from comity._api.client.errors import Unreachable
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.models.lanes import LaneStatus
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.signed_holds import SignedTruckHolds
+from comity._api.gateway.trucks.ledger_holds import LedgerHolds
 from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import BEHIND, PLATE, empty
@@ -43,10 +43,8 @@ class Gateway:
     def resume(self, mrn, age_s=0):
         signed_ms = self.gate.ledger.now_ms - age_s * 1000
         statement = SimpleNamespace(kind="escort.resume", sub=mrn, iat_s=signed_ms // 1000, iss=KZ, payload={})
-        answer = SimpleNamespace(index=50, block_time_ms=signed_ms)
-        SignedTruckHolds("kz-kgd", self.board, None, None, None)._apply(
-            statement, answer, self.gate.ledger.movement(mrn)
-        )
+        entry = SimpleNamespace(index=50, block_time_ms=signed_ms, statement=statement)
+        LedgerHolds("kz-kgd", self.board, None, None, None, None)._place_or_lift(entry, self.gate.ledger.movement(mrn))
 
 
 @pytest.fixture

@@ -3,6 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
+from comity._api.bridge.lane.core.holds import HELD_BY
+from comity._contracts.kernel.recall_notes import opening_note
 from comity._nodes.demo.lane_photos import lane_photo
 from tests.support.browser.console import go
 from tests.support.harnesses.local_gateway import local_gateway
@@ -237,3 +239,45 @@ def test_a_terminals_impossible_time_hides_no_hold(offline, post):
     enter(offline, post, KZ, "#/lanes")
     expect(offline.locator("#holds")).to_contain_text(mrn)
     expect(offline.locator("#holds")).to_contain_text("Anthrax")
+
+
+def held_twice(post):
+    """Return a trip that an officer and a recall hold."""
+    mrn = post.border.trip(post.border.declare(), "started")
+    post.border.do("registry.note", KZ, GATE, opening_note(GATE, "It read low", bytes(32)))
+    for body in ({"recall": post.border.last_statement.id_hex}, {"reason": "Tip-off"}):
+        post.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, **body})
+    return mrn
+
+
+def test_an_officer_lifts_one_of_two_holds_and_the_recalls_names_its_signer(offline, post):
+    held_twice(post)
+    enter(offline, post, KZ, "#/lanes")
+    offline.click("[data-lift]")
+    expect(offline.locator("[data-confirm]")).to_be_disabled()
+    offline.get_by_label("Tip-off").check()
+    offline.fill("[name=hold-reason]", "Searched")
+    offline.click("[data-confirm]")
+    expect(offline.locator("#holds")).not_to_contain_text("Tip-off")
+    expect(offline.locator("#holds a[href*=recall]")).to_have_text(f"Recall ({GATE}): It read low")
+
+
+def test_the_review_of_a_resumption_lists_the_holds_that_it_lifts_and_those_that_stay(offline, post):
+    mrn = held_twice(post)
+    post.border.do("incident", KZ, mrn, {"code": "customs_hold"})
+    enter(offline, post, KZ, f"#/sign/escort.resume/{mrn}")
+    offline.locator("[name='reason#code']").select_option("checked")
+    offline.click("[data-review]")
+    expect(offline.locator("#lifted")).to_contain_text("Tip-off")
+    expect(offline.locator("#lifted")).not_to_contain_text("It read low")
+    expect(offline.locator(".review #held")).to_contain_text("It read low")
+
+
+def test_a_lanes_own_stop_and_its_words_for_a_hold_are_shown_in_the_users_language(offline, post):
+    mrn = post.border.trip(post.border.declare(), "at_border")
+    post.report(status_of("") | {"trucks": [], "stops": [{"name": mrn, "reason": "Anthrax", "since_ms": 1}]})
+    post.ask("gates/1", GATE, "PUT", json={"since_ms": 1, "why": "stopped", "detail": HELD_BY + KZ})
+    enter(offline, post, KZ, "#/decide")
+    expect(offline.locator("main")).to_contain_text(f"Held: {KZ}")
+    go(offline, f"#/movement/{mrn}")
+    expect(offline.locator("main")).to_contain_text("only at lane 1")

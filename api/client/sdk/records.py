@@ -1326,6 +1326,28 @@ class HoldAtLane(Record):
     state: Literal["confirmed", "waiting", "silent", "lifted"]
 
 
+class PlacedHold(Record):
+    """One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`.
+
+    - `names`: The plates, containers and MRN that it stops.
+    - `reason`: It may begin with a reason's code and a colon. Empty if none was given.
+    - `recall`: The id of the recall that has placed it.
+    - `signer`: The participant whom that recall is about.
+    - `lifted_by`: In a trip's description: the events that would lift it now.
+    """
+
+    id: str
+    kind: Literal["officer", "alarm", "recall"] | None
+    names: list[str]
+    by: str
+    since_ms: int
+    alarm: bool
+    reason: str
+    recall: str | None
+    signer: str | None
+    lifted_by: list[str] | None
+
+
 class SideHold(Record):
     """The hold of this gateway's authority on a truck. Only that authority learns who has placed it.
 
@@ -1333,6 +1355,7 @@ class SideHold(Record):
     - `elsewhere`: Whether only lanes have it, because it was placed at another gateway.
     - `alarm`: For its officers: whether an alarm was closed with this truck.
     - `reasons`: For its officers: the reasons that were given.
+    - `holds`: For its officers: each hold.
     """
 
     authority: str
@@ -1342,6 +1365,16 @@ class SideHold(Record):
     elsewhere: bool | None
     alarm: bool | None
     reasons: list[str] | None
+    holds: list[PlacedHold] | None
+
+
+class StopAtLane(Record):
+    """A stop that was placed on a lane's machine, and can be lifted only there."""
+
+    lane: str
+    name: str
+    reason: str
+    since_ms: int
 
 
 class NotPlanned(Record):
@@ -1406,6 +1439,7 @@ class Work(Record):
 
     - `priority`: Why it is served before others.
     - `obstacles`: For customs, in the queue and in a view.
+    - `lane_stops`: For the officers of this gateway's authority.
     - `not_planned`: For an open request, in its list and its view.
     - `answer_first`: The findings of a held truck that your `resume` would confirm.
     - `set_aside_in`: What lacks it after an error: `lists`, `totals`, `search`, `dwell times` or this
@@ -1422,6 +1456,7 @@ class Work(Record):
     priority: str | None
     obstacles: list[StepObstacle] | None
     hold: SideHold | None
+    lane_stops: list[StopAtLane] | None
     not_planned: NotPlanned | None
     answer_first: list[int] | None
     record: dict[str, Any]

@@ -1164,6 +1164,25 @@ export interface HoldAtLane {
   state: "confirmed" | "waiting" | "silent" | "lifted";
 }
 
+/** One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`. */
+export interface PlacedHold {
+  id: string;
+  kind?: "officer" | "alarm" | "recall";
+  /** The plates, containers and MRN that it stops. */
+  names: Array<string>;
+  by: string;
+  since_ms: number;
+  alarm: boolean;
+  /** It may begin with a reason's code and a colon. Empty if none was given. */
+  reason: string;
+  /** The id of the recall that has placed it. */
+  recall?: string;
+  /** The participant whom that recall is about. */
+  signer?: string;
+  /** In a trip's description: the events that would lift it now. */
+  lifted_by?: Array<string>;
+}
+
 /** The hold of this gateway's authority on a truck. Only that authority learns who has placed it. */
 export interface SideHold {
   authority: string;
@@ -1177,6 +1196,16 @@ export interface SideHold {
   alarm?: boolean;
   /** For its officers: the reasons that were given. */
   reasons?: Array<string>;
+  /** For its officers: each hold. */
+  holds?: Array<PlacedHold>;
+}
+
+/** A stop that was placed on a lane's machine, and can be lifted only there. */
+export interface StopAtLane {
+  lane: string;
+  name: string;
+  reason: string;
+  since_ms: number;
 }
 
 /** Why the connector has not planned a request, and who can act. It is not on the ledger. */
@@ -1239,6 +1268,8 @@ export interface Work {
   /** For customs, in the queue and in a view. */
   obstacles?: Array<StepObstacle>;
   hold?: SideHold | null;
+  /** For the officers of this gateway's authority. */
+  lane_stops?: Array<StopAtLane>;
   /** For an open request, in its list and its view. */
   not_planned?: NotPlanned | null;
   /** The findings of a held truck that your `resume` would confirm. */

@@ -497,6 +497,8 @@ def named_by_movement(movement: Movement) -> Viewers:
     members = movement_members(movement) - replaced_before_loading(movement)
     speakers = movement_authors(movement)
     terminals_of = active_terminal_authorities(movement) | _sides_that_may_weigh_again(movement)
+    if movement.state == HELD:  # the lanes that await it must be able to say why it is stopped
+        terminals_of |= active_terminal_authorities(replace(movement, state=movement.came_from))
     if movement.state == SEALED:  # a lane must be able to record an alarm before the start lets the truck cross
         terminals_of |= {movement.plan.departure}
     if movement.timeline is not None and (clearances := movement.timeline.supplement.additions.clearances):

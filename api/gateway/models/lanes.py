@@ -238,6 +238,7 @@ class HoldState(Model):
 
 class HoldRequest(HoldState):
     reason: ReasonText = Field("", description="For the list of holds.")
+    recall: str = Field("", pattern="^([0-9a-f]{64})?$", description="Hold it for this recall, and with its reason.")
 
 
 class LaneAnswer(Model):

@@ -11,7 +11,7 @@ from typing import Annotated, Any, Literal, get_type_hints
 
 from pydantic import BaseModel, ConfigDict, Field, WithJsonSchema, create_model
 
-from comity._api.protocol.lanes import HoldDelivery
+from comity._api.protocol.lanes import HoldDelivery, HoldKind
 from comity._contracts.view_types.common import EventView
 
 Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
@@ -554,6 +554,30 @@ class HoldAtLane(Model):
     state: HoldDelivery
 
 
+class PlacedHold(Model):
+    """One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`."""
+
+    id: str
+    kind: HoldKind = "officer"
+    names: list[str] = Field(description="The plates, containers and MRN that it stops.")
+    by: str
+    since_ms: int
+    alarm: bool
+    reason: str = Field(description="It may begin with a reason's code and a colon. Empty if none was given.")
+    recall: str = Field("", description="The id of the recall that has placed it.")
+    signer: str = Field("", description="The participant whom that recall is about.")
+    lifted_by: list[str] = Field([], description="In a trip's description: the events that would lift it now.")
+
+
+class StopAtLane(Model):
+    """A stop that was placed on a lane's machine, and can be lifted only there."""
+
+    lane: str
+    name: str
+    reason: str
+    since_ms: int
+
+
 class SideHold(Model):
     """The hold of this gateway's authority on a truck. Only that authority learns who has placed it."""
 
@@ -564,6 +588,7 @@ class SideHold(Model):
     elsewhere: bool = Field(False, description="Whether only lanes have it, because it was placed at another gateway.")
     alarm: bool = Field(False, description="For its officers: whether an alarm was closed with this truck.")
     reasons: list[str] = Field([], description="For its officers: the reasons that were given.")
+    holds: list[PlacedHold] = Field([], description="For its officers: each hold.")
 
 
 class NotPlanned(CodedMessage):
@@ -586,6 +611,7 @@ class DescribedRecord(Model):
     priority: str | None = Field(None, description="Why it is served before others.")
     obstacles: list[StepObstacle] = Field(default_factory=list, description="For customs, in the queue and in a view.")
     hold: SideHold | None = None
+    lane_stops: list[StopAtLane] = Field([], description="For the officers of this gateway's authority.")
     not_planned: NotPlanned | None = Field(None, description="For an open request, in its list and its view.")
     answer_first: list[int] = Field([], description="The findings of a held truck that your `resume` would confirm.")
     record: dict[str, Any]

@@ -7,16 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from comity._api.gateway.models.lanes import LocalStop
-from comity._api.gateway.models.records import HoldAtLane, Model
-
-
-class PlacedHold(Model):
-    id: str
-    names: list[str] = Field(description="The plates, containers and MRN that it stops.")
-    by: str
-    since_ms: int
-    alarm: bool
-    reason: str = Field(description="It may begin with a reason's code and a colon. Empty if none was given.")
+from comity._api.gateway.models.records import HoldAtLane, Model, PlacedHold
 
 
 class HeldTruck(Model):

@@ -12,15 +12,14 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import TruckHold, holds_naming, stopping_names
-from comity._api.protocol.lanes import is_alarm_hold
+from comity._api.gateway.trucks.truck_holds import TruckHold, holds_lifted_by, holds_naming, stopping_names
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.answers import answerable
-from comity._contracts.escort.timeline import HELD
+from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.machine import OFFICER
 
 _AMOUNTS = (FindingKind.MASS, FindingKind.TARE, FindingKind.QUANTITY, FindingKind.EXCESS)
@@ -56,10 +55,19 @@ async def truck_holds_seen_by(gateway: Gateway, caller: Principal) -> TruckHoldO
     return TruckHoldOverview([])
 
 
+def _hold_rows(holds: Sequence[TruckHold], record: Movement) -> list[dict[str, Any]]:
+    last = timeline_of(record).undo
+    lifted = {
+        "resume": holds_lifted_by(holds, record),
+        "undo": holds_lifted_by(holds, record, last.statement) if last else [],
+    }
+    return [hold.row() | {"lifted_by": [event for event in lifted if hold in lifted[event]]} for hold in holds]
+
+
 def truck_hold_fields(
     gateway: Gateway, caller: Principal, overview: TruckHoldOverview, record: Movement
 ) -> dict[str, Any]:
-    """Return `hold` and `answer_first` of a record's description, where they apply."""
+    """Return `hold`, `lane_stops` and `answer_first` of a record's description, where they apply."""
     fields: dict[str, Any] = {}
     authority = gateway.config.authority
     hold = hold_on(overview.holds, record)
@@ -68,11 +76,14 @@ def truck_hold_fields(
         fields["hold"] = {"authority": authority, "by": by, "since_ms": int(hold.at_s * 1000)}
         if _is_own_officer(gateway, caller):
             holds = holds_on(overview.holds, record)
-            fields["hold"] |= overview.describe(holds)
+            fields["hold"] |= overview.describe(holds) | {"holds": _hold_rows(holds, record)}
             if reasons := [*dict.fromkeys(each.reason for each in holds if each.reason)]:
                 fields["hold"]["reasons"] = reasons
-            if any(is_alarm_hold(each.id) for each in holds):
+            if any(each.kind == "alarm" for each in holds):
                 fields["hold"]["alarm"] = True
+    stops = overview.stops_on([*stopping_names(record), *(ucr for ucr, _ in record.plan.declarations)])
+    if stops and timeline_of(record).phase != CLOSED:
+        fields["lane_stops"] = stops
     timeline = timeline_of(record)
     if OFFICER in caller.roles:
         findings = answerable(timeline, caller.authority)

@@ -13,6 +13,7 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.leases import run_with_lease
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
+from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
 from comity._api.protocol.problems import Problem
 
 _RETRY_S = 1.0
@@ -103,9 +104,10 @@ async def _repair(store: AttachmentStore) -> None:
 
 
 async def sweep_notices(gateway: Gateway, interval_s: float) -> None:
-    """Delete expired enrolment requests, gate alerts and states of lanes."""
+    """Delete expired enrolment requests, gate alerts and states of lanes. Note the trips that lifts have freed."""
     while True:
         for notices in (gateway.asking, gateway.attended, gateway.lane_board):
             with suppress(Problem, StorageUnavailable):  # already logged
                 await in_storage_thread(notices.sweep)
+        await remember_freed_trips(gateway)
         await asyncio.sleep(interval_s)

@@ -29,6 +29,7 @@ from comity._api.gateway.config import (
     ValidatorEndpoint,
 )
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.server.certificates import GatewayCertificates
 from comity._api.gateway.server.connections import ConnectionTable
 from comity._api.gateway.server.fast_path import App
@@ -45,6 +46,7 @@ from comity._api.gateway.server.reflection import add_reflection
 from comity._api.gateway.supervisor import keep_running
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import gateway_pb2
+from comity._api.protocol.problems import Problem
 from comity._api.runtime.bounded_protobuf import add_bounded_service
 from comity._api.runtime.gc import freeze_gc
 from comity._api.runtime.listeners import bind_listeners, close_listeners, grpc_listening_address, with_mapped_networks
@@ -143,6 +145,7 @@ async def serve_gateway(
             asyncio.create_task(keep_running(partial(maintain_attachments, gateway, SWEEP_INTERVAL_S), "attachments")),
             asyncio.create_task(keep_running(partial(announce_retention, gateway, SWEEP_INTERVAL_S), "retention")),
             asyncio.create_task(keep_running(partial(sweep_notices, gateway, SWEEP_INTERVAL_S), "notices")),
+            asyncio.create_task(keep_running(gateway.ledger_holds.run, "holds", Problem, StorageUnavailable)),
             asyncio.create_task(keep_running(partial(load_cursor_key, gateway), "cursors")),
             asyncio.create_task(keep_running(watch_file_descriptors, "descriptors")),
             asyncio.create_task(keep_running(gateway._health.run, "conditions")),

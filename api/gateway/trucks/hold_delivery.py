@@ -6,23 +6,24 @@ A hold stops a truck only at the lanes that have received it. Each lane confirms
 to every gateway in its file. Officers see which lanes have not confirmed it, except those that have been silent for
 over a day. If one still has not after 30 seconds, the gateway reports the condition `hold_undelivered`.
 
-If your gateways do not share their storage, a hold is stored only at the one where it was placed. Officers at another
-gateway still see it, because the lanes report it, and can lift it at the lanes. But the first gateway keeps refusing
-crossing passes and routine steps for that truck. It reports `hold_lifted_elsewhere` until an officer lifts the hold
-there too. The hold of an alarm that was closed on a lane's machine is stored at each gateway of that lane.
+If your gateways do not share their storage, an unsigned hold is stored only at the one where it was placed. Officers at
+another gateway still see it, because the lanes report it, and can lift it at the lanes. Each gateway stores the holds
+that follow from the ledger, and that of an alarm which was closed on the machine of one of its lanes. An order lifts a
+hold only at the lanes and at its own gateway. Any other keeps refusing crossing passes and routine steps for that
+truck, and reports `hold_lifted_elsewhere` until an officer lifts the hold there too.
 
 A lane of 0.12.0 or later also reports up to 50 stops of `comity bridge stop`, and says if it has more. They appear in
-the list of holds, but not on a trip's page, and no other lane gets them.
+the list of holds, and no other lane gets them. A customs lane's stop of one truck also shows on that trip.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice
-from comity._api.gateway.trucks.truck_holds import TruckHold
+from comity._api.gateway.trucks.truck_holds import MAX_ORDINARY_HOLDS, TOO_MANY_HOLDS, TruckHold, spellings_of
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import SILENT_AFTER_S, HoldDelivery
 
@@ -40,6 +41,8 @@ class LaneHolds:
     lifted: frozenset[str]
     others: Sequence[TruckHold]
     sent: frozenset[str] | None = None  # the only holds that a yard was sent; None for a customs lane
+    stops: Sequence[dict[str, Any]] = ()  # those that were placed on its machine
+    unlisted_stops: int = 0
 
     @classmethod
     def of_report(cls, report: Notice, now_s: float) -> LaneHolds:
@@ -49,11 +52,12 @@ class LaneHolds:
         is_silent = abs(now_s - report.at_s) >= SILENT_AFTER_S
         kept = frozenset(status.get("holds", ())) - lifted
         sent = frozenset(status["sent_holds"]) if "sent_holds" in status else None
-        return cls(report.sender, status["lane"], is_silent, kept, lifted, others, sent)
+        stops = status.get("stops", ()), status.get("unlisted_stops", 0)
+        return cls(report.sender, status["lane"], is_silent, kept, lifted, others, sent, *stops)
 
     def expects(self, hold_ids: Collection[str]) -> bool:
-        """Return whether the lane should have any of these holds."""
-        return self.sent is None or not self.sent.isdisjoint(hold_ids)
+        """Return whether the lane should have any of these holds. A yard may have one from another gateway."""
+        return self.sent is None or not (self.sent | self.kept).isdisjoint(hold_ids)
 
     def delivery_of(self, hold_ids: Collection[str]) -> HoldDelivery:
         """Any one of a truck's holds keeps the barrier shut. A silent lane may since have dropped an earlier one."""
@@ -77,6 +81,15 @@ class TruckHoldOverview:
     def holds(self) -> list[TruckHold]:
         return [*self.own, *self.others]
 
+    def is_lifted_at_lanes(self, hold: TruckHold) -> bool:
+        """Return whether every customs lane has dropped a hold, as after a lift at another gateway."""
+        return {hold.id in lane.lifted for lane in self.lanes if lane.sent is None} == {True}
+
+    def stops_on(self, names: Sequence[str]) -> list[dict[str, Any]]:
+        """Return the stops of customs lanes' machines on any of these names."""
+        stops = (stop | {"lane": lane.lane} for lane in self.lanes if lane.sent is None for stop in lane.stops)
+        return [stop for stop in stops if stop["name"] in spellings_of(names)]
+
     def describe(self, holds: Sequence[TruckHold]) -> dict[str, object]:
         """Return `lanes` and `elsewhere` for the holds on one truck."""
         ids = [hold.id for hold in holds]
@@ -90,5 +103,7 @@ class TruckHoldOverview:
         states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due if lane.expects([hold_id])}
         if states & {"waiting", "silent"}:
             yield Observation("hold_undelivered", gateway, "a lane has not confirmed a hold on a truck")
+        elif len(self.own) >= MAX_ORDINARY_HOLDS:
+            yield Observation("hold_undelivered", gateway, TOO_MANY_HOLDS)
         if "lifted" in states:
             yield Observation("hold_lifted_elsewhere", gateway, "it has a hold that a lane was told to drop")

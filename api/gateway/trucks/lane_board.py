@@ -185,21 +185,6 @@ class LaneBoard:
         others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
         return TruckHoldOverview(own, others, lanes)
 
-    def local_stops(self) -> list[dict[str, Any]]:
-        """Return the stops that were placed on each lane's machine, as it has last reported them."""
-        now_s = self._clock_s()
-        return [
-            {
-                "terminal": report.sender,
-                "lane": report.content["lane"],
-                "silent": abs(now_s - report.at_s) >= SILENT_AFTER_S,
-                "stops": report.content["stops"],
-                "unlisted": report.content.get("unlisted_stops", 0),
-            }
-            for report in sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
-            if report.content.get("stops")
-        ]
-
     def truck_hold_observations(self, gateway: str) -> list[Observation]:
         return [*self.hold_overview().observations(gateway, self._clock_s())]
 

@@ -2,19 +2,27 @@
 
 ### This side's holds
 
-A hold is kept by this side's gateway, so it works without the link to the other side. It lasts until an officer of this
-side lifts it, and also stops that vehicle's next trip. Signing `resume` for one trip does not lift a hold that was
-placed on another, or [that of an alarm](#an-open-alarm).
+A hold is kept by this side's gateway, so it works without the link to the other side. It has its own id, a kind, a
+reason and an author. It stops its trip, tractor, trailer and containers, also on their next trips, until an officer of
+this side lifts it. Lifting one hold leaves the others.
+
+| kind | placed by | lifted by |
+| --- | --- | --- |
+| `officer` | an order, or the signed incident `customs_hold` | an order, or [`resume`](#holds-follow-the-ledger) |
+| `alarm` | [closing or confirming an alarm](#an-open-alarm) | an order, with [a note](#the-note-of-a-lifted-hold) |
+| `recall` | a recall's review | an order |
+
+The order `release` lifts the holds whose ids it names. `{"held": false}` lifts all the holds on a trip, of any kind. A
+program may leave out the reason, and the list of lifts then says so.
 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
 
 A held truck gets no pass. Only this side's customs lanes still fetch it, because they are sent the holds too.
 
-A hold that the gateway cannot store gets 503, even if the ledger has accepted its statement. Send it again. Until
-the trip ends, any gateway stores a repeated hold, unless it was lifted there.
-
-A side has room for 1,000 holds. The last 100 places are only for alarms, so that a large recall cannot take them.
+A side has room for 1,000 holds. The last 100 places are only for alarms and signed holds, so that a large recall cannot
+take them. From 900 holds on, the gateway reports `hold_undelivered`. At 1,000, it stops reading the log until there is
+room.
 
 The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
 A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
@@ -26,14 +34,16 @@ from __future__ import annotations
 import hashlib
 import json
 import math
-from collections.abc import Callable, Iterable, Sequence
+import re
+import secrets
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, cast
 
 from comity._api.gateway.files.notices import LASTING_KINDS, LIFT_KEPT_S, Notice, NoticeRules, NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
-from comity._api.protocol.lanes import MAX_HOLDS, READING, alarm_hold_id, is_alarm_hold
+from comity._api.protocol.lanes import MAX_HOLD_NAMES, MAX_HOLDS, READING, HoldKind, alarm_hold_id, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
@@ -42,12 +52,32 @@ from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.typed_plates import without_chinese
 
 _HELD_KIND, _LIFTED_KIND, _UNRECORDED_KIND = LASTING_KINDS
-_HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, "too many trucks are held: lift some holds")
-_ROOM_FOR_ALARMS: Final = 100
-_HELD_WITHOUT_ALARM: Final = _HELD._replace(max_notices=MAX_HOLDS - _ROOM_FOR_ALARMS)
+TOO_MANY_HOLDS: Final = "too many trucks are held: lift some holds"
+MAX_ORDINARY_HOLDS: Final = MAX_HOLDS - 100
+_HELD: Final = NoticeRules(_HELD_KIND, math.inf, MAX_HOLDS, MAX_HOLDS, TOO_MANY_HOLDS)
+_HELD_WITHOUT_ALARM: Final = _HELD._replace(max_notices=MAX_ORDINARY_HOLDS)
 # A lift is stored, because a hold may also be unknown here after the storage was lost.
 _LIFTED: Final = NoticeRules(_LIFTED_KIND, LIFT_KEPT_S, 10**6, 10**6, "too many holds were lifted within a year")
 _UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too many lifts await their notes")
+_POSITION: Final = NoticeRules("hold_position", math.inf, 1, 1, "")
+# Lanes pass a hold on to other gateways by its id, so that must tell its kind.
+_RECALL_HOLD: Final = "recall-"
+# A gateway of 0.12.0 may share the storage, and reads a lifted hold with exactly these fields.
+_RELEASED_FIELDS: Final = ("id", "by", "at_s", "names", "entry", "is_reported", "reason")
+
+
+def recall_hold_id(recall: str, mrn: str) -> str:
+    return _RECALL_HOLD + hashlib.sha256(json.dumps([recall, mrn]).encode()).hexdigest()[:32]
+
+
+def _spread_id(hold: TruckHold, mrn: str, name: str) -> str:
+    digest = hashlib.sha256(json.dumps([hold.by, hold.at_s, hold.recall, mrn, name]).encode()).hexdigest()[:32]
+    return f"{hold.kind}-{digest}"
+
+
+def recall_in(reason: str) -> str:
+    """Return the recall that a hold of release 0.12.0 names as its reason, or an empty text."""
+    return "".join(re.findall(r"\Arecall ([0-9a-f]{64})\Z", reason))
 
 
 class TruckHold(NamedTuple):
@@ -60,10 +90,28 @@ class TruckHold(NamedTuple):
     entry: int
     is_reported: bool = False  # another gateway's, which only a terminal has reported
     reason: str = ""
+    recall: str = ""  # the id of the recall that has placed it
+    signer: str = ""  # whose statements that recall is about
+
+    @classmethod
+    def of_stored(cls, fields: dict[str, Any]) -> TruckHold:
+        hold = cls(**{name: fields[name] for name in cls._fields if name in fields})
+        return hold._replace(reason="", recall=recall) if (recall := recall_in(hold.reason)) else hold
 
     @classmethod
     def of_report(cls, hold: dict[str, Any]) -> TruckHold:
         return cls(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
+
+    @property
+    def kind(self) -> HoldKind:
+        if is_alarm_hold(self.id):
+            return "alarm"
+        return "recall" if self.recall or self.id.startswith(_RECALL_HOLD) else "officer"
+
+    def row(self) -> dict[str, Any]:
+        """Return its `PlacedHold`."""
+        row = {name: getattr(self, name) for name in ("id", "kind", "by", "reason", "recall", "signer")}
+        return row | {"names": self.shown_names, "since_ms": int(self.at_s * 1000), "alarm": self.kind == "alarm"}
 
     @property
     def shown_names(self) -> list[str]:
@@ -103,29 +151,43 @@ class LiftRecord(NamedTuple):
     def of_notice(cls, notice: Notice) -> LiftRecord:
         """Gateways before 0.12.0 store no content."""
         name, by, at_s, content = notice
-        hold = TruckHold(**content["hold"]) if content.get("hold") else None
+        hold = TruckHold.of_stored(content.get("recall", {}) | content["hold"]) if content.get("hold") else None
         return cls(name, by, at_s, content.get("reason", ""), content.get("lane", ""), hold, content.get("trips", []))
 
 
 def _stored_hold(notice: Notice) -> TruckHold:
     name, by, at_s, content = notice
-    return TruckHold(name, by, at_s, content["names"], content["entry"], reason=content.get("reason", ""))
-
-
-def names_of(record: Movement) -> list[str]:
-    return [record.plan.mrn, record.vehicle]
+    return TruckHold.of_stored(content | {"id": name, "by": by, "at_s": at_s})
 
 
 def identifiers_of(record: Movement) -> list[str]:
     """Return a trip's MRN, plates and containers. A hold on any of them stops it."""
-    return [name for name in (*names_of(record), timeline_of(record).trailer, *record.plan.containers) if name]
+    names = (record.plan.mrn, record.vehicle, timeline_of(record).trailer, *record.plan.containers)
+    return [name for name in names if name]
 
 
-def plates_since(trip: Movement, since_ms: int) -> set[str]:
-    """Return every plate that a trip has had since then, because its tractor or trailer may have been changed."""
+def _replaced_since(trip: Movement, since_ms: int, fields: Sequence[str] = ("vehicle", "trailer")) -> list[str]:
+    amendments = (each for each in timeline_of(trip).amendments if each.recorded_ms >= since_ms)
+    return [old for each in amendments for field, old, _ in each.changes if field in fields and old]
+
+
+def names_since(trip: Movement, since_ms: int) -> list[str]:
+    """Return a trip's identifiers, and the plates that it has had since then."""
+    return [*dict.fromkeys((*identifiers_of(trip), *_replaced_since(trip, since_ms)))]
+
+
+def _names_to_spread(hold: TruckHold, trip: Movement) -> list[str]:
+    """Return what may have the load of a trip that has used one of a hold's names. A spare tractor has none of it."""
     timeline = timeline_of(trip)
-    changes = (change for each in timeline.amendments if each.recorded_ms >= since_ms for change in each.changes)
-    return {trip.vehicle, timeline.trailer, *(old for field, old, _ in changes if field in ("vehicle", "trailer"))}
+    since_ms = int(hold.at_s * 1000)
+    is_closed = timeline.phase == CLOSED
+    changed_ms = max([trip.plan.planned_ms, *(each.recorded_ms for each in timeline.amendments)])
+    # An alarm's closure has held the trips as they were, and an officer may have freed a part since.
+    is_covered = hold.kind == "alarm" and changed_ms < since_ms
+    if is_covered or (is_closed and trip.since_ms <= since_ms) or not holds_naming([hold], names_since(trip, since_ms)):
+        return []
+    trailers = [timeline.trailer or trip.vehicle, *_replaced_since(trip, since_ms, ("trailer",))]
+    return [*([] if is_closed else [trip.plan.mrn]), *trailers, *trip.plan.containers]
 
 
 def stopping_names(record: Movement) -> list[str]:
@@ -141,6 +203,18 @@ def spellings_of(names: Sequence[str]) -> set[str]:
 def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[TruckHold]:
     spellings = spellings_of(names)
     return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
+
+
+def holds_lifted_by(holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None) -> list[TruckHold]:
+    """Return the holds that this side's `resume` lifts, or else its `undo` of a statement."""
+    mrn = trip.plan.mrn
+    # The vehicle's other trip may be held for a reason of its own. A gateway of 0.8.0 does not date its holds.
+    own = (hold for hold in holds_naming(holds, [mrn, trip.vehicle]) if hold.movement in ("", mrn))
+    lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
+    if undone is None:
+        return lifted
+    placed = [hold for hold in lifted if hold.id == undone.hex()]
+    return [hold for hold in lifted if any(hold.by == each.by and hold.entry in (0, each.entry) for each in placed)]
 
 
 class TruckHolds:
@@ -169,21 +243,65 @@ class TruckHolds:
             raise Problem("storage_unavailable", "the gateway has not yet been able to read which trucks are held")
         return self._last_read
 
-    def place(self, hold_id: str, names: Sequence[str], by: str, entry: int = 0, reason: str = "") -> None:
+    def log_position(self) -> int | None:
+        """Return the index of an entry up to which the holds have followed the log."""
+        stored = self._notices.one(_POSITION, "log", self._clock_s())
+        return cast(int, stored.content["index"]) if stored else None
+
+    def set_log_position(self, index: int) -> None:
+        self._notices.put(_POSITION, Notice("log", "", self._clock_s(), {"index": index}))
+
+    def is_known(self, hold_id: str) -> bool:
+        """Return whether a hold is in force or was lifted."""
+        return any(self._notices.one(rules, hold_id, self._clock_s()) for rules in (_HELD, _LIFTED))
+
+    def add(self, hold: TruckHold) -> None:
         """Store a hold, unless it has been stored before."""
-        now_s = self._clock_s()
-        content = {"names": [name for name in names if name], "entry": entry, "reason": reason}
+        content = {name: getattr(hold, name) for name in ("entry", "reason", "recall", "signer")}
+        content["names"] = [name for name in hold.names if name][:MAX_HOLD_NAMES]
         with self._notices._transaction("notices"):
-            if content["names"] and not any(self._notices.one(rules, hold_id, now_s) for rules in (_HELD, _LIFTED)):
-                limits = _HELD if is_alarm_hold(hold_id) else _HELD_WITHOUT_ALARM
-                self._notices.put(limits, Notice(hold_id, by, now_s, content))
+            if content["names"] and not self.is_known(hold.id):
+                limits = _HELD if hold.entry or hold.kind == "alarm" else _HELD_WITHOUT_ALARM
+                self._notices.put(limits, Notice(hold.id, hold.by, hold.at_s, content))
             self.all()  # for `known`
 
-    def place_for_alarm(self, closure_id: str, names: Iterable[str], by: str, reason: str = "") -> None:
+    def place(self, hold_id: str, names: Sequence[str], by: str, reason: str = "") -> None:
+        self.add(TruckHold(hold_id, by, self._clock_s(), names, 0, reason=reason))
+
+    def place_for_alarm(
+        self, closure_id: str, names: Iterable[str], by: str, reason: str = "", at_s: float | None = None
+    ) -> None:
         """Store all the holds of an alarm, or none. Each name has its own, so freeing a tractor frees no trailer."""
+        at_s = at_s or self._clock_s()
         with self._notices._transaction("notices"):
             for name in names:
-                self.place(alarm_hold_id(closure_id, name), [name], by, reason=reason)
+                self.add(TruckHold(alarm_hold_id(closure_id, name), by, at_s, [name], 0, reason=reason))
+
+    def place_for_recall(self, recall: Mapping[str, Any], trip: Movement, by: str) -> None:
+        """Hold a trip, unless this recall holds it already. It can be held again after a lift."""
+        hold_id = recall_hold_id(recall["id"], trip.plan.mrn)
+        about = {"reason": recall["reason"], "recall": recall["id"], "signer": recall["signer"]}
+        with self._notices._transaction("notices"):
+            if not any((hold.recall, hold.movement) == (recall["id"], trip.plan.mrn) for hold in self.all()):
+                hold_id += f"-{secrets.token_hex(4)}" if self.is_known(hold_id) else ""
+                self.add(TruckHold(hold_id, by, self._clock_s(), identifiers_of(trip), 0, **about))
+
+    def spread(self, holds: Sequence[TruckHold], trip: Movement) -> None:
+        """Give the same holds to the names that a trip has got since they were placed."""
+        mrn = trip.plan.mrn
+        with self._notices._transaction("notices"):
+            for hold in holds:
+                origin = (hold.kind, hold.by, hold.reason, hold.recall)
+                # Every gateway derives the same ids, and a name that was freed is not held again.
+                ids = {name: _spread_id(hold, mrn, name) for name in (mrn, *_names_to_spread(hold, trip))}
+                stored = self.all()
+                if hold.id not in (each.id for each in stored) or self.lifted_among([ids[mrn]]):
+                    continue
+                alike = [each for each in stored if (each.kind, each.by, each.reason, each.recall) == origin]
+                held = {name for each in alike if each.movement in ("", mrn) for name in each.names}
+                for name in (name for name in _names_to_spread(hold, trip) if name not in held):
+                    names = [name] if hold.kind == "alarm" else [*dict.fromkeys((mrn, name))]
+                    self.add(hold._replace(id=ids[name], names=names))
 
     def lift(self, hold_ids: Iterable[str], by: str, reason: str = "", shown: Iterable[TruckHold] = ()) -> None:
         """Lift holds, and record it. `shown` describes those that only lanes report.
@@ -212,7 +330,9 @@ class TruckHolds:
     def _record(self, rules: NoticeRules, lift: Notice, hold: TruckHold | None) -> None:
         if self.lifted_among([lift.name]):  # a repetition must not change who lifted it
             return
-        lift = lift._replace(content=lift.content | {"hold": hold._asdict() if hold else None})
+        fields = hold and {name: getattr(hold, name) for name in _RELEASED_FIELDS}
+        recall = {"recall": hold.recall, "signer": hold.signer} if hold else {}
+        lift = lift._replace(content=lift.content | {"hold": fields, "recall": recall})
         self._notices.put(rules, lift)
         if hold and is_alarm_hold(hold.id):
             self._notices.put(_UNRECORDED, lift)

@@ -370,16 +370,23 @@ class ValidatorPool:
         """Return a crossing pass, from a state at least as new as the last known final checkpoint."""
         return await self._query("GetPass", wire.PassQuery(mrn=mrn, form=form), wire.PassReply, _age_of_pass)
 
-    async def records_reply(self, keys: Iterable[str], *, linearizable: bool = False) -> wire.RecordsReply:
+    async def records_reply(
+        self, keys: Iterable[str], *, linearizable: bool = False, min_size: int = 0
+    ) -> wire.RecordsReply:
         query = wire.RecordsQuery(keys=list(keys), linearizable=linearizable)
-        return await self._query("GetRecords", query, wire.RecordsReply, _age_of_records)
+        return await self._query(
+            "GetRecords", query, wire.RecordsReply, lambda reply, known: _age_of_records(reply, max(known, min_size))
+        )
 
-    async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
-        """Return the existing records with these keys, split into queries of at most `RECORDS_PER_QUERY` keys."""
+    async def records(self, keys: Iterable[str], *, min_size: int = 0) -> dict[str, bytes]:
+        """Return the existing records with these keys, split into queries of at most `RECORDS_PER_QUERY` keys.
+
+        They come from a validator whose log has at least `min_size` entries.
+        """
         asked = list(keys)
         found: dict[str, bytes] = {}
         for first in range(0, len(asked), RECORDS_PER_QUERY):
-            reply = await self.records_reply(asked[first : first + RECORDS_PER_QUERY])
+            reply = await self.records_reply(asked[first : first + RECORDS_PER_QUERY], min_size=min_size)
             found |= {record.key: record.value for record in reply.records}
         return found
 
@@ -477,6 +484,13 @@ class ValidatorPool:
         query = wire.EntriesQuery(first=first, limit=limit, subject=subject, final_only=True)
         age = _age_of_anything if may_lag else _age_of_entries
         return await self._query("GetEntries", query, wire.EntriesReply, age)
+
+    async def committed_entries(self, first: int, limit: int, min_size: int = 0) -> wire.EntriesReply:
+        """Return entries whether or not they are final yet. The log is not taken to end before `min_size`."""
+        query = wire.EntriesQuery(first=first, limit=limit)
+        return await self._query(
+            "GetEntries", query, wire.EntriesReply, lambda reply, known: _age_of_entries(reply, max(known, min_size))
+        )
 
     async def membership(self) -> wire.Membership:
         """Return the current membership of the Raft cluster."""

@@ -20,8 +20,8 @@ from comity._nodes.cli.truck_hold_review import (
     ALARM_VERDICTS,
     confirm_unlisted,
     fetch_truck_holds,
-    held_text,
     lift_after_review,
+    placements_text,
     reviewed_reason,
     trucks_freed_with,
 )
@@ -46,10 +46,8 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
         may_sign = any(offer["kind"] == kind and not offer["refused"] for offer in view["possible"])
         if not is_hold and ((may_sign and HELD in view["record"]["flags"]) or not view.get("hold")):
             _require_answers(mrn, view)
-            if (view.get("hold") or {}).get("alarm"):
-                click.echo("warning: the hold of its alarm stays: run this command again to lift that too", err=True)
-            if view.get("hold") and not is_dry_run():
-                _review_resuming(session, mrn, payload)
+            if view.get("hold"):
+                _review_resuming(session, mrn, view["hold"], payload)
             return False  # the gateway lifts its hold once the ledger has accepted the statement
         if not is_hold and payload.keys() - {"note", "reason", "reason_code"}:
             raise click.UsageError(
@@ -128,12 +126,21 @@ def _lift(session: Session, mrn: str, reason: str) -> None:
     if trucks := trucks_freed_with(listed["trucks"], mrn):
         lift_after_review(session, trucks, reason)
     if session.client._view("escort", mrn, 0).get("hold"):
-        raise click.ClickException(f"{mrn} has a hold that you have not reviewed: see `comity movement holds`")
+        raise click.ClickException(f"{mrn} still has another hold: see `comity movement holds`")
 
 
-def _review_resuming(session: Session, mrn: str, payload: dict[str, Any]) -> None:
-    if listed := fetch_truck_holds(session.client, mrn):
-        lines = [*map(held_text, listed["trucks"]), "your reason is signed and cannot be erased: do not name a person"]
+def _review_resuming(session: Session, mrn: str, side_hold: Mapping[str, Any], payload: dict[str, Any]) -> None:
+    holds = side_hold.get("holds")
+    if holds is None:  # a gateway of 0.12.0 lifts all but an alarm's
+        trucks = (fetch_truck_holds(session.client, mrn) or {}).get("trucks", ())
+        holds = [hold | {"lifted_by": [] if hold["alarm"] else ["resume"]} for each in trucks for hold in each["holds"]]
+    lifted = [hold for hold in holds if "resume" in hold["lifted_by"]]
+    if kept := [hold for hold in holds if hold not in lifted]:
+        advice = "to lift that too, run this command again"
+        click.echo(printable_line(f"warning: this hold stays: {placements_text({'holds': kept})}; {advice}"), err=True)
+    if lifted and not is_dry_run():
+        lines = [f"signing lifts this hold on {mrn}: {placements_text({'holds': lifted})}"]
+        lines.append("your reason is signed and cannot be erased: do not name a person")
         given = reason_in(payload)
         reason = reviewed_reason(lines, given)
         if reason and not given:

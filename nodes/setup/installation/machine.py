@@ -148,6 +148,7 @@ class MachinePlanner:
             if not path.exists() and path not in [host.root / name for name in self._files]:
                 raise ConfigError(f"{path}: is neither on this machine nor in the folder")
         self._awaiting_restore: list[str] = []
+        self._replaces_gateway = False
         self._new_lanes: dict[Path, Path] = {}  # the data folder for each file of settings
         # The first disturb no running program. The others wait until it has stopped.
         self._additions, self._updates = Changes(host.root), Changes(host.root)
@@ -169,7 +170,7 @@ class MachinePlanner:
         units = [unit for program in programs.values() for unit in program["units"]]
         if any(each.endswith(".timer") for each in units):
             self._plan_backups(programs)
-        if self._awaiting_restore:
+        if self._awaiting_restore or self._replaces_gateway:
             self._plan_lane_stops()
         for unit in reversed(restarted):
             if host.unit_is("active", unit):
@@ -330,6 +331,7 @@ class MachinePlanner:
             if marker.exists():
                 self._updates.add("remove", str(marker), marker.unlink)
         if has_run_elsewhere:  # an empty record says that there was a store, so the gateway itself refuses too
+            self._replaces_gateway = True
             self._additions.add("create", record.path, partial(self._write, record.path, b""))
         store = home / attachments.get("directory", "attachments")
         if "database" not in attachments and (has_run_elsewhere or record.is_emptied()) and not is_store(store):
@@ -341,7 +343,7 @@ class MachinePlanner:
             )
 
     def _plan_lane_stops(self) -> None:
-        """Keep new lanes shut: the holds since the backup were lost with the old lanes and their gateway."""
+        """Keep new lanes shut: their alarms and stops were lost with the old machine, and perhaps the latest holds."""
         for config, data in self._new_lanes.items():
             self._additions.add("shut", f"lane {config.parent.name}", partial(self._stop_all_trucks, data))
             self._additions.warnings.append(

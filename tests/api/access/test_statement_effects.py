@@ -2,8 +2,8 @@
 
 import pytest
 
-from comity._api.gateway.trucks.alarm_findings import RELEASING_KINDS
-from tests.support.access.yards import ESCORT_VERSIONS, LOADING_YARD, enrol, gateway_with_yards, send, submit
+from comity._contracts.event_traits import kinds_with
+from tests.support.access.yards import ESCORT_VERSIONS, LOADING_YARD, enrol, gateway_with_yards, send
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_REGISTRAR, KZ_SYSTEM, WHY
 
 CONFIRMATION = {"findings": [1], "verdict": "confirmed", **WHY}
@@ -27,7 +27,7 @@ def test_only_a_signer_who_may_confirm_an_alarm_gets_its_truck_held(gateway):
     gateway.border.do("read", GATE, gateway.mrn, {"found": ["alarm of portal"]})
     without_right = (officer_after(gateway, "revoke"), officer_after(gateway, "suspend"), GATE, LOADING_YARD)
     for who in (*without_right, "kz/auditor"):
-        for kind in sorted(RELEASING_KINDS):
+        for kind in sorted(kinds_with("frees")):
             assert send(gateway, who, kind.removeprefix("escort."), gateway.mrn, **CONFIRMATION) != "accepted"
     for who in (KZ_SYSTEM, CN, enrol(gateway.border, "kz-kgd/deputy", "customs.registrar")):
         assert send(gateway, who, "answer", gateway.mrn, **CONFIRMATION) != "accepted"
@@ -37,16 +37,12 @@ def test_only_a_signer_who_may_confirm_an_alarm_gets_its_truck_held(gateway):
     assert gateway.is_held(gateway.mrn)
 
 
-@pytest.mark.parametrize("is_revoked", [False, True])
-def test_a_repeated_hold_is_stored_only_while_its_officer_may_still_sign(gateway, is_revoked, monkeypatch):
+def test_an_accepted_hold_counts_although_its_officer_is_revoked_before_the_gateway_reads_it(gateway):
     officer = enrol(gateway.border, "kz-kgd/colleague", "customs.officer")
-    hold = gateway.sign("incident", gateway.mrn, officer, code="customs_hold")
-    with monkeypatch.context() as patch:  # as if another gateway had taken it
-        patch.setattr(gateway.gateway, "submit", gateway.gateway.refusals.submit)
-        gateway.submit(hold)
-    if is_revoked:
-        gateway.border.do("registry.revoke_all", KZ_REGISTRAR, officer, {"reason": "stolen"})
+    gateway.follow()
+    gateway.border.do("incident", officer, gateway.mrn, {"code": "customs_hold"})
+    gateway.border.do("registry.revoke_all", KZ_REGISTRAR, officer, {"reason": "stolen"})
 
-    assert submit(gateway, hold.raw) == "accepted"
+    gateway.follow()
 
-    assert gateway.is_held(gateway.mrn) is not is_revoked
+    assert gateway.is_held(gateway.mrn)

@@ -143,6 +143,17 @@ def test_the_command_lifts_a_hold_only_after_its_findings_are_answered(post):
 
 
 @from_departure
+def test_the_commands_review_of_a_resumption_says_which_holds_stay(post, capsys):
+    mrn = trip(post, "started")
+    post.gateway.lane_board.holds.place_for_alarm("1", [mrn], KZ, "Cs-137")
+    post.submit(post.sign("incident", mrn, note="Tip-off", **HOLD))
+    command(post, "resume", mrn, note="Searched")
+    review = capsys.readouterr().err
+    assert f"signing lifts this hold on {mrn}: Tip-off" in review
+    assert "this hold stays: alarm: Cs-137" in review
+
+
+@from_departure
 def test_a_truck_that_is_held_before_its_start_gets_no_routine_step(post, tmp_path, monkeypatch):
     mrn = trip(post, "sealed")
     session = mock.Mock(me=post.border.participant(KZ_SYSTEM), ledger=mock.Mock(genesis_sha256=bytes(32)))
@@ -181,25 +192,12 @@ def test_a_lifting_that_was_not_committed_frees_no_truck(post, monkeypatch):
 def test_a_signed_hold_is_acknowledged_only_once_it_is_stored(post, error):
     mrn = trip(post)
     hold = post.sign("incident", mrn, **HOLD)
-    with mock.patch.object(post.gateway.lane_board.holds, "place", side_effect=error):
+    with mock.patch.object(post.gateway.lane_board.holds, "add", side_effect=error):
         answer = post.request("POST", "statements?wait=committed", media_type="application/cose", content=hold.raw)
     assert problem(answer) == (503, "storage_unavailable")
     post.submit(hold)
     post.submit(hold)
     assert len(post.gateway.lane_board.holds.all()) == 1
-
-
-@pytest.mark.parametrize("post", ["cn-gacc"], indirect=True)
-@pytest.mark.parametrize("has_ended", [False, True])
-def test_a_repeated_hold_is_stored_after_the_other_sides_resume_until_the_trip_ends(post, has_ended):
-    mrn = trip(post)
-    hold = post.sign("incident", mrn, **HOLD)
-    with mock.patch.object(post.gateway.lane_board.holds, "place"):  # as if another gateway had failed to store it
-        post.submit(hold)
-    post.submit(post.sign("resume", mrn, post.partner))
-    with mock.patch("comity._api.gateway.trucks.signed_holds.has_ended", return_value=has_ended):
-        post.submit(hold)
-    assert post.is_held(mrn) != has_ended
 
 
 @from_departure

@@ -6,6 +6,7 @@ from collections import Counter
 
 from tests.border_day.faults.alarm_simulation import play_alarm
 from tests.border_day.faults.alarm_story import around_an_alarm
+from tests.border_day.faults.hold_simulation import around_a_hold, play_hold
 from tests.border_day.faults.planted import BUGS, planted
 from tests.border_day.faults.simulation import play
 from tests.border_day.faults.story import DRAWS, shrink
@@ -31,11 +32,11 @@ def find_bugs(draw, seeds):
     return status
 
 
-def play_alarms(seeds, stories):
+def play_with_gateways(play_story, draw, seeds, stories):
     failures = 0
     counts = Counter()
     for seed in seeds:
-        played = play_alarm(around_an_alarm(seed))
+        played = play_story(draw(seed))
         counts["innocent trucks"] += len(played.stopped_needlessly)
         counts["needless stops"] += sum(played.stopped_needlessly)
         if played.violation and played.limit:
@@ -43,7 +44,7 @@ def play_alarms(seeds, stories):
         elif played.violation:
             failures += 1
             counts[f"times {played.violation.args[0]}"] += 1
-            played = shortest(played) if failures <= stories else played
+            played = shortest(play_story, played) if failures <= stories else played
             log = played.log if failures <= stories else ()
             print(f"{played.story}: {': '.join(played.violation.args)}", *log, sep="\n  ", flush=True)  # noqa: T201
     print(*(f"{count} {what}" for what, count in counts.items()), sep="\n")  # noqa: T201
@@ -51,10 +52,10 @@ def play_alarms(seeds, stories):
     return int(bool(failures))
 
 
-def shortest(played):
-    for simpler in map(play_alarm, played.story.simpler()):
+def shortest(play_story, played):
+    for simpler in map(play_story, played.story.simpler()):
         if simpler.violation and not simpler.limit and simpler.violation.args[0] == played.violation.args[0]:
-            return shortest(simpler)
+            return shortest(play_story, simpler)
     return played
 
 
@@ -65,6 +66,7 @@ def main():
     parser.add_argument("--stories", type=int, default=3, help="how many failures to shorten and tell")
     parser.add_argument("--bugs", action="store_true", help="plant each bug, and print the first seed that finds it")
     parser.add_argument("--alarms", action="store_true", help="play the stories about closing an alarm instead")
+    parser.add_argument("--holds", action="store_true", help="play the stories about holds at two gateways instead")
     parser.add_argument(
         "--lanes",
         choices=DRAWS,
@@ -75,7 +77,9 @@ def main():
     seeds = range(given.first, given.first + given.seeds)
     draw = DRAWS[given.lanes]
     if given.alarms:
-        return play_alarms(seeds, given.stories)
+        return play_with_gateways(play_alarm, around_an_alarm, seeds, given.stories)
+    if given.holds:
+        return play_with_gateways(play_hold, around_a_hold, seeds, given.stories)
     if given.bugs:
         return find_bugs(draw, seeds)
     failures = 0

@@ -8,6 +8,7 @@ of holds must be true.
 import os
 import re
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 
@@ -79,8 +80,6 @@ class AlarmSimulation:
             return ""
         if story.officer_names == "wrong truck" and not self._is_suspected:
             return "the officer names a wrong truck, and the lane has not suspected the right one"
-        if story.stage == "unplanned" and story.new_tractor and self._named == TRACTOR:
-            return "a truck without a trip is named by its tractor, and changes that"
         return ""
 
     def run(self):
@@ -271,15 +270,21 @@ class AlarmSimulation:
         self.log.append(f"the load is stopped at {lane.who}")
 
 
-def play_alarm(story):
-    """Return the simulation, whose `violation` is None if the oracle has found nothing."""
+@contextmanager
+def simulated_site(side, **options):
     memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
     with (
         tempfile.TemporaryDirectory(dir=memory) as folder,
         mock.patch("os.fsync", id),
         mock.patch("os.fdatasync", id),
-        gateway_site(Path(folder), story.side) as site,
+        gateway_site(Path(folder), side, **options) as site,
     ):
+        yield site
+
+
+def play_alarm(story):
+    """Return the simulation, whose `violation` is None if the oracle has found nothing."""
+    with simulated_site(story.side) as site:
         simulation = AlarmSimulation(story, site)
         try:
             simulation.run()

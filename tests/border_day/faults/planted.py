@@ -12,6 +12,7 @@ from comity._api.bridge.lane.shell import status
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
 from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.truck_holds import TruckHolds, holds_lifted_by
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
@@ -38,17 +39,22 @@ BUGS = {
     "the command ends the visit": (Director.follow, "self._watch_cleared(blocking)", "pass"),
     "an alarm stops only the truck that it names": (notices.objection, "alarms.halt(lane)", "None"),
 }
-# Only the stories about an alarm have a real gateway.
+# Only the stories about alarms and holds have real gateways.
 ALARM_BUGS = {
     "a gateway holds no named truck": (LaneBoard.order, "place_for_alarm(name, names,", "place_for_alarm(name, (),"),
     "a lane keeps its hold to itself": (status._hold_status, "if hold.alarm else", "if False else"),
     "a replaced lane starts open": (alarms.note_replacement, 'note(lane, "replaced lane", "")', "pass"),
 }
+HOLD_BUGS = {
+    "resuming lifts a recall's hold": (holds_lifted_by, 'hold.kind == "officer"', 'hold.kind != "alarm"'),
+    "a hold does not spread": (TruckHolds.spread, "for hold in holds:", "for hold in ():"),
+    "a gateway forgets its position": (TruckHolds.log_position, "if stored else", "if False else"),
+}
 
 
 @contextmanager
 def planted(name):
-    function, right, wrong = (BUGS | ALARM_BUGS)[name]
+    function, right, wrong = (BUGS | ALARM_BUGS | HOLD_BUGS)[name]
     source = textwrap.dedent(inspect.getsource(function))
     assert right in source
     changed = {}

@@ -4,7 +4,8 @@ import pytest
 
 from tests.border_day.faults.alarm_simulation import ESCAPE, play_alarm
 from tests.border_day.faults.alarm_story import AlarmStory, around_an_alarm
-from tests.border_day.faults.planted import ALARM_BUGS, BUGS, planted
+from tests.border_day.faults.hold_simulation import HoldStory, around_a_hold, play_hold
+from tests.border_day.faults.planted import ALARM_BUGS, BUGS, HOLD_BUGS, planted
 from tests.border_day.faults.simulation import play
 from tests.border_day.faults.story import poorly_equipped, shrink, well_equipped, with_ideal_devices
 from tests.border_day.faults.warned import warnings_for
@@ -16,9 +17,14 @@ RARE_SEEDS = (32, 54, 95, 169, 198, 395, 513, 751, 930, 1055, 1070, 1338, 1543, 
 RARE_SEEDS += (282, 71163, 71225)
 RARE_EQUIPPED_SEEDS = (812, 1040, 1080, 4608, 7041)
 ALARM_STORIES = {
-    "a gateway holds no named truck": {"is_confirmed": True},
+    "a gateway holds no named truck": {"stage": "unplanned", "portal_reads": "sister"},
     "a lane keeps its hold to itself": {"stage": "sealed", "portal_reads": "sister", "is_cut_off": True},
     "a replaced lane starts open": {"portal_reads": "sister", "is_replaced": True},
+}
+HOLD_STORIES = {
+    "resuming lifts a recall's hold": {"placings": ("recall",), "moves": ("reseal",)},
+    "a hold does not spread": {"placings": ("plate",), "moves": ("new tractor",)},
+    "a gateway forgets its position": {"placings": ("alarm elsewhere",), "down": (0, 1)},
 }
 
 
@@ -79,3 +85,17 @@ def test_a_planted_bug_lets_the_load_of_an_alarm_cross(bug):
     with planted(bug):
         played = play_alarm(story)
     assert (played.violation.args[0], played.limit) == (ESCAPE, "")
+
+
+def test_no_held_load_crosses_and_no_other_truck_is_stopped():
+    for played in (play_hold(around_a_hold(seed)) for seed in range(8)):
+        assert played.violation is None, played.story
+        assert not any(played.stopped_needlessly), played.story
+
+
+@pytest.mark.parametrize("bug", HOLD_BUGS)
+def test_a_planted_bug_lets_a_held_load_cross(bug):
+    story = HoldStory(0, **HOLD_STORIES[bug])
+    assert play_hold(story).violation is None
+    with planted(bug):
+        assert play_hold(story).violation.args[0] == ESCAPE

@@ -17,7 +17,7 @@ That post is its `border`. Paths begin after `/v1/`, and the caller is the side'
 import math
 import secrets
 from contextlib import contextmanager
-from unittest.mock import AsyncMock
+from unittest import mock
 
 import httpx
 from anyio.from_thread import start_blocking_portal
@@ -40,16 +40,21 @@ class LocalGateway:
         self.border = border or IndexedPost(8)
         self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
-        config = GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints)
-        self.gateway = portal.call(
-            lambda: Gateway(config, LocalPool(self.border, endpoints), wall_clock=lambda: self.border.now_ms / 1000)
+        self._portal = portal
+        self._entries = {}
+        self._start(GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints))
+
+    def _start(self, config):
+        self.is_down = False
+        self.gateway = self._portal.call(
+            lambda: Gateway(
+                config, LocalPool(self.border, config.validators), wall_clock=lambda: self.border.now_ms / 1000
+            )
         )
         self.gateway.pool.streams.submit = self._execute
         self._http = httpx.AsyncClient(
             transport=httpx.ASGITransport(create_app(self.gateway)), base_url="http://gateway"
         )
-        self._portal = portal
-        self._entries = {}
 
     def _execute(self, _, raw, callback):
         is_duplicate = raw in self._entries
@@ -97,6 +102,18 @@ class LocalGateway:
         self.ask("statements?wait=committed", method="POST", media_type="application/cose", content=statement.raw)
         return statement
 
+    def follow(self):
+        """Do what the gateway's loop does: make its holds follow the log."""
+        if not self.is_down:
+            self._portal.call(self.gateway.ledger_holds.catch_up)
+
+    def restart(self):
+        """Start a new gateway on the same notices."""
+        with mock.patch("comity._api.gateway.core.NoticeStore", return_value=self.gateway.notices):
+            self._start(self.gateway.config)
+        self.follow()
+        self._portal.call(self.gateway.ledger_holds.take_over_standing_holds)
+
     def report(self, status):
         return self.ask("lanes/status", self.terminal, "PUT", json=status)
 
@@ -105,7 +122,7 @@ class LocalGateway:
 
     def list_scales(self, offsets_ppm):
         """Make the gateway take these scales for listed, without the sixty trips that it would need."""
-        self._portal.call(self.gateway.reports.get, "scales", math.inf, AsyncMock())
+        self._portal.call(self.gateway.reports.get, "scales", math.inf, mock.AsyncMock())
         self.gateway.listed_scales = offsets_ppm
 
     def is_held(self, mrn):

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from itertools import chain
-from typing import Final, cast
+from typing import Any, Final, cast
 
 from comity._api.bridge.alerts import T
 from comity._api.bridge.lane.core import superseded
@@ -22,9 +22,19 @@ from comity._contracts.view_types.movement import MovementView
 _RESULTS_READ: Final = 20
 
 
-async def plates_in_use(link: AsyncClient) -> PlatesInUse:
-    rows = [row async for row in link._for_lanes("plates")]
-    return PlatesInUse(frozenset(row["id"] for row in rows), {row["tag"]: row["id"] for row in rows if row.get("tag")})
+async def fetch_list(link: AsyncClient, name: str, *step: str) -> tuple[list[dict[str, Any]], bool]:
+    """Return the rows of one of the gateway's lists for lanes, and whether none can be missing."""
+    rows = [row async for row in link._for_lanes(name, *step)]
+    listed = [row for row in rows if "incomplete" not in row]
+    return listed, len(listed) == len(rows)
+
+
+async def plates_in_use(link: AsyncClient, known: PlatesInUse) -> PlatesInUse:
+    """A plate that is not listed may be taken for a misreading of another, so an incomplete list only adds plates."""
+    rows, is_complete = await fetch_list(link, "plates")
+    kept = PlatesInUse(frozenset(), {}) if is_complete else known
+    tags = {row["tag"]: row["id"] for row in rows if row.get("tag")}
+    return PlatesInUse(kept.plates.union(row["id"] for row in rows), {**kept.tags, **tags})
 
 
 async def find_views(link: AsyncClient, request: LookUp) -> list[MovementView]:

@@ -9,7 +9,7 @@ from typing import Any, Final
 from comity._api.bridge.alerts import with_timeout
 from comity._api.bridge.lane.core.events import PassRenewed
 from comity._api.bridge.lane.shell.lane import Lane
-from comity._api.bridge.lane.shell.lookup import plates_in_use
+from comity._api.bridge.lane.shell.lookup import fetch_list, plates_in_use
 from comity._api.bridge.lane.shell.pass_store import ExpectedTruck
 from comity._api.client.errors import ClientError, NotFound, ProblemError, UntrueAnswer
 from comity._api.client.http import AsyncClient
@@ -63,10 +63,13 @@ class PassRenewal:
             if version_in_force(await with_timeout(self._link.governance()), "escort") < _ESCORT_WITH_FORM:
                 return
             await self._renew_post()
-        listed = await with_timeout(self._expected())
+        rows, is_complete = await with_timeout(fetch_list(self._link, "trucks", self._gate.step))
+        listed = {row["mrn"]: row for row in rows}
+        for mrn in listed:
+            parse_mrn(mrn)  # it becomes the name of a file
         # Bad news comes first, because the own gateway still has it when no pass can be signed any more.
         for mrn, truck in list(store.trucks.items()):
-            if mrn not in listed:
+            if is_complete and mrn not in listed:
                 self._retire(mrn, truck)
         for mrn, row in listed.items():
             if row["stopped"] and (store.get(mrn).revision or not store.get(mrn).refusal):
@@ -86,12 +89,6 @@ class PassRenewal:
             errors = await asyncio.gather(*batch, return_exceptions=True)
             if all(errors) and errors[0] is not None:  # one truck's failure must not hold up the others
                 raise errors[0]
-
-    async def _expected(self) -> dict[str, dict[str, Any]]:
-        rows = {each["mrn"]: each async for each in self._link._for_lanes("trucks", self._gate.step)}
-        for mrn in rows:
-            parse_mrn(mrn)  # it becomes the name of a file
-        return rows
 
     def _retire(self, mrn: str, truck: ExpectedTruck) -> None:
         """Remember that a movement has crossed or ended, for as long as a copy of its pass can be valid."""
@@ -137,7 +134,7 @@ class PassRenewal:
         lanes = {name: found for name in names if (found := await with_timeout(self._terminal(name))) is not None}
         if self._gate.terminal not in lanes:
             raise ClientError("the gateway must run release 0.6 or later, and know this lane as a terminal")
-        plates, tags = await with_timeout(plates_in_use(self._link))
+        plates, tags = await with_timeout(plates_in_use(self._link, self._gate.in_use()))
         self._store.update_post(lanes, plates)
         self._store.update_tags(dict(tags))
         self._post_asked_s = self._gate.now_s

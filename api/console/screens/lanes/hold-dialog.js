@@ -9,9 +9,20 @@ import { Observable, useObservable } from "../../core/observable.js";
 import { submit } from "../../core/outbox.js";
 import { href } from "../../core/router.js";
 import { session } from "../../core/session.js";
-import { Button, Dialog, ErrorNotice, html, Notice, Progress, Review, useAction } from "../../ui/index.js";
+import {
+  Button,
+  CheckboxField,
+  Dialog,
+  ErrorNotice,
+  html,
+  Notice,
+  Progress,
+  Review,
+  useAction,
+  useForm,
+} from "../../ui/index.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
-import { HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements } from "./hold-text.js";
+import { HOLDS_PATH, liftText, MAX_REASON_CHARS, namesText, Placements, placements } from "./hold-text.js";
 import { giveOrder } from "./live.js";
 
 // A lifted hold leaves its list and its card, and the dialog must outlast that.
@@ -40,7 +51,7 @@ const OpenAlarm = ({ mrn }) => html`
 `;
 
 /** Enter in the field does nothing, so that a barcode scanner lifts no hold. */
-function ReasonForm({ label, action, initial = "", onSubmit, children }) {
+function ReasonForm({ label, action, initial = "", disabled = false, onSubmit, children }) {
   const [reason, setReason] = useState(initial);
   const { run, busy, error } = useAction(async () => onSubmit(reason.trim()));
   return html`
@@ -55,7 +66,7 @@ function ReasonForm({ label, action, initial = "", onSubmit, children }) {
       <${ErrorNotice} error=${error} />
       <div class="alarm-actions">
         <${Button} data-close onClick=${close}>${t("cancel")}<//>
-        <${Button} variant="primary" data-confirm aria-busy=${busy}
+        <${Button} variant="primary" data-confirm disabled=${disabled} aria-busy=${busy}
           onClick=${({ currentTarget }) => currentTarget.form.reportValidity() && run()}>${action}<//>
       </div>
     </form>
@@ -68,13 +79,16 @@ const HoldForm = ({ place }) =>
   html`<${ReasonForm} label=${t("field.reason")} action=${t("task.hold")} onSubmit=${(reason) => place(reason).then(close)} />`;
 
 /** Return every truck that these holds stop, with only those holds. A vehicle's hold may stop two trips. */
-async function trucksToFree({ holds, movement }) {
-  const { trucks } = await get(HOLDS_PATH);
-  const ofMovement = trucks.filter((truck) => movement && truck.movement === movement);
-  const ids = holds ?? ofMovement.flatMap((truck) => truck.holds.map(({ id }) => id));
-  return trucks
+const narrowed = (trucks, ids) =>
+  trucks
     .map((truck) => ({ ...truck, holds: truck.holds.filter(({ id }) => ids.includes(id)) }))
     .filter((truck) => truck.holds.length > 0);
+
+const idsOf = (trucks) => [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
+
+async function trucksToFree({ holds, movement }) {
+  const { trucks } = await get(HOLDS_PATH);
+  return narrowed(trucks, holds ?? idsOf(trucks.filter((truck) => movement && truck.movement === movement)));
 }
 
 /** The list is read once, so that a hold which is placed during the review stays. */
@@ -85,16 +99,21 @@ function LiftForm({ holds, movement, sendToLane }) {
   }, []);
   if (!trucks) return error ? html`<${ErrorNotice} error=${error} />` : html`<p aria-busy="true">…</p>`;
   if (!trucks.length && !sendToLane) return html`<div class="stack"><p>${t("holds.gone")}</p><${Done} /></div>`;
-  const ids = [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
-  const lift = async (reason) => {
+  const lift = async (ids, reason) => {
     if (!ids.length) return sendToLane({ holds: holds ?? [], reason });
     // The visit may have ended during the review, so this does not depend on the lane, which learns of it anyway.
     await giveOrder({ order: "release", holds: ids, reason });
   };
-  return html`<${LiftReview} trucks=${trucks} lift=${lift} />`;
+  return html`<${LiftReview} listed=${trucks} lift=${lift} />`;
 }
 
-function LiftReview({ trucks, lift }) {
+/** If several decisions hold a truck, the officer ticks those to lift. */
+function LiftReview({ listed, lift }) {
+  const choices = placements({ holds: listed.flatMap((truck) => truck.holds) });
+  const form = useForm({});
+  const chosen = choices.filter((_, at) => choices.length === 1 || form.get(`lift-${at}`));
+  const ids = chosen.flatMap((each) => each.ids);
+  const trucks = narrowed(listed, ids);
   const [{ reason, isSigning }, setStep] = useState({ reason: "", isSigning: false });
   const [signed, setSigned] = useState(/** @type {string[] | null} */ (null));
   const by = session.value.caller?.id;
@@ -106,21 +125,21 @@ function LiftReview({ trucks, lift }) {
   const truckFacts = (truck) => html`
     <div>
       <strong>${namesText(truck)}</strong> <span class="mono small">${truck.movement}</span>
-      <${Placements} row=${truck} />
+      ${(isSigning || choices.length === 1) && html`<${Placements} row=${truck} />`}
       ${truck.elsewhere && html`<p>${t("hold.elsewhere")}</p>`}
     </div>
     ${truck.open_alarms.length > 0 && html`<${OpenAlarm} mrn=${truck.movement} />`}
   `;
   const facts = html`
     ${alarmed.length > 0 && html`<${Notice} tone="danger">${t("hold.alarm")}<//>`}
-    ${trucks.length ? trucks.map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
+    ${listed.length ? (chosen.length ? trucks : listed).map(truckFacts) : html`<p>${t("holds.only_lane")}</p>`}
   `;
   // The note follows the lift, so that it is never untrue. If it fails, the gateway keeps it as a task.
   const liftAndSign = async () => {
-    await lift(reason);
-    const ids = [];
-    for (const mrn of mrns) ids.push(await signNote(mrn, by));
-    setSigned(ids);
+    await lift(ids, reason);
+    const notes = [];
+    for (const mrn of mrns) notes.push(await signNote(mrn, by));
+    setSigned(notes);
   };
   if (isSigning)
     return html`
@@ -130,9 +149,13 @@ function LiftReview({ trucks, lift }) {
         ${mrns.map((mrn) => html`<${NoteSummary} mrn=${mrn} by=${by} />`)}
       <//>
     `;
-  const onSubmit = (typed) => (mrns.length ? setStep({ reason: typed, isSigning: true }) : lift(typed).then(close));
+  const onSubmit = (typed) =>
+    mrns.length ? setStep({ reason: typed, isSigning: true }) : lift(ids, typed).then(close);
+  const choice = ({ why, origin }, at) =>
+    html`<${CheckboxField} form=${form} name="lift-${at}" label=${why} hint=${origin} />`;
+  const choosing = choices.length > 1 && html`<div><p>${t("holds.choose")}</p>${choices.map(choice)}</div>`;
   const action = t(mrns.length ? "holds.continue" : "order.release");
-  return html`<${ReasonForm} label=${t("holds.reason")} action=${action} initial=${reason} onSubmit=${onSubmit}>${facts}<//>`;
+  return html`<${ReasonForm} label=${t("holds.reason")} action=${action} initial=${reason} disabled=${choices.length > 0 && !chosen.length} onSubmit=${onSubmit}>${facts}${choosing}<//>`;
 }
 
 function LiftNoteReview({ task }) {

@@ -4,6 +4,7 @@ import { dateTime } from "../../core/format.js";
 import { pair, t } from "../../core/i18n.js";
 import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
+import { href } from "../../core/router.js";
 import { html } from "../../ui/index.js";
 import { vehicleName } from "../../ui/map.js";
 import { capitalised } from "../movement/describe.js";
@@ -21,27 +22,33 @@ export function namesText({ names, holds, movement, vehicle }) {
   return shown.map(nameText).join(" · ") || movement || t("lanes.unread");
 }
 
-/** Why, by whom and when. One decision may place several holds, and give its reason only with the last. */
-export function placements({ holds, alarm: state }) {
+/** Why a hold was placed. `alarm` is the title for that kind. */
+function holdCause({ kind, reason, signer }, alarm = t("holds.after_alarm")) {
+  if (kind === "officer") return givenReason(reason);
+  const title =
+    kind === "alarm" ? alarm : [t("recall.title"), signer && `(${participantName(signer)})`].join(" ").trim();
+  return reason ? pair(title, reasonText(reason)) : title;
+}
+
+/** Group holds by the decision that placed them. One may place several, and give its reason only with the last. */
+export function placements({ holds, alarm: state = "" }) {
   const alarm = state && state !== "open" ? capitalised(t(`alarm.state.${state}`)) : t("alarm.name");
-  const whyOf = (hold) => {
-    if (!hold.alarm) return givenReason(hold.reason);
-    return hold.reason ? pair(alarm, reasonText(hold.reason)) : alarm;
-  };
-  const isExplainedByAnother = (hold) =>
-    !hold.reason && holds.some((other) => other.reason && other.by === hold.by && other.alarm === hold.alarm);
-  const groups = Map.groupBy(
-    holds.filter((hold) => !isExplainedByAnother(hold)),
-    (hold) => `${hold.by} ${whyOf(hold)}`,
-  );
-  return [...groups.values()].map(([hold]) => ({
-    why: whyOf(hold),
-    origin: [participantName(hold.by), hold.since_ms && dateTime(hold.since_ms)].filter(Boolean).join(" · "),
-  }));
+  const isAlike = (one, other) => ["by", "kind", "recall"].every((name) => one[name] === other[name]);
+  const explaining = (hold) =>
+    hold.reason ? hold : (holds.find((other) => other.reason && isAlike(hold, other)) ?? hold);
+  const groups = Map.groupBy(holds, (hold) => `${hold.by} ${hold.recall} ${holdCause(explaining(hold))}`);
+  return [...groups.values()].map((group) => {
+    const hold = explaining(group[0]);
+    const origin = [participantName(hold.by), hold.since_ms && dateTime(hold.since_ms)].filter(Boolean).join(" · ");
+    return { why: holdCause(hold, alarm), origin, recall: hold.recall, ids: group.map(({ id }) => id) };
+  });
 }
 
 export const Placements = ({ row }) =>
-  placements(row).map(({ why, origin }) => html`<p>${why}<br /><span class="small muted">${origin}</span></p>`);
+  placements(row).map(
+    ({ why, origin, recall }) =>
+      html`<p>${recall ? html`<a href=${href("recall", recall)}>${why}</a>` : why}<br /><span class="small muted">${origin}</span></p>`,
+  );
 
 export const liftText = ({ by, lifted_ms, reason }) =>
   [pair(t("holds.lifted_by"), participantName(by)), dateTime(lifted_ms), givenReason(reason)].join(" · ");

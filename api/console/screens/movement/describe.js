@@ -33,10 +33,18 @@ export const isAlarmFinding = ({ kind, seen }) => Boolean(alarmSource(kind, seen
 export const verdictText = (finding, verdict = finding.verdict) =>
   isAlarmFinding(finding) ? t(`alarm.state.${alarmState(verdict)}`) : word("verdict", verdict);
 
-/** Why this side holds a truck. Only its officers get the alarm and the reasons. */
-export function holdText({ alarm, reasons = [] }) {
-  const name = alarm ? t("holds.after_alarm") : word("incident", "customs_hold");
-  return reasons.length ? pair(name, reasons.map(reasonText).join("; ")) : name;
+/** Why this side holds a truck. Only its officers get the holds. */
+export function holdText({ holds = [] }) {
+  const titles = {
+    officer: word("incident", "customs_hold"),
+    alarm: t("holds.after_alarm"),
+    recall: t("recall.title"),
+  };
+  const text = ([kind, group]) => {
+    const reasons = [...new Set(group.map(({ reason }) => reason).filter(Boolean))];
+    return reasons.length ? pair(titles[kind], reasons.map(reasonText).join("; ")) : titles[kind];
+  };
+  return [...Map.groupBy(holds, ({ kind }) => kind)].map(text).join("; ") || titles.officer;
 }
 
 const roundedToKg = (grams) => Math.round(grams / 1000) * 1000 || grams;

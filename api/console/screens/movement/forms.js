@@ -251,7 +251,7 @@ export const FORMS = {
   take_back: reading(),
   read: { ...reading({}, { found: {} }), omit: ["not_weighed", "fix"] },
   resume: {
-    needsReason: ({ view }) => Boolean(view.hold),
+    needsReason: ({ view }) => view.hold?.holds?.some(({ lifted_by }) => lifted_by.includes("resume")),
     complete: async (payload, { view }) => {
       if (view.answer_first?.length) throw new FormError(t("hold.answer_first"));
       return payload;

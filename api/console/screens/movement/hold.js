@@ -4,13 +4,11 @@ import { useData } from "../../core/data.js";
 import { dateTime } from "../../core/format.js";
 import { GatewayError, get } from "../../core/gateway.js";
 import { pair, t } from "../../core/i18n.js";
-import { participantName } from "../../core/names.js";
-import { reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import { Button, html, Notice } from "../../ui/index.js";
 import { askToLift, askWhyHeld } from "../lanes/hold-dialog.js";
-import { MAX_REASON_CHARS } from "../lanes/hold-text.js";
+import { MAX_REASON_CHARS, Placements } from "../lanes/hold-text.js";
 import { instructionText, SILENT_AFTER_MS } from "../lanes/live.js";
 import { shortFormLinks } from "../records/profiles.js";
 
@@ -80,13 +78,24 @@ export function HoldDelivery({ view }) {
   `;
 }
 
-export function HoldNotice({ view }) {
-  if (!view.hold) return null;
-  const { by, since_ms, alarm, reasons = [] } = view.hold;
-  const origin = [by && participantName(by), dateTime(since_ms), ...reasons.map(reasonText)]
-    .filter(Boolean)
-    .join(" · ");
-  return html`<div id="held"><${Notice} tone="danger" title=${origin}>${alarm && `${t("hold.alarm")} `}${t("hold.about")}<${HoldDelivery} view=${view} /><//></div>`;
+/** In the review of an `event`, it says which holds that lifts, and which stay. */
+export function HoldNotice({ view: { hold, lane_stops = [] }, view, event = "" }) {
+  const stops = lane_stops.map(
+    ({ lane, reason }) => html`<${Notice} tone="danger" title=${reason}>${t("holds.lane_stop", { lane })}<//>`,
+  );
+  if (!hold) return stops;
+  const lifted = (hold.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(event));
+  const kept = hold.holds?.filter((each) => !lifted.includes(each));
+  const lifting = html`<div id="lifted"><${Notice} tone="warning" title=${t("hold.lifted_by_signing")}><${Placements} row=${{ holds: lifted }} /><//></div>`;
+  const staying = html`
+    <div id="held">
+      <${Notice} tone="danger" title=${lifted.length ? t("hold.stays") : holdTitle(view)}>
+        ${kept ? html`<${Placements} row=${{ holds: kept }} />` : html`<p>${dateTime(hold.since_ms)}</p>`}
+        ${hold.alarm && `${t("hold.alarm")} `}${t("hold.about")}<${HoldDelivery} view=${view} />
+      <//>
+    </div>
+  `;
+  return html`${lifted.length > 0 && lifting}${kept?.length !== 0 && staying}${stops}`;
 }
 
 /** What this side's lanes tell the truck now. One that the gateway no longer confirms is not shown. */

@@ -230,7 +230,7 @@ function suggested(view, awaited) {
 }
 
 /** In a review: the truck's way and its seals. */
-function About({ view }) {
+function About({ view, event }) {
   const { exit_post, entry_post, seals, goods_g } = view.record;
   const intact = seals.filter(({ state }) => state === "intact").map(({ id }) => id);
   const facts = [
@@ -238,7 +238,7 @@ function About({ view }) {
     [t("review.recorded_seals"), intact.join(", ")],
     [t("review.recorded_goods"), mass(goods_g)],
   ];
-  return html`<${HoldNotice} view=${view} /><${Facts} items=${facts} /><${CitationNotices} view=${view} />`;
+  return html`<${HoldNotice} view=${view} event=${event} /><${Facts} items=${facts} /><${CitationNotices} view=${view} />`;
 }
 
 const breachText = ({ kind, subject }) => `${capitalised(word("finding", kind))} ${subject ?? ""}`;

@@ -2,6 +2,7 @@
 
 import { age, mass } from "../../core/format.js";
 import { hasWord, pair, t, word } from "../../core/i18n.js";
+import { participantName } from "../../core/names.js";
 import { reasonText } from "../../core/reasons.js";
 import { Card, html, Icon, RecordLink } from "../../ui/index.js";
 import { AlarmForm } from "../lanes/alarm.js";
@@ -18,6 +19,9 @@ export function readingText(text) {
 
 /** Translate a state, an outcome or a list of findings. Anything else is the gate's own message. */
 export function detailText(detail) {
+  // Released lanes give a hold's author only in these words.
+  const [, cause, author] = /^held (in the console|after an alarm) by (\S+)$/.exec(detail) ?? [];
+  if (author) return pair(t(cause === "after an alarm" ? "holds.after_alarm" : "lanes.held"), participantName(author));
   const prefixOf = (name) => ["movement.state", "outcome", "finding"].find((each) => hasWord(`${each}.${name}`));
   const names = detail.split(/,\s*/);
   return names.every(prefixOf) ? names.map((name) => t(`${prefixOf(name)}.${name}`)).join("; ") : reasonText(detail);

@@ -29,7 +29,14 @@ const FRESHNESS_TIMEOUT_MS = 3_000;
 const REASON_FIELDS = ["reason", "reasons", "reason_code"];
 const IS_DESTRUCTIVE = /^(abort|end$|reject|refuse|invalidate|withdraw|revoke|suspend|turn_back|give_up|cancel)/;
 
-const fingerprint = (record) => JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value));
+/** What a review rests on: the record, and the holds that signing would lift. */
+function fingerprint({ record, hold }, kind) {
+  const lifted = (hold?.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(eventOf(kind)));
+  return (
+    JSON.stringify(record, (name, value) => (VOLATILE.test(name) ? undefined : value)) + lifted.map(({ id }) => id)
+  );
+}
+
 const offerOf = (view, kind) => view.possible.find((offer) => offer.kind === kind);
 export const unavailableText = (offer) =>
   offer ? errorText({ code: offer.refused.outcome, message: offer.refused.detail }) : t("sign.gone");
@@ -44,9 +51,9 @@ function references({ properties }, record, part) {
 }
 
 /** Return the error that sends the user back to a changed record. Their next review is about this one. */
-function changedError({ form, schema, part }, record) {
-  form.fill(NAMED, references(schema, record, part));
-  form.set(SEEN, fingerprint(record));
+function changedError({ form, schema, part, kind }, view) {
+  form.fill(NAMED, references(schema, view.record, part));
+  form.set(SEEN, fingerprint(view, kind));
   return new FormError(t("sign.changed"));
 }
 
@@ -108,7 +115,7 @@ async function ensureUnchanged(context, onChanged, { isDerivedFromRecord }) {
   const offer = offerOf(latest, kind);
   if (latest !== view) onChanged();
   if (!offer || offer.refused) throw new FormError(unavailableText(offer));
-  if (fingerprint(latest.record) !== form.values[SEEN]) throw changedError(context, latest.record);
+  if (fingerprint(latest, kind) !== form.values[SEEN]) throw changedError(context, latest);
 }
 
 /** Saves a routine step its first click. It never signs: submitting a form leads only to the review. */
@@ -193,7 +200,7 @@ export function DecisionForm({
   const design = shortForm ?? forms?.[eventOf(kind)] ?? {};
   const allSteps = [{ kind, schema: own }, ...following];
   const known = { kind, view, record: view?.record, part, caller };
-  const initial = { ...design.initial?.({ ...known, schema: own }), [SEEN]: view && fingerprint(view.record) };
+  const initial = { ...design.initial?.({ ...known, schema: own }), [SEEN]: view && fingerprint(view, kind) };
   const form = useForm(initial, [kind, view?.subject ?? "new", part].filter(Boolean).join("/"));
   // The page may have opened from the cache, so an untouched form follows the record.
   if (form.isUntouched) Object.assign(form.values, initial);
@@ -217,7 +224,7 @@ export function DecisionForm({
   const watching = { ...context, form, schema: mergedSchema(allSteps) };
 
   const build = async (values) => {
-    if (JSON.stringify(values[NAMED]) !== JSON.stringify(current)) throw changedError(watching, view.record);
+    if (JSON.stringify(values[NAMED]) !== JSON.stringify(current)) throw changedError(watching, view);
     const files = [];
     const [entered, ...later] = await payloadsOf(steps, visibleValues(form), fixed, files);
     const payload = (await design.complete?.(entered, { ...context, form })) ?? entered;
@@ -246,7 +253,9 @@ export function DecisionForm({
   });
   const review = ({ about, payload }) => {
     if (design.About) return html`<${design.About} ...${about} payload=${payload} />`;
-    return view && About && !design.statements && html`<${About} ...${about} caller=${caller} />`;
+    return (
+      view && About && !design.statements && html`<${About} ...${about} event=${eventOf(kind)} caller=${caller} />`
+    );
   };
   const offer = view && offerOf(view, kind);
   const isGone = view && !isSigned && (!offer || offer.refused) && !form.error;

@@ -8,6 +8,7 @@ from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
+from pydantic import Field
 
 from comity._api.gateway.access.access import Principal
 from comity._api.gateway.core import Gateway
@@ -35,6 +36,9 @@ from comity._contracts.registry.record import Participant
 
 router = APIRouter(tags=["gates"])
 Cursor = Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")]
+Incomplete = Annotated[
+    bool, Field(description="Trips may be missing, as while validators rebuild their lists. Keep those that you have.")
+]
 _PROBLEMS = problems("bad_request", "bad_cursor", "not_found", *AUTHENTICATION, "validators_unreachable")
 
 
@@ -55,6 +59,7 @@ class ExpectedTruckPage(Model):
     """A page of the trucks that a lane should hold passes for."""
 
     trucks: list[ExpectedTruck]
+    incomplete: Incomplete = False
     next: str | None
 
 
@@ -69,6 +74,7 @@ class PlatePage(Model):
     """A page of the plates of open movements."""
 
     plates: list[PlateInUse]
+    incomplete: Incomplete = False
     next: str | None
 
 
@@ -81,18 +87,18 @@ async def _terminal(gateway: Gateway, name: str) -> Participant:
 
 async def _movements(
     gateway: Gateway, states: Sequence[str], after: str
-) -> tuple[dict[str, Movement], list[str], str | None]:
-    """Return one batch by key, the keys that cannot be decoded, and the position of the next batch.
+) -> tuple[dict[str, Movement], list[str], str | None, dict[str, bool]]:
+    """Return one batch by key, the keys that cannot be decoded, the next batch's position, and the page's mark.
 
     Lanes ask often, so no views are built.
     """
-    listed, set_aside, following = await listed_movements(gateway, states, after)
+    listed, set_aside, following, is_incomplete = await listed_movements(gateway, states, after)
     raws = {row.key: row.value for row in listed}
     # A movement that the validator cannot decode is in no list.
     unlisted = await gateway.pool.records(set_aside) if set_aside and not after else {}
     decoded = gateway.unreadable.map(raws | unlisted, decode_movement)
     found = {key: record for key, record in decoded.items() if key in raws and record.state in states}
-    return found, [key for key in raws | unlisted if key not in decoded], following
+    return found, [key for key in raws | unlisted if key not in decoded], following, {"incomplete": is_incomplete}
 
 
 def _filters(gateway: Gateway, caller: Principal, what: str) -> str:
@@ -127,14 +133,14 @@ async def list_expected_trucks(
 ) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, step)
     after = position_of(cursor, filters, gateway.cursors)
-    found, undecoded, following = await _movements(gateway, EXPECTED_STATES, after)
+    found, undecoded, following, mark = await _movements(gateway, EXPECTED_STATES, after)
     is_expected = gateway.unreadable.map(found, partial(expects, terminal, step))
     expected = {key: record for key, record in found.items() if is_expected.get(key)}
     ucrs = {ucr for record in expected.values() for ucr, _ in record.plan.declarations}
     declarations = await gateway.pool.records({declaration_key(ucr) for ucr in ucrs})
     views = gateway.unreadable.map(expected, partial(expected_view, declarations.get))
     rows = [views.get(key) or _stopped_truck(key) for key in (*found, *undecoded) if is_expected.get(key, True)]
-    return list_response("trucks", rows, following, filters, gateway.cursors)
+    return list_response("trucks", rows, following, filters, gateway.cursors, mark)
 
 
 def _stopped_truck(key: str) -> dict[str, Any]:
@@ -148,16 +154,15 @@ def _stopped_truck(key: str) -> dict[str, Any]:
     summary="Plates of the open movements whose route has this terminal",
     description=(
         "A lane saves this list for an outage. Offline, it tolerates one misread character in a plate, unless the "
-        "plate that it has read is listed here and so belongs to another truck. Only terminals may ask. While the "
-        "validators rebuild their index of movements, as after an upgrade, only movements with a recent statement are "
-        "listed. The answer does not say so, but `comity status` shows the rebuild."
+        "plate that it has read is listed here and so belongs to another truck. Only terminals may ask."
     ),
     response_model=PlatePage,
     responses={200: example({"plates": [{"id": "KZ/778ABC18"}], "next": None}), **_PROBLEMS},
 )
 async def list_plates_in_use(gateway: GatewayDep, caller: AnyTerminal, cursor: Cursor = None) -> Response:
     terminal, filters = await _terminal(gateway, caller.id), _filters(gateway, caller, "plates")
-    found, undecoded, following = await _movements(gateway, UNDER_WAY, position_of(cursor, filters, gateway.cursors))
+    after = position_of(cursor, filters, gateway.cursors)
+    found, undecoded, following, mark = await _movements(gateway, UNDER_WAY, after)
     if undecoded:
         # A lane takes a plate that is not listed for a misreading of another. After an error, it keeps its last list.
         raise Problem("validators_unreachable", "a movement cannot be read, so the list would lack its plates")
@@ -167,7 +172,7 @@ async def list_plates_in_use(gateway: GatewayDep, caller: AnyTerminal, cursor: C
     for plates in gateway.unreadable.map(on_route, lambda record: plate_rows([record]), fallback=_bare_plates).values():
         for row in plates:
             rows.setdefault(row["id"], {}).update(row)
-    return list_response("plates", [rows[plate] for plate in sorted(rows)], following, filters, gateway.cursors)
+    return list_response("plates", [rows[plate] for plate in sorted(rows)], following, filters, gateway.cursors, mark)
 
 
 def _bare_plates(record: Movement) -> list[dict[str, str]]:

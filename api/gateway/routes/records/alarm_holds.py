@@ -20,7 +20,7 @@ from comity._api.gateway.models.lanes import LaneClosure, OrderRequest, Reported
 from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.trucks.truck_holds import identifiers_of, plates_since
+from comity._api.gateway.trucks.truck_holds import TOO_MANY_HOLDS, identifiers_of, names_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id, is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -58,7 +58,7 @@ async def _open_trips(gateway: Gateway, plate: str, since_ms: int) -> list[Movem
     source = CurrentMovementSource(gateway.pool)
     matches = await source.find("vehicle", plate, b"", 0)
     trips = map(decode_movement, (await source.records(match.key for match in matches.found)).values())
-    return [trip for trip in trips if not has_ended(trip.state) and plate in plates_since(trip, since_ms)]
+    return [trip for trip in trips if not has_ended(trip.state) and plate in names_since(trip, since_ms)]
 
 
 async def _truck_with_mrn(gateway: Gateway, mrn: str, since_ms: int) -> Truck:
@@ -201,7 +201,7 @@ async def _may_place(gateway: Gateway, lane: Principal, closure_id: str, name: s
     others = len(stored) - alarms
     has_room = alarms < _ROOM_FOR_LANES - others // 2
     if not has_room:
-        log.error("alarm_hold_refused", terminal=lane.id, error="too many trucks are held: lift some holds")
+        log.error("alarm_hold_refused", terminal=lane.id, error=TOO_MANY_HOLDS)
     return has_room
 
 

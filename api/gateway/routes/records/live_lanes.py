@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import json
 import secrets
@@ -33,12 +34,13 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
+from comity._api.gateway.routes.records.recalls import describe_recall
 from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
 from comity._api.gateway.routes.records.yard_reports import take_yard_report
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath
-from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, names_of
+from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, recall_in
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
@@ -55,6 +57,9 @@ from comity._ledger.errors import Malformed
 
 MAX_STATUS_BYTES = 256 * 1024
 MAX_ORDER_BYTES = 8 * 1024
+# A lane must get its holds even if the validators give no answer.
+_CATCH_UP_TIMEOUT_S = 1.0
+_REPETITION_S = 10
 
 router = APIRouter(tags=["gates"])
 PhotoInPath = Annotated[str, Path(pattern=models.SHA256_PATTERN, description="Its SHA-256.", examples=["5c1d" * 16])]
@@ -105,6 +110,10 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
 )
 async def report_lane_status(request: Request, gateway: GatewayDep, caller: OwnTerminal) -> Response:
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
+    if status.trucks:  # the lane may just have read a statement that holds one of them
+        with suppress(Problem, OSError):
+            async with asyncio.timeout(_CATCH_UP_TIMEOUT_S):
+                await gateway.ledger_holds.catch_up()
     if caller.is_yard:
         return json_response(await take_yard_report(gateway, caller, status), 200, NO_STORE)
     answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
@@ -146,7 +155,8 @@ async def list_live_lanes(gateway: GatewayDep, caller: OwnOfficer, post: PostDep
         "`close_alarm` holds the `truck` at once, at every lane of this side. It takes a `movement` as a confirmed "
         "`truck`. `release` with a `truck` needs no lane, and lifts the holds of alarms on exactly that name. "
         "With `holds` it needs none either. `hold` with a `truck` and no lane holds that plate, even without a trip. "
-        "Give each order an `Idempotency-Key`, because a proxy may repeat it."
+        "Give each order an `Idempotency-Key`, because a proxy may repeat it. Without one, an order other than `hold` "
+        "counts as a repetition if its token and body were seen in the last 10 to 20 seconds."
     ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
@@ -166,10 +176,15 @@ async def order_lane(
         if given.order != "release" or given.truck:
             raise Problem("bad_request", "holds: expected only with release, and without a truck")
         order["holds"] = given.holds
+    keys = [idempotency_key or secrets.token_hex(16)]
+    # Placing a hold twice does no harm, but dropping one that follows a lift would.
+    if not idempotency_key and given.order != "hold":
+        period = int(gateway.access.now_s // _REPETITION_S)
+        keys = [f"{request.headers.get('authorization')} {each}" for each in (period - 1, period)]
     # A key that is used again for another order, or by another officer, must not swallow that order.
-    identity = json.dumps([caller.id, idempotency_key or secrets.token_hex(16), given.model_dump()])
-    order_id = hashlib.sha256(identity.encode()).hexdigest()[:16]
-    receipt = await read_for_lanes(gateway.lane_board.receipt, order_id) or await _give(gateway, given, order, order_id)
+    ids = [hashlib.sha256(json.dumps([caller.id, key, given.model_dump()]).encode()).hexdigest()[:16] for key in keys]
+    receipts = [await read_for_lanes(gateway.lane_board.receipt, order_id) for order_id in ids]
+    receipt = next(filter(None, receipts), None) or await _give(gateway, given, order, ids[-1])
     if given.order == "release":
         await remember_freed_trips(gateway)
     return json_response(receipt, 200, NO_STORE)
@@ -242,7 +257,7 @@ async def _movement_to_hold(gateway: Gateway, mrn: str) -> Movement:
         "An officer of this gateway's authority uses it to keep a truck from passing this side's lanes. The hold is "
         "stored at the gateway and not on the ledger, so it works while the other side is unreachable. An officer's "
         "signed incident `customs_hold` also places such a hold, and a signed `resume` lifts it, once the ledger has "
-        "accepted them."
+        "accepted them. No statement lifts the hold of a `recall`. `held: false` lifts every hold on the trip."
     ),
     openapi_extra=_body(models.HoldRequest, {"held": True}),
     response_model=models.HoldState,
@@ -252,8 +267,11 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     record = await _movement_to_hold(gateway, mrn)
     wanted = await read_model(request, models.HoldRequest, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
-    if wanted.held:
-        await write_for_lanes(holds.place, secrets.token_hex(8), names_of(record), caller.id, reason=wanted.reason)
+    if wanted.held and (recall_id := wanted.recall or recall_in(wanted.reason)):
+        recall = await describe_recall(gateway, bytes.fromhex(recall_id))
+        await write_for_lanes(holds.place_for_recall, recall, record, caller.id)
+    elif wanted.held:
+        await write_for_lanes(holds.place, secrets.token_hex(8), identifiers_of(record), caller.id, wanted.reason)
     else:
         placed = holds_on((await read_for_lanes(gateway.lane_board.hold_overview)).holds, record)
         await write_for_lanes(holds.lift, [hold.lift_id for hold in placed], caller.id, wanted.reason, placed)

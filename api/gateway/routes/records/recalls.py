@@ -87,7 +87,7 @@ async def list_reliance(
     return json_response(_page(gateway, rows, following, filters), 200, NO_STORE)
 
 
-async def _describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
+async def describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
     found = await gateway.pool.statement(recall)
     statement = parse_statement(found.statement) if found.found else None
     if statement is None or not opens_recall(statement.kind, statement.sub, statement.payload):
@@ -128,7 +128,7 @@ async def get_recall(
     cursor: Cursor = None,
 ) -> Response:
     recall = bytes.fromhex(recall_id)
-    described = await _describe_recall(gateway, recall)
+    described = await describe_recall(gateway, recall)
     filters = "\n".join((gateway.config.origin, caller.id, recall_id))
     following = None
     if among:

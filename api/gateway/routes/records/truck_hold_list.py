@@ -26,8 +26,8 @@ from comity._api.gateway.routes.common import (
     problems,
 )
 from comity._api.gateway.routes.held_trucks import holds_on, open_alarm_findings
-from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import LiftRecord, TruckHold, holds_naming, identifiers_of, plates_since
+from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
+from comity._api.gateway.trucks.truck_holds import LiftRecord, TruckHold, holds_naming, identifiers_of, names_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -104,17 +104,6 @@ class TripFinder:
         return [*trips.values()]
 
 
-def _hold_row(hold: TruckHold) -> dict[str, Any]:
-    return {
-        "id": hold.id,
-        "names": hold.shown_names,
-        "by": hold.by,
-        "since_ms": int(hold.at_s * 1000),
-        "alarm": is_alarm_hold(hold.id),
-        "reason": hold.reason,
-    }
-
-
 def _alarm_states(trip: Movement) -> set[str]:
     findings = timeline_of(trip).findings
     return {alarm_state(finding.verdict) for finding in findings if alarm_source(finding.kind, finding.seen)}
@@ -133,7 +122,7 @@ def _truck_row(
     return {
         "movement": mrn,
         "names": [name for name in dict.fromkeys(names) if name != mrn],
-        "holds": [_hold_row(hold) for hold in holds],
+        "holds": [hold.row() for hold in holds],
         "alarm": _worst_alarm(trip) if trip else None,
         "open_alarms": open_alarm_findings(trip, authority) if trip else [],
         "on_ledger": trip is not None and HELD in timeline_of(trip).flags,
@@ -161,7 +150,7 @@ def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[M
 
 def _lift_row(lifts: Sequence[LiftRecord]) -> dict[str, Any]:
     last = lifts[-1]
-    holds = [_hold_row(lift.hold) for lift in lifts if lift.hold]
+    holds = [lift.hold.row() for lift in lifts if lift.hold]
     return {"by": last.by, "lifted_ms": int(last.at_s * 1000), "reason": last.reason, "lane": last.lane, "holds": holds}
 
 
@@ -198,7 +187,7 @@ def _was_freed(trip: Movement, hold: TruckHold, lift: LiftRecord) -> bool:
     was_planned = trip.plan.planned_ms <= lift.at_s * 1000
     # A lane's lift has the time of its report, which may come long after the truck has left.
     earliest_s = hold.at_s if lift.lane else lift.at_s
-    names = [*identifiers_of(trip), *filter(None, plates_since(trip, int(earliest_s * 1000)))]
+    names = names_since(trip, int(earliest_s * 1000))
     return was_planned and not had_ended and bool(holds_naming([hold], names))
 
 
@@ -245,12 +234,13 @@ def _matches(row: dict[str, Any], text: str) -> bool:
     return any(fold(text) in fold(name) for name in names)
 
 
-def _matching_stops(lanes: Iterable[dict[str, Any]], text: str) -> list[dict[str, Any]]:
+def _matching_stops(lanes: Iterable[LaneHolds], text: str) -> list[dict[str, Any]]:
     rows = []
     for lane in lanes:
-        stops = [stop for stop in lane["stops"] if stop["name"] == "all" or fold(text) in fold(stop["name"])]
-        if stops or lane["unlisted"]:
-            rows.append(lane | {"stops": stops})
+        stops = [stop for stop in lane.stops if stop["name"] == "all" or fold(text) in fold(stop["name"])]
+        if stops or lane.unlisted_stops:
+            row = {"terminal": lane.terminal, "lane": lane.lane, "silent": lane.is_silent}
+            rows.append(row | {"stops": stops, "unlisted": lane.unlisted_stops})
     return rows
 
 
@@ -293,5 +283,5 @@ async def list_truck_holds(
         "lifted": await _lift_rows(gateway, lifts),
     }
     found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
-    found["lane_stops"] = _matching_stops(await read_for_lanes(gateway.lane_board.local_stops), q)
+    found["lane_stops"] = _matching_stops(overview.lanes, q)
     return json_response({**found, "complete": finder.is_complete}, 200, NO_STORE)

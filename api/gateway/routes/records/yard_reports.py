@@ -81,7 +81,7 @@ async def _names_of_open_trips(gateway: Gateway, yard: Principal) -> set[str]:
     names: set[str] = set()
     after: str | None = ""
     while after is not None:
-        listed, _, after = await listed_movements(gateway, UNDER_WAY, after)
+        listed, _, after, _ = await listed_movements(gateway, UNDER_WAY, after)
         rows = gateway.unreadable.map(by_key(listed), board_row).values()
         names.update(name for row in rows if row.named.include(yard) for name in row.stopping_names)
     return names

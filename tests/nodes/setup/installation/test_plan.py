@@ -389,3 +389,16 @@ def test_another_nodes_certificate_is_refused_even_if_the_key_is_kept_elsewhere(
     Path("ru-fts/validators/ru-fts-1/certificate.key").unlink()
     shutil.copy("ru-fts/validators/ru-fts-2/certificate.pem", "ru-fts/validators/ru-fts-1")
     assert "is the certificate of ru-fts-2" in apply(status=2)
+
+
+def test_the_lanes_of_a_replaced_gateway_start_shut_also_if_it_has_a_database():
+    apply()
+    Path("ru-fts/gateways/ru-fts-gateway-1/s.key").touch(0o600)
+    Path("ru-fts/gateways/ru-fts-gateway-1/s.key").write_text("secret")
+    storage = """
+attachments.database.address = "postgresql://comity@db.example/comity?sslmode=verify-full"
+attachments.bucket = { endpoint = "https://s3.example", name = "files", access_key = "a", secret_key_file = "s.key" }"""
+    apply('gateway-1]\nmachine = "post"', f'gateway-1]\nmachine = "capital"{storage}')
+    FILE.write_text(FILE.read_text().replace("127.0.10.1:8091", "127.0.10.3:8091"))
+    apply('[lanes.exit]\nmachine = "post"', '[lanes.exit]\nmachine = "capital"')
+    assert "lane exit stops all trucks" in install("capital")

@@ -1,0 +1,320 @@
+"""Makes this side's holds follow the ledger.
+
+### Holds follow the ledger
+
+Each gateway reads the log in order, from a position that it stores with its holds. So it does not matter through which
+gateway a statement was sent, or whether this one was running then.
+
+- **This side's incident `customs_hold`** places an officer's hold on the trip.
+- **This side's `resume`** lifts the officers' holds on that trip and its tractor, unless they were placed after the
+  signature, or on another trip. Undoing the incident lifts its hold, and the same officer's unsigned ones.
+- **Confirming this side's alarm**, or ending its trip while the finding is open, places an alarm's holds.
+- **A hold spreads to the load.** When a trip uses a held plate, or a held trip gets another trailer, the same hold is
+  placed on that trip, its containers, and its trailer or else its vehicle. An officer's hold on one trip spreads to
+  others only once that one is closed, and a recall's never does.
+
+The sender of a hold is answered only when the gateway has read that far. Otherwise it gets 503, although the ledger has
+the statement, and can send it again. A gateway also stores an alarm's holds before it forwards the confirmation, so
+that no lane can see the finding end first. If the ledger rejects that statement, an officer must lift them.
+
+A gateway without a stored position, as after an upgrade or a restore, begins at the end of the log. It also takes over
+the holds that still stop a trip there.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from typing import Final
+
+import structlog
+
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.files.notices import disk_problem
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.trucks.truck_holds import TOO_MANY_HOLDS, TruckHold, holds_lifted_by, holds_naming, names_since
+from comity._api.gateway.unreadable_records import UnreadableRecords
+from comity._api.gateway.upstream.channel import Callback
+from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
+from comity._api.gateway.upstream.pool import ValidatorPool
+from comity._api.gateway.upstream.submission import Submit
+from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
+from comity._api.proto import validator_pb2 as wire
+from comity._api.protocol.lanes import CUSTOMS_HOLD, alarm_hold_id, reason_in
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.alarms import alarm_source
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.holds import standing_stops
+from comity._contracts.escort.record import DISPUTED, HELD, Movement, decode_movement, movement_key
+from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
+from comity._contracts.escort.timeline import CLOSED, CONFIRMED
+from comity._contracts.event_traits import kinds_with
+from comity._contracts.kernel.machine import CARRIER, ESEAL, TRUCK
+from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.queries.endings import has_ended
+from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
+from comity._contracts.registry.record import participant_key
+from comity._ledger.errors import LedgerError
+from comity._ledger.statement import Statement, parse_statement, parse_statement_header
+
+# After a statement of these kinds, an open finding may no longer stop its truck.
+_RELEASING_KINDS: Final = frozenset(kinds_with("frees"))
+_LIFTING_KINDS: Final = ("escort.resume", "escort.undo")
+_END_OF_LOG: Final = 2**62
+_PAUSE_S: Final = 0.5
+_SENDER_TIMEOUT_S: Final = 8.0
+_NOT_STORED: Final = Unavailable(
+    "storage_unavailable",
+    "the ledger has the statement, but this gateway has not yet stored its hold: send it again",
+    DEFAULT_RETRY_AFTER_MS,
+)
+
+log = structlog.get_logger("comity.api.gateway.trucks.ledger_holds")
+
+
+def _kind_of(raw: bytes) -> str:
+    """A block's record has no kind."""
+    with suppress(LedgerError):
+        return parse_statement_header(raw)[1]
+    return ""
+
+
+def _statements_on_trips(entries: Iterable[wire.Entry]) -> Iterator[FeedEntry]:
+    for entry in entries:
+        kind = _kind_of(entry.raw)
+        if kind.startswith("escort.") and kind != "escort.position":
+            yield FeedEntry(entry.index, entry.height, entry.block_time_ms, parse_statement(entry.raw))
+
+
+def _places_hold(statement: Statement) -> bool:
+    return statement.kind == "escort.incident" and statement.payload.get("code") == CUSTOMS_HOLD
+
+
+def _mrns_in(statement: Statement) -> list[str]:
+    """Return the subject and a ruling's other movements. No contract may have checked the payload yet."""
+    listed = statement.payload.get("also")
+    entries = listed[:MAX_RULED_MOVEMENTS] if isinstance(listed, list | tuple) else ()
+    mrns = [statement.sub, *(entry.get("mrn") for entry in entries if isinstance(entry, Mapping))]
+    return [mrn for mrn in mrns if isinstance(mrn, str)]
+
+
+class LedgerHolds:
+    """The coroutines raise Problem or StorageUnavailable. Reading an entry twice changes nothing."""
+
+    def __init__(
+        self,
+        authority: str,
+        board: LaneBoard,
+        pool: ValidatorPool,
+        access: AccessControl,
+        unreadable: UnreadableRecords,
+        forward: Submit,
+    ) -> None:
+        self._authority = authority
+        self._board = board
+        self._holds = board.holds
+        self._pool = pool
+        self._access = access
+        self._unreadable = unreadable
+        self._forward = forward
+        self._position: int | None = None
+        self._stored_position = 0
+        self._in_order = asyncio.Lock()
+        self._answering: set[asyncio.Task[None]] = set()
+
+    async def run(self) -> None:
+        """Follow the log until cancelled."""
+        await self.catch_up()
+        await self.take_over_standing_holds()
+        while True:
+            await asyncio.sleep(_PAUSE_S)
+            await self._pool.finality.beyond(self._position or 0)
+            await self.catch_up()
+
+    async def catch_up(self, accepted: Accepted | None = None) -> None:
+        """Read the log to its end, or at least as far as an accepted statement."""
+        size = accepted.index + 1 if accepted else 0
+        async with self._in_order:
+            if self._position is None:
+                self._position = await self._first_position(accepted)
+            while not accepted or self._position < size:
+                reply = await self._pool.committed_entries(self._position, PAGE_MAX_ENTRIES, size)
+                await self._apply([*_statements_on_trips(reply.entries)])
+                self._position = reply.next
+                if abs(reply.next - self._stored_position) >= PAGE_MAX_ENTRIES:
+                    await self._store_position(reply.next)
+                if not accepted and len(reply.entries) < PAGE_MAX_ENTRIES:
+                    return
+
+    async def _first_position(self, accepted: Accepted | None) -> int:
+        position = await read_for_lanes(self._holds.log_position)
+        if position is None:
+            end = (await self._pool.committed_entries(_END_OF_LOG, 1)).next
+            position = min(end, accepted.index) if accepted and not accepted.duplicate else end
+        await self._store_position(position)
+        return position
+
+    async def _store_position(self, position: int) -> None:
+        await write_for_lanes(self._holds.set_log_position, position)
+        self._stored_position = position
+
+    async def take_over_standing_holds(self) -> None:
+        """Place the signed holds that still stop a trip. They may be older than the stored position."""
+        query = list_query(MOVEMENTS, viewer=ALL, state=(HELD, DISPUTED))
+        after = b""
+        while True:
+            async with self._in_order:  # no `resume` must be read between the listing and the placing
+                reply = await self._pool.listed(*query, after=after, limit=PAGE_MAX_ENTRIES)
+                trips = self._unreadable.map({row.key: row.value for row in reply.records}, decode_movement)
+                for trip in trips.values():
+                    await self._apply(await self._standing_stop(trip))
+            if not reply.more:
+                return
+            after = reply.records[-1].position
+
+    async def _standing_stop(self, trip: Movement) -> list[FeedEntry]:
+        timeline = timeline_of(trip)
+        signers = await self._pool.records({participant_key(step.by) for step in timeline.steps if step.by})
+        stop = standing_stops(WorkingSet(signers), timeline).get(self._authority)
+        if stop is None or stop.statement is None:
+            return []
+        found = await self._pool.statement(stop.statement)
+        return [FeedEntry(found.index, found.height, found.block_time_ms, parse_statement(found.statement))]
+
+    async def _trips(self, mrns: Iterable[str], min_size: int = 0) -> dict[str, Movement]:
+        stored = await self._pool.records(sorted({movement_key(mrn) for mrn in mrns}), min_size=min_size)
+        return {trip.plan.mrn: trip for trip in self._unreadable.map(stored, decode_movement).values()}
+
+    async def _apply(self, entries: Sequence[FeedEntry]) -> None:
+        if not entries:
+            return
+        mrns = [mrn for entry in entries for mrn in _mrns_in(entry.statement)]
+        trips = await self._trips(mrns, entries[-1].index + 1)
+        for entry in entries:
+            statement = entry.statement
+            with self._unreadable.skipping(movement_key(statement.sub)):
+                if (_places_hold(statement) or statement.kind in _LIFTING_KINDS) and await self._is_own(statement):
+                    await write_for_lanes(self._place_or_lift, entry, trips.get(statement.sub))
+                for trip in filter(None, map(trips.get, _mrns_in(statement))):
+                    await self._hold_for_alarm(statement, trip, entry.block_time_ms)
+        holds = await read_for_lanes(self._holds.all)
+        for trip in trips.values() if holds else ():
+            with self._unreadable.skipping(movement_key(trip.plan.mrn)):
+                await self._spread(holds, trip)
+
+    async def _is_own(self, statement: Statement) -> bool:
+        """An officer may have lost that role since, so this rules out the firms instead."""
+        signer = await self._access.principal(statement.iss, statement.kid)
+        is_customs = signer is not None and not signer.is_yard and signer.roles.isdisjoint((CARRIER, TRUCK, ESEAL))
+        return is_customs and signer is not None and signer.authority == self._authority
+
+    def _place_or_lift(self, entry: FeedEntry, trip: Movement | None) -> None:
+        statement = entry.statement
+        recorded_s = entry.block_time_ms / 1000
+        reason = reason_in(statement.payload)
+        if _places_hold(statement):
+            names = names_since(trip, entry.block_time_ms) if trip else [statement.sub]
+            self._holds.add(TruckHold(statement.id_hex, statement.iss, recorded_s, names, entry.index, reason=reason))
+        elif trip is not None:
+            undone = statement.payload.get("statement")
+            target = undone if isinstance(undone, bytes) else None
+            holds = holds_lifted_by(self._board.hold_overview().holds, trip, target)
+            signed = [hold for hold in holds if 0 < hold.entry < entry.index]
+            # A statement may have waited out an outage. Its signer knew nothing of the holds placed meanwhile.
+            own_times_s = [hold.at_s for hold in signed if not hold.is_reported]
+            known_s = max([min(statement.iat_s + 1, recorded_s), *own_times_s])
+            unsigned = [hold for hold in holds if not hold.entry and hold.at_s <= known_s]
+            self._holds.lift([hold.lift_id for hold in (*signed, *unsigned)], statement.iss, reason, holds)
+
+    async def _hold_for_alarm(self, statement: Statement, trip: Movement, recorded_ms: int | None) -> None:
+        """Hold the truck of an alarm whose finding a statement takes out of force. Without a time, it is not yet sent.
+
+        The alarm may still be open, or closed for another truck. Then only the finding has stopped this one.
+        """
+        if statement.kind not in _RELEASING_KINDS or statement.payload.get("verdict", CONFIRMED) != CONFIRMED:
+            return
+        named = statement.payload.get("findings") if statement.kind == "escort.answer" else None
+        findings = [
+            finding
+            for finding in timeline_of(trip).findings
+            if finding.authority == self._authority and alarm_source(finding.kind, finding.seen)
+            if not isinstance(named, list | tuple) or finding.number in named
+        ]
+        still_open = [finding for finding in findings if not finding.verdict]
+        if recorded_ms is None:
+            signer = await self._access.authorised_signer(statement) if still_open else None
+            is_own = signer is not None and signer.authority == self._authority
+            # Anybody can repeat an old statement, which then decides nothing.
+            is_released = is_own and not (await self._pool.statement(statement.id)).found
+        else:
+            is_released = any(finding.answer_statement == statement.id for finding in findings)
+            is_released |= has_ended(trip.state) and any(finding.recorded_ms <= recorded_ms for finding in still_open)
+        first_id = alarm_hold_id(statement.id_hex, trip.plan.mrn)
+        if is_released and not await read_for_lanes(self._holds.is_known, first_id):
+            names = names_since(trip, recorded_ms or _END_OF_LOG)
+            at_s = recorded_ms and recorded_ms / 1000
+            reason = reason_in(statement.payload)
+            await write_for_lanes(self._holds.place_for_alarm, statement.id_hex, names, statement.iss, reason, at_s)
+
+    async def _spread(self, holds: Sequence[TruckHold], trip: Movement) -> None:
+        mrn = trip.plan.mrn
+        holds = [
+            hold
+            for hold in holds_naming(holds, names_since(trip, 0))
+            if hold.movement in ("", mrn) or hold.kind == "officer"
+        ]
+        others = await self._trips({hold.movement for hold in holds} - {"", mrn})
+        still_open = [other for other in others if timeline_of(others[other]).phase != CLOSED]
+        if holds := [hold for hold in holds if hold.movement not in still_open]:
+            overview = await read_for_lanes(self._board.hold_overview)
+            in_force = [hold for hold in holds if not overview.is_lifted_at_lanes(hold)]
+            try:
+                await write_for_lanes(self._holds.spread, in_force, trip)
+            except Problem as problem:
+                # The condition `hold_undelivered` tells of it, and the trip's next statement tries again.
+                if problem.detail != TOO_MANY_HOLDS:
+                    raise
+
+    # ---- statements that are sent through this gateway
+
+    async def hold_before_forwarding(self, raw: bytes) -> None:
+        """Hold the truck of an alarm whose finding this statement would take out of force. Raises Problem."""
+        if _kind_of(raw) not in _RELEASING_KINDS:
+            return
+        statement = parse_statement(raw)
+        try:
+            for trip in (await self._trips(_mrns_in(statement))).values():
+                await self._hold_for_alarm(statement, trip, None)
+        except StorageUnavailable as error:
+            raise disk_problem(error) from error
+
+    def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
+        """Forward a statement. If it may change a hold, `callback` waits until the log has been read that far."""
+        kind = _kind_of(raw)
+        places_hold = kind == "escort.incident" and _places_hold(parse_statement(raw))
+
+        def answered(answer: Answer) -> None:
+            if not isinstance(answer, Accepted):
+                callback(answer)
+                return
+            task = asyncio.create_task(self._answer_when_read(answer, callback, places_hold))
+            self._answering.add(task)
+            task.add_done_callback(self._answering.discard)
+
+        may_change_holds = places_hold or kind in _LIFTING_KINDS or kind in _RELEASING_KINDS
+        self._forward(statement_id, raw, answered if may_change_holds else callback)
+
+    async def _answer_when_read(self, accepted: Accepted, callback: Callback, places_hold: bool) -> None:
+        # A hold that is not yet lifted still shows, so only a hold's sender needs to learn of a failure.
+        answer: Answer = _NOT_STORED if places_hold else accepted
+        try:
+            async with asyncio.timeout(_SENDER_TIMEOUT_S):
+                await self.catch_up(accepted)
+            answer = accepted
+        except (Problem, OSError) as error:
+            log.error("hold_not_updated", entry=accepted.index, error=str(error))
+        finally:
+            callback(answer)
