@@ -1,7 +1,7 @@
 // Finds who has lifted a refusal of a truck's goods (contracts/escort/summary/lifted_refusals.py). Tests compare the two.
 
 import { hex } from "./cbor.js";
-import { mayHaveReloaded } from "./imports.js";
+import { isLot, mayHaveReloaded } from "./imports.js";
 import { classified } from "./remarks.js";
 import { PROCEDURE_MARKS, REFUSING, REFUSING_REASON_CODES } from "./tables.js";
 
@@ -21,9 +21,14 @@ export function* ofLiftedRefusals({ mrn, timeline }, record, statements) {
 function* changedRefusals(record, statements) {
   const imports = [];
   for (const statement of statements) {
-    const event = /^declaration\.(\w+_import)$/.exec(statement.kind)?.[1];
+    const event = /^declaration\.(\w+_import|correct_number)$/.exec(statement.kind)?.[1];
     if (!event || statement.subject !== record.ucr) continue;
     const { payload } = statement;
+    if (event === "correct_number") {
+      for (const each of imports)
+        if (each.number === payload.get("wrong") && !each.cancellation) each.number = payload.get("number") ?? "";
+      continue;
+    }
     let target = event === "declare_import" ? undefined : targetOf(imports, event, payload);
     if (!target) {
       target = { number: payload.get("number"), procedure: "", trucks: [], cancellation: "", refuses: false };
@@ -39,7 +44,9 @@ function* changedRefusals(record, statements) {
     else if (event === "release_import") target.refuses = REFUSING.includes(target.procedure);
     else if (event === "cancel_import") {
       target.cancellation = hex(statement.id);
-      const isRefused = target.refuses || REFUSING_REASON_CODES.includes(payload.get("reason_code"));
+      const reasonCode = payload.get("reason_code");
+      const standsAgainstOnlyTruck = reasonCode !== "data_error" && !isLot(record);
+      const isRefused = target.refuses || REFUSING_REASON_CODES.includes(reasonCode) || standsAgainstOnlyTruck;
       target.refuses = (payload.get("refused") ?? isRefused) || hasTrucks;
     } else if (event === "assign_import" && target.cancellation) target.refuses = hasTrucks;
   }

@@ -7,7 +7,8 @@ from dataclasses import replace
 from typing import Any
 
 from comity._contracts.declaration import procedure_marks as marks
-from comity._contracts.declaration.additions import CANCELLED
+from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
+from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v5.imports import assigned_import
 
@@ -32,7 +33,12 @@ def _count_empty_lists(record: Declaration) -> int:
 
 def _count_unlisted(record: Declaration) -> int:
     unlisted = (each for each in record.all_imports if each.movements is None)
-    return sum(marks.is_return(each) or marks.is_approved(each, marks.REFUSING) for each in unlisted)
+    return sum(_stands_as_refusal(record, each) for each in unlisted)
+
+
+def _stands_as_refusal(record: Declaration, declared: ImportDeclaration) -> bool:
+    stands_against_only_truck = declared.state == CANCELLED and not is_lot(record)
+    return stands_against_only_truck or marks.is_return(declared) or marks.is_approved(declared, marks.REFUSING)
 
 
 def _refused_trucks(record: Declaration) -> tuple[set[str], set[str]]:

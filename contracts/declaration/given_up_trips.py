@@ -18,4 +18,4 @@ def given_up_trips(working: WorkingSet, ucr: str) -> dict[str, int]:
 
 
 def store_given_up_trips(working: WorkingSet, ucr: str, trips: Mapping[str, int]) -> None:
-    working.put(_key(ucr), tuple(field for entry in trips.items() for field in entry))
+    working.put(_key(ucr), tuple(field for entry in trips.items() for field in entry) or None)

@@ -90,12 +90,11 @@ def no_stopped_document_is_displaced(ctx: Context) -> Outcome | None:
     """
     own_side = {ctx.issuer.authority} if is_from_customs(ctx) else set()
     for mrn, document in _displaced_documents(ctx):
-        sides = _stopping_sides(document) - own_side
-        movement = load_movement(ctx.working, mrn) if sides else None
+        sides = _stopping_sides(document)
+        movement = load_movement(ctx.working, mrn) if sides - own_side else None
         if movement is not None and timeline_of(movement).phase in (DEPARTING, OFFERED):
-            ctx.detail = (
-                f"a truck uses a document of this kind that is not in force, so only {min(sides)} names another"
-            )
+            remedy = "its issuer must replace it" if len(sides) > 1 else f"only {min(sides)} names another"
+            ctx.detail = f"a truck uses a document of this kind that is not in force, so {remedy}"
             return Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT
     return None
 

@@ -38,7 +38,7 @@ from comity._contracts.declaration.record import Declaration, decode_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.summary.imports import of_imports
-from comity._contracts.escort.summary.lifted_refusals import of_lifted_refusals
+from comity._contracts.escort.summary.lifted_refusals import changes_imports, of_lifted_refusals
 from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
@@ -298,14 +298,9 @@ class TimelineSelector(StatementSelector):
         self._room_bytes -= len(record.encode()) + sum(len(raw or b"") + len(proof) for _, raw, proof in states)
         self._unrelated_imports = {each.ucr: _unrelated_imports(each, record) for each in declarations}
         self._record = record
-        self._exports = declarations
-        self._refusals = {
-            (each.ucr, declared.number)
-            for each in declarations
-            for declared in filter(possibly_refuses, each.all_imports)
-        }
-        # The statements about refusals. Only the last of them show whether one has ever stood against this truck.
-        self._about_refusals: list[SelectedStatement] = []
+        self._exports = {each.ucr: each for each in declarations if any(map(possibly_refuses, each.all_imports))}
+        # Only the last of these statements show whether a refusal has ever stood against this truck.
+        self._about_imports: list[SelectedStatement] = []
         statements = named_statements(record)
         needed = [
             each for each in (record.plan.planned_statement, record.custody.since_statement) if each in statements
@@ -321,21 +316,21 @@ class TimelineSelector(StatementSelector):
         selected = super().add(index, statement)
         if statement.id in self._named:
             self._named[statement.id] = selected
-        if is_import_statement(statement.kind) and (statement.sub, statement.payload["number"]) in self._refusals:
+        if statement.sub in self._exports and changes_imports(statement):
             selected = selected or SelectedStatement(index, statement)
-            self._about_refusals.append(selected)
+            self._about_imports.append(selected)
         return selected
 
     def _add_lifted_refusals(self) -> None:
-        statements = [each.statement for each in self._about_refusals]
+        statements = [each.statement for each in self._about_imports]
         lifted = {
             (each.ucr, remark.subject)
-            for each in self._exports
+            for each in self._exports.values()
             for remark in of_lifted_refusals(self._record, each, statements)
         }
-        for each in self._about_refusals:
+        for each in self._about_imports:
             statement = each.statement
-            if (statement.sub, statement.payload["number"]) in lifted and statement.id not in self._named:
+            if (statement.sub, statement.payload.get("number")) in lifted and statement.id not in self._named:
                 self._named[statement.id] = each if self._belongs(statement) else self._consider(each)
 
     def select(self, record: Movement | None = None) -> Selection:

@@ -20,7 +20,7 @@ from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost
 from tests.support.harnesses.memory_post import AGRO, CN, KZ, T
 from tests.support.harnesses.signed_chain import CROSSED, DECLARED, SignedChain
-from tests.support.lots.lot import Lot
+from tests.support.lots.lot import Lot, number
 from tests.support.proofs.assessment import played
 from tests.support.proofs.journey import journeys
 
@@ -97,6 +97,9 @@ def truck_that_followed_a_refused_one():
         lot.declare(serial, "cancel")
         lot.do("assign", serial, movements=[refused])
     lot.do("assign", 2, movements=[])
+    lot.declare(3, "release", tonnes=30, mark="RFSL")
+    lot.post.do("declaration.correct_number", CN, lot.ucr, {"wrong": number(3), "number": number(4), **REASON})
+    lot.do("cancel", 4, refused=False)
     return lot.post.certificate(mrn)
 
 

@@ -1,6 +1,4 @@
-"""Lanes and verifiers of release 0.3.0 on a ledger with `escort` 5, `declaration` 4 and `document` 2, and those of
-0.4.0 on one with `escort` 6.
-"""
+"""Lanes and verifiers of earlier releases, on ledgers with later contract versions."""
 
 import pytest
 
@@ -17,10 +15,18 @@ from tests.support.proofs.mass_certificates import certificates as certificates_
 from tests.support.proofs.proving import AT_S, POLICY, Proven, signed
 from tests.support.proofs.ruled_certificates import certificates
 from tests.support.proofs.second_source_certificates import certificates as certificates_8
+from tests.support.releases.history import RELEASES, Checkout
 from tests.support.releases.networks import sources
 from tests.support.releases.readers import contradictions, released_reader
 
 LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
+VERIFY = """
+from pathlib import Path
+from comity.verify import verify
+answers = verify(Path("crossing").read_bytes(), Path("policy").read_bytes())
+assert not answers.failures, answers.failures
+Path("answers").write_text(f"{answers.authentic} {answers.in_order}")
+"""
 LIGHT_G = c.MASS - 5 * T
 
 
@@ -169,3 +175,34 @@ def test_a_lane_of_0_6_opens_for_a_truck_that_awaits_a_second_source(release_6, 
     assert ledger.movement(c.MRN).timeline.supplement.additions.awaiting_second
     assert openings(release_6, tmp_path, ledger, "accept") == 1
     assert release_6("verify", Proven(ledger.state.records).status(f"registry/{FAR_GATE}").encode(), POLICY, AT_S)[0]
+
+
+def answers_of_0_12(post, mrn, folder):
+    release = Checkout(RELEASES["0.12.0"], folder)
+    (folder / "crossing").write_bytes(crossing_certificate(post, mrn))
+    (folder / "policy").write_bytes(signed_chain.POLICY)
+    release.python("-c", VERIFY)
+    return (folder / "answers").read_text()
+
+
+def test_a_verifier_of_0_12_reads_the_longer_lists_of_escort_11(tmp_path):
+    post = ChainedPost(11)
+    mrn = post.trip(post.declare(), "loaded")
+    for batch in range(4):
+        seals = [bolt(f"OLD{batch}{number:06}") for number in range(30)]
+        post.do("seal", KZ, mrn, {"seals": seals, "photo_sha256": c.PHOTO})
+    post.on(mrn, "started")
+    for _ in range(128):
+        post.do("incident", KZ, mrn, {"code": "05"})
+    record = post.movement(post.on(mrn, "discharged"))
+
+    assert (len(record.seals), len(record.incidents)) == (121, 128)
+    assert answers_of_0_12(post, mrn, tmp_path) == "yes yes"
+
+
+def test_a_verifier_of_0_12_asks_for_an_update_if_a_truck_may_have_loaded_anothers_goods(tmp_path):
+    post = ChainedPost(11)
+    ucr = post.declare(60)
+    post.do("end", KZ, post.trip(ucr, "started"), {"result": "returned", **WHY})
+
+    assert answers_of_0_12(post, post.trip(ucr, "discharged"), tmp_path) == "unknown unknown"

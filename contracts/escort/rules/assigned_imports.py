@@ -13,18 +13,19 @@ from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.v6.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.escort.rules.second_attempts import is_given_up
+from comity._contracts.escort.rules.second_attempts import ENDINGS_AT_HOME
 from comity._contracts.governance.changes import contract_version
 
 
 def release_assignments(draft: MovementDraft) -> None:
     """Unassign the imports that name this movement, if the statement leaves their goods with the departure side."""
-    has_ended = is_given_up(draft)
+    milestone = draft.timeline.milestone
+    has_ended = milestone != draft.before.milestone and milestone in ENDINGS_AT_HOME
     if draft.has_crossed or not (has_ended or draft.plan.declarations != draft.record.plan.declarations):
         return
     remaining = () if has_ended else dict(draft.plan.declarations)
     # A refusal stays with a truck that has gone home because of it.
-    keeps_refusals = has_ended and draft.timeline.milestone != states.REFUSED
+    keeps_refusals = has_ended and milestone != states.REFUSED
     for ucr, _ in draft.record.plan.declarations:
         if ucr not in remaining:
             _unassign(draft, ucr, keeps_refusals=keeps_refusals)

@@ -18,8 +18,8 @@ from comity._contracts.escort.rules.quantities import divide
 from comity._contracts.escort.rules.readings import append_reading, record_reading
 from comity._contracts.escort.rules.seals import restate_seals, seals_in_force
 from comity._contracts.escort.rules.tares import is_still_empty, lacks_tare
-from comity._contracts.escort.rules.terminals import may_replace
-from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Part, Reading, Timeline
+from comity._contracts.escort.rules.terminals import is_load_fixed, may_replace
+from comity._contracts.escort.timeline import GRAMS, PLANNED, CustodyPeriod, Lot, Part, Timeline
 from comity._contracts.kernel.machine import Context
 
 
@@ -85,24 +85,6 @@ def load(ctx: Context, draft: MovementDraft) -> None:
     draft.changes["loaded_mass_g"], draft.undoable = ctx.payload.get("mass_g"), False
     if timeline.milestone == states.PLANNED:
         draft.move(states.LOADED, StepKind.LOADED)
-
-
-def is_load_fixed(draft: MovementDraft) -> bool:
-    """Return whether the sender is a yard, and customs has started the load or said what it is."""
-    if not draft.is_from_yard:
-        return False
-    before = draft.before
-    loaded_ms = next((each.recorded_ms for each in before.steps if each.what == StepKind.LOADED), draft.time_ms + 1)
-    amended = {name for each in before.amendments if each.recorded_ms >= loaded_ms for name, _, _ in each.changes}
-    signers = (each.by for each in before.readings if _states_load(draft, each))
-    return before.phase != PLANNED or "shares" in amended or not may_replace(draft, signers)
-
-
-def _states_load(draft: MovementDraft, reading: Reading) -> bool:
-    """A weighing of a truck that has yet to take on its goods says nothing about them."""
-    has_no_goods = reading.goods_g is not None and reading.goods_g <= draft.parameters.empty_tolerance_g
-    is_weighed = bool(reading.mass_g) and (draft.extension.empty or not has_no_goods)
-    return is_weighed or bool(reading.quantities) or reading.event == "load"
 
 
 def _ruled_items(draft: MovementDraft) -> tuple[Part, ...]:

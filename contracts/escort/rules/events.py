@@ -56,6 +56,8 @@ from comity._contracts.escort.rules.result_checks import (
     no_breach_follows,
     nothing_stands_against_dropped_goods,
     record_follows_what_is_confirmed,
+    refused_goods_stay_together,
+    stopped_document_keeps_the_start,
     vehicle_can_explain_it,
     what_crossed_stands,
     yard_keeps_customs_shares,
@@ -191,6 +193,7 @@ def _departure(rules: Rules) -> Iterator[Event]:
             *_goods_are_aboard(rules),
             guards.declarations_fit,
             *only_if(rules.yards_are_not_customs, yard_keeps_customs_shares),
+            *only_if(rules.refusals_stay_with_goods, refused_goods_stay_together),
         ),
         change=departure.load,
     )
@@ -414,7 +417,12 @@ def _stops(rules: Rules) -> Iterator[Event]:
         name="undo",
         phases=_ALL,
         senders=_senders(guards.decided_last, OFFICER),
-        guards=(reason_is_given, guards.decision_can_be_undone, invariants_hold),
+        guards=(
+            reason_is_given,
+            guards.decision_can_be_undone,
+            invariants_hold,
+            *only_if(rules.refusals_stay_with_goods, stopped_document_keeps_the_start),
+        ),
         change=stops.undo,
         to=_OPEN,
     )
@@ -447,6 +455,7 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
             *_restated(rules),
             *only_if(rules.limits_goods_lines, goods_lines_are_few_enough),
             *only_if(rules.drops_wrong_declarations, nothing_stands_against_dropped_goods),
+            *only_if(rules.refusals_stay_with_goods, refused_goods_stay_together),
         ),
         change=amendments.amend,
         also_to=_WITHDRAWS_OFFER,

@@ -11,7 +11,6 @@ from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind
 from comity._contracts.escort.required_documents import REFUSALS
 from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.crossing import obstacles
-from comity._contracts.escort.rules.departure import is_load_fixed
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
 from comity._contracts.escort.rules.findings import is_same_matter
 from comity._contracts.escort.rules.invariants import OUTCOMES, violations
@@ -19,10 +18,12 @@ from comity._contracts.escort.rules.items import shifted_item
 from comity._contracts.escort.rules.mass import imbalance
 from comity._contracts.escort.rules.room import overused_list
 from comity._contracts.escort.rules.seals import seals_in_force
+from comity._contracts.escort.rules.second_attempts import partly_unloaded_refusal
+from comity._contracts.escort.rules.terminals import is_load_fixed
 from comity._contracts.escort.rules.vehicle_mass import claimed_change_g
 from comity._contracts.escort.rules.verdicts import is_contradicted
-from comity._contracts.escort.rules.wrong_declarations import dropped_objection
-from comity._contracts.escort.timeline import CONFIRMED, ENDED, OF_VEHICLE
+from comity._contracts.escort.rules.wrong_declarations import doubtful_documents, dropped_objection
+from comity._contracts.escort.timeline import CONFIRMED, ENDED, OF_VEHICLE, PLANNED
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
 
@@ -158,13 +159,34 @@ def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None
     return None
 
 
+# "Imports": the part that stays behind could cross on another truck.
+@checks_result(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
+def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """A truck that a refusal names leaves no part of those goods at home."""
+    number = partly_unloaded_refusal(draft)
+    if number is None:
+        return None
+    ctx.detail = f"the import {number} refuses this load; end the trip, or let the importing side lift that first"
+    return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+
+
+# Rule 6: before its start, a truck could be given a spare document.
+@checks_result(Outcome.DECISION_STANDS)
+def stopped_document_keeps_the_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """A start is not undone while a document of the truck is not in force, or has findings or an awaited result."""
+    if draft.timeline.phase != PLANNED or not any(doubtful_documents(draft)):
+        return None
+    ctx.detail = "one of its documents is not in force, or has findings or an awaited result; end the trip instead"
+    return Outcome.DECISION_STANDS
+
+
 # "Room in a record": a flood must not push out or shut out what others have seen.
 @checks_result(Outcome.SEAL_LIMIT_REACHED, Outcome.MOVEMENT_LIMIT_REACHED)
 def lists_have_room(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """No more seals are in force than one reading can name. A firm has no more than its share of any list."""
     if len(draft.seals) > MAX_SEALS and len(seals_in_force(draft)) > MAX_SEALS:
         return Outcome.SEAL_LIMIT_REACHED
-    if (name := overused_list(draft)) is None:
+    if (name := overused_list(ctx, draft)) is None:
         return None
     ctx.detail = f"{draft.by} has used its share of this movement's {name}; tell an officer"
     return Outcome.MOVEMENT_LIMIT_REACHED

@@ -3,7 +3,7 @@
 ### A movement's lists
 
 In a movement, an entry does not count towards a share if its signer has an earlier and a later one of the same kind.
-So a seal can report its low battery for days. Sightings, calls and poor readings never count.
+Sightings, calls and poor readings never count. Once a trip has 64 incidents, a firm repeats none that stops nothing.
 
 A full list drops such an entry first, from whichever of the firms or customs have more than half, and from the signer
 that has most. Only customs can overfill a list beyond that, and then lose their own entries first. A dropped finding or
@@ -25,7 +25,8 @@ from comity._contracts.escort.record_extension import MAX_KEPT
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import MAX_FINDINGS_KEPT
 from comity._contracts.escort.timeline import CONFIRMED, MAX_READINGS_KEPT, MAX_STEPS_KEPT, Finding, Reading, Step
-from comity._contracts.registry.firms import exceeds_share, firms_among
+from comity._contracts.kernel.machine import Context
+from comity._contracts.registry.firms import exceeds_share, firms_among, is_firm
 
 MAX_SHARED_INCIDENTS = 128
 MAX_SHARED_SEALS = 128  # with those that have been replaced
@@ -76,8 +77,12 @@ def _weigh_findings(draft: MovementDraft, findings: Sequence[Finding]) -> list[i
     return [3 if each.number in awaiting else weights.get(each.verdict, 1) for each in findings]
 
 
+def _kind_of(report: IncidentReport) -> Hashable:
+    return report.by, report.code, report.seal, report.vehicle
+
+
 def _weigh_incidents(draft: MovementDraft, reports: Sequence[IncidentReport]) -> list[int]:
-    weights = _first_and_last([(each.by, each.code, each.seal, each.vehicle) for each in reports])
+    weights = _first_and_last([*map(_kind_of, reports)])
     stops = (each.consequence != incidents.SAME for each in reports)
     return [2 * weight if is_stop else weight for weight, is_stop in zip(weights, stops, strict=True)]
 
@@ -128,17 +133,31 @@ BOUNDED_LISTS = (
 )
 
 
-def overused_list(draft: MovementDraft) -> str | None:
-    """Return the name of a list in which the sender is a firm that has more than its share."""
+def overused_list(ctx: Context, draft: MovementDraft) -> str | None:
+    """Return the name of a list in which this statement takes a firm beyond its share."""
     for bounded in BOUNDED_LISTS:
-        entries = bounded.read(draft)
-        if len(entries) <= bounded.limit // 4:
+        if len(bounded.read(draft)) <= bounded.limit // 4:
             continue
-        weighed = zip(entries, bounded.weigh(draft, entries), strict=True)
-        signers = [bounded.signer(entry) for entry, weight in weighed if weight != _EXPENDABLE]
+        signers = _counted_signers(draft, bounded)
         if exceeds_share(draft.working, draft.by, signers, bounded.limit):
-            return bounded.name
-    return None
+            earlier = _counted_signers(MovementDraft(draft.rules, ctx), bounded)
+            if signers.count(draft.by) > earlier.count(draft.by):
+                return bounded.name
+    return "incidents" if _is_needless_repeat(draft) else None
+
+
+def _counted_signers(draft: MovementDraft, bounded: BoundedList) -> list[str]:
+    entries = bounded.read(draft)
+    weighed = zip(entries, bounded.weigh(draft, entries), strict=True)
+    return [bounded.signer(entry) for entry, weight in weighed if weight != _EXPENDABLE]
+
+
+def _is_needless_repeat(draft: MovementDraft) -> bool:
+    """A dropped incident costs the verdict, so a firm's repeats of one that stops nothing end at half of the list."""
+    reports = draft.changes.get("incidents", ())
+    if len(reports) <= MAX_SHARED_INCIDENTS // 2 or reports[-1].consequence != incidents.SAME:
+        return False
+    return _kind_of(reports[-1]) in map(_kind_of, reports[:-1]) and is_firm(draft.working, draft.by)
 
 
 def trim_lists(draft: MovementDraft) -> None:

@@ -14,7 +14,7 @@ from comity._contracts.escort.lane_steps import WEIGH_IN, WEIGH_OUT, could_be_em
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import STATED_TARE, dismissed_at_this_lane, open_finding
 from comity._contracts.escort.rules.quantities import agrees, tare_of
-from comity._contracts.escort.rules.terminals import may_replace
+from comity._contracts.escort.rules.terminals import is_load_fixed, may_replace
 from comity._contracts.escort.rules.vehicle_mass import explained_change_g, fuel_change_g
 from comity._contracts.escort.rules.weather import weather_change_g
 from comity._contracts.escort.timeline import CONFIRMED, GRAMS, MISREAD, PLANNED, Finding
@@ -51,7 +51,7 @@ def _may_weigh_in_again(draft: MovementDraft) -> bool:
     timeline = draft.timeline
     weighers = [each.by for each in timeline.readings if each.tare_g]
     amenders = [each.by for each in timeline.amendments for name, _, _ in each.changes if name == "tare_g"]
-    return timeline.phase == PLANNED and may_replace(draft, weighers + amenders)
+    return timeline.phase == PLANNED and may_replace(draft, weighers + amenders) and not is_load_fixed(draft)
 
 
 def _repeats_misread_weigh_in(draft: MovementDraft, tare_g: int) -> bool:

@@ -6,6 +6,8 @@ from collections.abc import Iterable, Mapping
 from functools import cache
 
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.kinds import StepKind
+from comity._contracts.escort.timeline import PLANNED, Reading
 from comity._contracts.kernel.machine import OFFICER, TERMINAL, AllowedSender, Context, Side, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.firms import is_firm
@@ -84,3 +86,21 @@ def may_overrule(draft: MovementDraft, reader: str, reporter: str) -> bool:
 def may_replace(draft: MovementDraft, signers: Iterable[str]) -> bool:
     """Return whether the sender may restate, without a finding, what these signers have put on record."""
     return not draft.is_from_yard or all(is_firm(draft.working, each) for each in signers)
+
+
+def is_load_fixed(draft: MovementDraft) -> bool:
+    """Return whether the sender is a yard, and customs has started the load or said what it is."""
+    if not draft.is_from_yard:
+        return False
+    before = draft.before
+    loaded_ms = next((each.recorded_ms for each in before.steps if each.what == StepKind.LOADED), draft.time_ms + 1)
+    amended = {name for each in before.amendments if each.recorded_ms >= loaded_ms for name, _, _ in each.changes}
+    signers = (each.by for each in before.readings if _states_load(draft, each))
+    return before.phase != PLANNED or "shares" in amended or not may_replace(draft, signers)
+
+
+def _states_load(draft: MovementDraft, reading: Reading) -> bool:
+    """A weighing of a truck that has yet to take on its goods says nothing about them."""
+    has_no_goods = reading.goods_g is not None and reading.goods_g <= draft.parameters.empty_tolerance_g
+    is_weighed = bool(reading.mass_g) and (draft.extension.empty or not has_no_goods)
+    return is_weighed or bool(reading.quantities) or reading.event == "load"

@@ -19,7 +19,7 @@ broken seal late.
 A yard may weigh, load and seal again to correct itself or another yard, and may close its own poor reading by reading
 again. **It replaces nothing of customs, and outvotes nobody:**
 
-- Once customs has weighed or amended the tare, a yard's other tare is a finding. A plan's tare is only an estimate.
+- Once customs has weighed the truck or amended its tare, a yard's other tare is a finding.
 - Once customs has weighed, counted, amended or started the load, a yard's `load` is compared with it like any reading,
   and cannot have `shares`.
 - Customs' seals stay in force beside those that a yard adds.

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.import_decisions import may_have_reloaded
 from comity._contracts.declaration.procedure_marks import REFUSING, procedure_in
@@ -32,10 +33,14 @@ class _Import:
     refuses: bool = False
 
 
+def changes_imports(statement: Statement) -> bool:
+    return is_import_statement(statement.kind) or statement.kind == "declaration.correct_number"
+
+
 def of_lifted_refusals(movement: Movement, export: Declaration, statements: Iterable[Statement]) -> Iterator[Remark]:
     """Yield a notice for each statement that ends a refusal which may have stood against this truck."""
     mrn, predecessors = movement.plan.mrn, timeline_of(movement).supplement.additions.predecessors
-    for statement, before, after in _changed_refusals(export.ucr, statements):
+    for statement, before, after in _changed_refusals(export, statements):
         may_have_concerned = mrn in before or may_have_reloaded(export, mrn, predecessors, before - after)
         is_lifted_for_all = not (before or after)
         if is_lifted_for_all or (may_have_concerned and mrn not in after):
@@ -44,13 +49,17 @@ def of_lifted_refusals(movement: Movement, export: Declaration, statements: Iter
 
 
 def _changed_refusals(
-    ucr: str, statements: Iterable[Statement]
+    export: Declaration, statements: Iterable[Statement]
 ) -> Iterator[tuple[Statement, frozenset[str], frozenset[str]]]:
     """Yield each statement that gives a refusal a new list, with its trucks before and after."""
     imports: list[_Import] = []
-    for statement in (each for each in statements if each.sub == ucr and is_import_statement(each.kind)):
+    for statement in (each for each in statements if each.sub == export.ucr and changes_imports(each)):
         payload: Mapping[Any, Any] = statement.payload
         event = statement.kind.removeprefix("declaration.")
+        if event == "correct_number":
+            for misnumbered in (each for each in imports if each.number == payload["wrong"] and not each.cancellation):
+                misnumbered.number = payload.get("number", "")
+            continue
         target = None if event == "declare_import" else _target(imports, event, payload)
         if target is None:
             target = _Import(payload["number"])
@@ -66,7 +75,9 @@ def _changed_refusals(
             target.refuses = target.procedure in REFUSING
         elif event == "cancel_import":
             target.cancellation = statement.id
-            is_refused = target.refuses or payload.get("reason_code") in REFUSING_REASON_CODES
+            reason_code = payload.get("reason_code")
+            stands_against_only_truck = reason_code != "data_error" and not is_lot(export)
+            is_refused = target.refuses or reason_code in REFUSING_REASON_CODES or stands_against_only_truck
             target.refuses = payload.get("refused", is_refused) or bool(target.trucks)
         elif event == "assign_import" and target.cancellation:
             target.refuses = bool(target.trucks)

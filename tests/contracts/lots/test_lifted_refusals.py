@@ -7,7 +7,7 @@ from comity.verify import audit, verify
 from tests.support.contracts.customs import colleague
 from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses.chained_post import ChainedPost
-from tests.support.harnesses.memory_post import CN
+from tests.support.harnesses.memory_post import CN, WHY
 from tests.support.harnesses.signed_chain import POLICY
 from tests.support.lots.lot import Lot, number
 
@@ -55,13 +55,27 @@ def test_a_refusal_that_named_no_truck_is_lifted_for_all(lot, tmp_path, procedur
     assert audited(lot, tmp_path) == [(lot.ucr, number(1), CN)]
 
 
-def test_the_refusal_of_the_only_truck_is_lifted(tmp_path):
+@pytest.mark.parametrize("reason_code", ["health", "other"])
+def test_the_no_of_the_only_truck_is_lifted(tmp_path, reason_code):
     lot = Lot(1, post=ChainedPost())
-    lot.declare(1, "cancel")
+    lot.declare(1)
+    lot.do("cancel", 1, reason_code=reason_code, reason="as decided")
+    assert lot.verdicts() == ["no"]
+
     lot.assign(1)
 
     assert (lot.verdicts(), lifters(lot, 0)) == (["yes"], [(number(1), CN)])
-    assert audited(lot, tmp_path) == [(lot.trucks[0], number(1), CN)]
+    assert audited(lot, tmp_path) == [(lot.trucks[0] if reason_code == "health" else lot.ucr, number(1), CN)]
+
+
+def test_a_refusal_is_lifted_under_a_corrected_number(lot):
+    lot.declare(1, "release", tonnes=30, mark="RFSL")
+    lot.assign(1, 0)
+    lot.post.do("declaration.correct_number", CN, lot.ucr, {"wrong": number(1), "number": number(2), **WHY})
+
+    lot.do("cancel", 2, refused=False)
+
+    assert [lifters(lot, truck) for truck in range(3)] == [[(number(2), CN)], [], []]
 
 
 def test_a_refusal_under_a_number_that_was_used_again_is_lifted(lot, tmp_path):

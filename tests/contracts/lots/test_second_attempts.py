@@ -10,6 +10,8 @@ from tests.support.lots.checks import routine_obstacle, verdict
 from tests.support.lots.lot import Lot
 from tests.support.lots.second_attempts import Story
 
+NOT_ALLOWED = "movement_transition_not_allowed"
+
 
 @pytest.mark.parametrize("seeds", [(20, 318), range(500)], ids=["few", "many"])
 def test_a_refused_load_is_never_in_order_until_china_frees_it(seeds):
@@ -130,17 +132,42 @@ def test_a_cancelled_plan_that_no_import_names_is_not_remembered():
     assert lot.say("assign", 1, movements=[cancelled]) == "declaration_not_carried"
 
 
-@pytest.mark.parametrize("event", ["load", "amend"])
-def test_goods_that_are_taken_off_a_refused_truck_stay_in_doubt(event):
-    lot = lot_of(2)
-    refused = truck(lot, "loaded" if event == "load" else "started")
-    refuse(lot, refused)
-    if event == "load":
-        lot.post.do("load", GATE, refused, {"containers": [], "mass_g": 16 * T, "tare_g": 15 * T})
-    else:
-        lot.post.do("amend", KZ, refused, {"removed": [{"ucr": lot.ucr, "mass_g": 29 * T, "fate": "returned"}], **WHY})
+def lighten(lot, mrn, how, mass_g):
+    if how == "load":
+        return lot.post.say("load", GATE, mrn, {"containers": [], "mass_g": 45 * T - mass_g, "tare_g": 15 * T})
+    return lot.post.say("amend", KZ, mrn, {"removed": [{"ucr": lot.ucr, "mass_g": mass_g, "fate": how}], **WHY})
 
-    assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"
+
+@pytest.mark.parametrize(
+    ("how", "state", "result"),
+    [("load", "loaded", NOT_ALLOWED), ("returned", "started", NOT_ALLOWED), ("seized", "started", "started")],
+)
+def test_a_refused_truck_leaves_no_part_of_its_goods_at_home(how, state, result):
+    lot = lot_of(2)
+    refused = truck(lot, state)
+    refuse(lot, refused)
+
+    assert lighten(lot, refused, how, 29 * T) == result
+
+
+@pytest.mark.parametrize(("how", "state"), [("load", "loaded"), ("seized", "started"), ("undo", "started")])
+def test_a_refused_truck_that_went_on_puts_no_other_in_doubt(how, state):
+    lot = lot_of(3)
+    refused, planned = truck(lot, state), truck(lot, "planned")
+    lot.declare(2)
+    lot.do("assign", 2, movements=[refused])
+    if how == "undo":
+        turn_back(lot, refused)
+        lot.post.do("undo", KZ, refused, {"statement": lot.post.last_statement.id, **WHY})
+    else:
+        assert lighten(lot, refused, how, 20_000) == state
+    lot.post.on(refused, "discharged")
+    other = truck(lot, "discharged")
+
+    refuse(lot, refused, planned)
+    cancel_plan(lot, planned)
+
+    assert (verdict(lot.post, refused), verdict(lot.post, other), is_asked(lot)) == ("no", "yes", False)
 
 
 def test_other_returns_do_not_push_a_refused_trip_out():

@@ -154,3 +154,24 @@ def test_no_truck_starts_on_a_document_in_the_hour_after_its_last_day(post):
 
     assert document(post, cited).state == "valid"
     assert post.say("start", KZ_SYSTEM, mrn) == "movement_document_expired"
+
+
+def test_no_undo_takes_a_truck_with_a_stopped_certificate_back_before_its_start(post):
+    cited = post.certificate(30)
+    mrn = post.trip(post.wheat(30), "started")
+    undo = {"statement": post.last_statement.id, **HEALTH}
+    assert post.fork().say("undo", KZ, mrn, undo) == "sealed"
+
+    post.do("document.withdraw_recognition", CN, cited, HEALTH)
+
+    assert post.say("undo", KZ, mrn, undo) == "decision_stands"
+
+
+def test_a_certificate_that_both_sides_have_stopped_needs_a_replacement(post):
+    cited, spare, _, mrn = waiting_truck(post)
+    post.do("document.suspend_recognition", CN, cited, HEALTH)
+    post.do("document.withdraw", PLANTS, cited, HEALTH)
+
+    for who in (KZ, CN):
+        assert post.say("document.present", who, spare, {"mrn": mrn}) != "accepted"
+        assert "its issuer must replace it" in post.detail

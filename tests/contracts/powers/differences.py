@@ -16,6 +16,7 @@ from comity._contracts.escort.record import load_movement
 from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.official_documents.write_offs import movement_documents
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.record import load_participant
 from comity._ledger import cbor
@@ -142,11 +143,20 @@ def _weather_signer_is_withdrawn(found):
 
 
 def _refusal_stays(found):
-    """A trip is amended or its plan is cancelled, and one of its exports has a refusal."""
-    if not found.movement or found.kind not in ("escort.amend", "escort.end", "escort.refuse_start"):
+    """A trip is amended or loaded again, or its plan is cancelled, and one of its exports has a refusal."""
+    if not found.movement or found.kind not in ("escort.amend", "escort.load", "escort.end", "escort.refuse_start"):
         return False
     exports = (load_declaration(WorkingSet(found.state), ucr) for ucr in found.movement.came_with())
     return any(possibly_refuses(declared) for export in exports for declared in export.all_imports)
+
+
+def _start_stands(found):
+    is_of_start = found.kind == "escort.undo" and found.timeline.milestone == "started"
+    return (
+        is_of_start
+        and found.new.outcomes == [Outcome.DECISION_STANDS]
+        and bool(movement_documents(WorkingSet(found.state), found.statement.sub))
+    )
 
 
 def _tare_counts_once(found):
@@ -184,6 +194,7 @@ CHANGES = (
     Change("A withdrawn signer does not count for snow", _weather_signer_is_withdrawn),
     Change("A refusal stays with its goods", _refusal_stays),
     Change("whose goods list may hide an unapproved producer", _list_names_producers),
+    Change("no start is undone under a stopped document", _start_stands),
     Change("An amended tare is not deducted twice", _tare_counts_once),
     Change("A note keeps a trip from counting as abandoned", _note_ends_silence),
 )

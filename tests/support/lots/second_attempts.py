@@ -64,6 +64,7 @@ class Story:
         self.refusals = []
         self.imports = 0
         self.has_a_return = False
+        self.on_the_way_home = []
         self.log = [f"seed {seed}"]
         self.broken = {}
 
@@ -93,6 +94,7 @@ class Story:
         trip = load.trip
         until = until or self.random.choice(STAGES[STAGES.index(trip.stage) :])
         if until != trip.stage:
+            self.record_returns(load)
             trip.follows_a_return |= trip.stage in STAGES[:2] and self.has_a_return
             trip.stage = until
             self.post.on(trip.mrn, until)
@@ -100,15 +102,27 @@ class Story:
             self.post.do("read", FAR, trip.mrn, self.post.weighed(trip.mrn, 45, tare_g=15 * T))
         self.log.append(f"load {self.loads.index(load)} is on {trip.mrn}, {until}")
 
+    def record_returns(self, load):
+        """A lane may record a return late. The export's mass limit allows that only while other loads are at home."""
+        is_room_left = any(not each.trips for each in self.loads if each.ucr == load.ucr)
+        if is_room_left and len(self.on_the_way_home) == 1 and self.random.random() < 0.5:
+            return
+        while self.on_the_way_home:
+            mrn = self.on_the_way_home.pop().mrn
+            assert self.sends("take_back", KZ, mrn, self.post.weighed(mrn, 45))
+
     def give_up(self, load):
         trip = load.trip
         if trip is None or trip.stage in ("arrived", "discharged"):
             return
         if trip.stage == "handed_over":
             assert self.sends("send_back", CN, trip.mrn, HEALTH)
-            assert self.sends("take_back", KZ, trip.mrn, self.post.weighed(trip.mrn, 45))
+            self.on_the_way_home.append(trip)
         elif trip.stage == "started":
             assert self.sends("end", KZ, trip.mrn, {"result": "returned", **WHY})
+            if self.random.random() < 0.25:
+                assert self.sends("undo", KZ, trip.mrn, {"statement": self.post.last_statement.id, **WHY})
+                return
         else:
             assert self.sends("end", KZ_SYSTEM, trip.mrn, {"result": "cancelled", **WHY})
         trip.is_over = self.has_a_return = True

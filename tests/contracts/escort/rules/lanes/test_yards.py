@@ -191,6 +191,16 @@ def test_a_yard_cannot_undo_an_officers_weighing_and_seal(p, yard):
     assert list(p.movement(mrn).seals_in_force()) == ["CUSTOMS001", "YARD000001"]
 
 
+def test_a_yard_does_not_restate_its_tare_under_a_gross_mass_of_customs(p, yard):
+    mrn = p.trip(p.declare(), "planned")
+    p.do("read", yard, mrn, {"tare_g": 15 * T})
+    p.do("load", KZ, mrn, {"containers": [], "mass_g": 45 * T})
+
+    load(p, yard, mrn, 50, 20)
+
+    assert (p.movement(mrn).extension.tare_g, "tare" in p.open(mrn)) == (15 * T, True)
+
+
 def test_an_officers_weighing_of_the_empty_truck_does_not_fix_its_load(p, yard):
     mrn = p.trip(p.declare(), "planned")
     p.do("read", KZ, mrn, {"mass_g": 15 * T, "tare_g": 15 * T})

@@ -72,14 +72,26 @@ def test_a_firm_is_rejected_rather_than_push_out_a_finding_of_customs(p):
     assert report(p, lane(p, "cn/yard", "weigh_out"), mrn, 10) == FULL
 
 
-@pytest.mark.parametrize(("count", "verdict"), [(100, "yes"), (200, "not_shown")])
-def test_a_truck_reports_its_battery_for_as_long_as_it_likes(p, count, verdict):
+def test_a_truck_that_reports_its_battery_for_days_keeps_its_verdict(p):
     mrn = p.trip(p.declare(), "started", **AGV)
 
-    for _ in range(count):
-        p.do("incident", T1, mrn, {"code": "05"})
+    results = [p.say("incident", T1, mrn, {"code": "05"}) for _ in range(200)]
 
-    assert in_order(p, p.on(mrn, "discharged")) == verdict
+    assert (results.count("started"), results[-1]) == (64, FULL)
+    assert p.fork().say("incident", T1, mrn, {"code": "accident"}) == "held"
+    assert in_order(p, p.on(mrn, "discharged")) == "yes"
+
+
+def test_a_firm_can_still_report_after_another_has_taken_room_in_its_list_of_seals(p):
+    mrn = p.trip(p.declare(), "loaded")
+    first, second = (lane(p, name, "seal") for name in ("kz/yard", "kz/other"))
+    for who, count in ((first, 30), (second, 5)):
+        seals = [bolt(f"{who[3:7].upper()}{number:06}") for number in range(count)]
+        p.do("seal", who, mrn, {"seals": seals, "photo_sha256": c.PHOTO})
+
+    p.do("read", first, mrn, {"found": ["radiation"]})
+
+    assert p.open(mrn) == ["reported"]
 
 
 def test_repeated_reports_push_out_no_other_incident(p):
@@ -89,7 +101,7 @@ def test_repeated_reports_push_out_no_other_incident(p):
     p.do("resume", KZ, mrn, WHY)
 
     for _ in range(200):
-        p.do("incident", T1, mrn, {"code": "05"})
+        p.do("incident", KZ, mrn, {"code": "05"})
 
     assert [each.code for each in p.movement(mrn).incidents[:3]] == ["accident", "07", "05"]
     assert in_order(p, p.on(mrn, "discharged")) == "no"
