@@ -10,6 +10,7 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import OFFERED, PLANNED, STARTED, Movement
+from comity._contracts.escort.rules.listed_producers import has_unclear_producers
 from comity._contracts.escort.rules.scales import scale_key
 from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.escort.rules.versions import rules_in_force
@@ -39,7 +40,9 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
     """A truck that stands at a post waits for its officers as much as for its gate: the post may have no devices."""
     is_at_post = record.state in _AT_A_POST or (record.state == STARTED and record.truck_at_border_ms is not None)
     for task in _pending_tasks(record, working):
-        if is_at_post and task.roles == (TERMINAL,) and contract_version(working, "escort") >= _FIRST_BY_HAND_VERSION:
+        if _needs_check_of_producers(task, record, working):
+            yield Task.of(task.events, task.by, (OFFICER,), "check_producers")
+        elif is_at_post and task.roles == (TERMINAL,) and contract_version(working, "escort") >= _FIRST_BY_HAND_VERSION:
             yield replace(task, roles=(TERMINAL, OFFICER))
         elif task.events == LIFT_STOP:
             yield from _for_each_holder(task, record, working)
@@ -50,6 +53,12 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
     yield from retraction_tasks(timeline_of(record).notes, working)
     if timeline_of(record).phase in (ENDED, CLOSED):
         yield from note_tasks(notes_with_own_task(timeline_of(record).notes, record.plan.mrn))
+
+
+def _needs_check_of_producers(task: Task, record: Movement, working: WorkingSet) -> bool:
+    rules = rules_in_force(working) if task.events[0] in ("start", "offer") else None
+    is_checked = rules is not None and rules.officer_checks_listed_producers
+    return is_checked and has_unclear_producers(working, record, task.events[0])
 
 
 def _discounts_withdrawn_signers(working: WorkingSet) -> bool:

@@ -31,6 +31,7 @@ TASK_REASONS = {
     "reloaded": "the goods that {detail} refuses may have been loaded again; name the trucks that have them now",
     "import_conflict": "the figures contradict the export; a remark that quotes the import's number confirms them",
     "shared_import_differs": "{about} covers other exports; decide there too, or quote it in a remark if they differ",
+    "check_producers": "check that each item of the goods list has an approved producer",
     "scale_outvoted": "other scales have outvoted this one repeatedly: check it",
     "scale_differs": "its weighings differ from those of other scales: check it",
     "recall_open": "recall {about}: settle its crossings",

@@ -50,7 +50,8 @@ def _of_movement(working: WorkingSet, statement: Statement, before: Movement, af
     if warning := closed_reading_warning(statement.kind, payload, timeline.phase):
         yield warning
     adds_goods = statement.kind == "escort.amend" and "declarations" in payload
-    if (statement.kind == "escort.start" or adds_goods) and has_unclear_producers(working, after):
+    event = statement.kind.removeprefix("escort.")
+    if (event in ("start", "offer") or adds_goods) and has_unclear_producers(working, after, event):
         yield CHECK_PRODUCERS
     signed = {signature[2] for ruling in timeline_of(after).rulings for signature in ruling.signatures}
     for proposal in timeline.proposals:

@@ -238,7 +238,7 @@ def _border(rules: Rules) -> Iterator[Event]:
         name="offer",
         phases=(DEPARTING, OFFERED),
         senders=by.LOADING,
-        guards=(terminal_is_on_route,),
+        guards=(terminal_is_on_route, *only_if(rules.officer_checks_listed_producers, officer_checks_listed_producers)),
         change=handover.offer,
         to=(OFFERED, *only_if(rules.late_handover_counts, RECEIVED, CLOSED)),
     )

@@ -4,7 +4,8 @@
 
 A large declaration keeps its items in a goods list, of which the ledger sees only a summary. That names the producers,
 but not who made which item, or whether an item names none. So if some of the goods need an approved producer, **only an
-officer starts their truck**, and is told to check the list. A list that is amended after the start gets no such check.
+officer starts their truck**, and is told to check the list. If the declaration is amended after the plan, an
+officer also makes the offer, unless a lane has opened already without its link.
 """
 
 from __future__ import annotations
@@ -21,12 +22,15 @@ from comity._contracts.official_documents.requirements import Rule, requirements
 CHECK_PRODUCERS = "the ledger cannot tell whether each item of a goods list has an approved producer; check the list"
 
 
-def has_unclear_producers(working: WorkingSet, record: Movement) -> bool:
+def has_unclear_producers(working: WorkingSet, record: Movement, event: str = "start") -> bool:
+    """Return whether an officer must check a goods list at this event."""
     required = requirements(working, record.plan.departure, record.plan.destination)
     rules = [Rule(text) for kind, text in required.items() if document_kinds(working)[kind].applies_to == PRODUCER]
-    for ucr, _ in record.plan.declarations if rules else ():
+    for ucr, planned_version in record.plan.declarations if rules else ():
         declaration = load_declaration(working, ucr)
-        summary = declaration.content.payload().get("goods_list", {}) if declaration else {}
+        if declaration is None or (event == "offer" and declaration.version == planned_version):
+            continue
+        summary = declaration.content.payload().get("goods_list", {})
         is_unclear = "producers" in summary and summary["items"] > 1
         if is_unclear and any(rule.applies_to(code) for rule in rules for code in listed_codes(summary)):
             return True
@@ -36,8 +40,10 @@ def has_unclear_producers(working: WorkingSet, record: Movement) -> bool:
 # "Producers in a goods list": one approved producer in the summary would otherwise cover every item.
 @refuses(Outcome.OFFICER_NEEDED)
 def officer_checks_listed_producers(ctx: Context) -> Outcome | None:
-    """If a goods list names producers, and some of its goods need an approved one, the sender is an officer."""
-    if OFFICER in ctx.issuer.roles or not has_unclear_producers(ctx.working, ctx.record):
+    """If an unchecked goods list names producers, and some of its goods need an approved one, an officer signs."""
+    if OFFICER in ctx.issuer.roles or ctx.payload.get("passage", {}).get("opened"):
+        return None
+    if not has_unclear_producers(ctx.working, ctx.record, ctx.statement.kind.removeprefix("escort.")):
         return None
     ctx.detail = CHECK_PRODUCERS
     return Outcome.OFFICER_NEEDED

@@ -171,7 +171,9 @@ def _note_ends_silence(found):
 
 
 def _list_names_producers(found):
-    if found.kind != "escort.start" or found.new.outcomes != [Outcome.OFFICER_NEEDED]:
+    is_rejected = found.kind in ("escort.start", "escort.offer") and found.new.outcomes == [Outcome.OFFICER_NEEDED]
+    is_asked = any(task.code == "check_producers" for tasks in found.new.tasks.values() for task in tasks)
+    if not found.movement or not (is_rejected or is_asked):
         return False
     records = (found.state[f"declaration/{ucr}"] for ucr, _ in found.movement.plan.declarations)
     contents = (read_record("declaration", raw)[1].content.payload() for raw in records)

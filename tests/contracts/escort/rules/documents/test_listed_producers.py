@@ -7,7 +7,7 @@ from comity._contracts.escort.rules.listed_producers import CHECK_PRODUCERS
 from comity._contracts.queries.trial import predict
 from tests.support.contracts import corridor as c
 from tests.support.contracts.documents import BEEF, VETS, WHEAT, item
-from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, MemoryPost, T
+from tests.support.harnesses.memory_post import GATE, KZ, KZ_SYSTEM, WHY, MemoryPost, T
 
 APPROVED = item(BEEF, 10, "P1")
 HIDDEN = {
@@ -40,7 +40,27 @@ def test_a_system_leaves_the_start_to_an_officer_who_is_warned(case):
     mrn = post.trip(listed(post, HIDDEN[case]), "sealed")
     assert post.say("start", KZ_SYSTEM, mrn) == "officer_needed"
     assert warnings_of(post, "start", mrn, {}) == (CHECK_PRODUCERS,)
+    assert tasks_of(post, mrn) == [("start", "check_producers", ("customs.officer",))]
     assert post.say("start", KZ, mrn) == "started"
+    assert post.offer_and_accept(mrn)
+
+
+def tasks_of(post, mrn):
+    return [(task.event, task.code, task.roles) for task in post.tasks("escort", post.movement(mrn))]
+
+
+def test_a_list_that_is_amended_after_the_start_is_checked_at_the_offer():
+    post = post_with_approvals()
+    ucr = post.declare(goods=[APPROVED, APPROVED], value=None)
+    mrn = post.trip(ucr, "at_border")
+    content, _ = fold(ucr, c.content(gross_mass_g=30 * T, goods=[APPROVED, item(BEEF, 10, "P2")], containers=[]), bytes)
+    post.amend_declaration(ucr, content)
+    post.recognise(ucr)
+
+    assert post.say("offer", GATE, mrn, post.weighed(mrn, 45)) == "officer_needed"
+    assert tasks_of(post, mrn) == [("offer", "check_producers", ("customs.officer",))]
+    assert warnings_of(post, "offer", mrn, post.weighed(mrn, 45)) == (CHECK_PRODUCERS,)
+    assert post.say("offer", KZ, mrn, post.weighed(mrn, 45)) == "offered"
 
 
 @pytest.mark.parametrize("case", HIDDEN)
