@@ -46,7 +46,7 @@ def test_a_system_leaves_the_start_to_an_officer_who_is_warned(case):
 
 
 def tasks_of(post, mrn):
-    return [(task.event, task.code, task.roles) for task in post.tasks("escort", post.movement(mrn))]
+    return [(task.events[0], task.code, task.roles) for task in post.tasks("escort", post.movement(mrn))]
 
 
 def test_a_list_that_is_amended_after_the_start_is_checked_at_the_offer():
