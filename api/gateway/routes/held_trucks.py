@@ -49,7 +49,7 @@ async def truck_holds_seen_by(gateway: Gateway, caller: Principal) -> TruckHoldO
     """Only this side's officers learn what its lanes say, since that shows which lane would open for a held truck."""
     if _is_own_officer(gateway, caller):
         with suppress(Problem, StorageUnavailable):
-            return await read_for_lanes(gateway.lane_board.hold_overview)
+            return (await read_for_lanes(gateway.lane_board.hold_overview)).of_customs()
     with suppress(Problem):  # records stay readable, and the gateway's conditions tell of the outage
         return TruckHoldOverview(await gateway.lane_board.holds.known())
     return TruckHoldOverview([])

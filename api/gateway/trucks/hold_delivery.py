@@ -81,6 +81,11 @@ class TruckHoldOverview:
     def holds(self) -> list[TruckHold]:
         return [*self.own, *self.others]
 
+    def of_customs(self) -> TruckHoldOverview:
+        """Leave out the holds that only a yard reports. It may have invented them, and they stop nothing elsewhere."""
+        yards = {lane.terminal for lane in self.lanes if lane.sent is not None}
+        return TruckHoldOverview(self.own, [hold for hold in self.others if hold.by not in yards], self.lanes)
+
     def is_lifted_at_lanes(self, hold: TruckHold) -> bool:
         """Return whether every customs lane has dropped a hold, as after a lift at another gateway."""
         return {hold.id in lane.lifted for lane in self.lanes if lane.sent is None} == {True}
@@ -99,7 +104,7 @@ class TruckHoldOverview:
 
     def observations(self, gateway: str, now_s: float) -> Iterator[Observation]:
         """Conditions are shown to anybody, so they name neither the truck nor the lane that would open for it."""
-        due = [hold.id for hold in self.holds if abs(now_s - hold.at_s) >= _UNDELIVERED_AFTER_S]
+        due = [hold.id for hold in self.of_customs().holds if abs(now_s - hold.at_s) >= _UNDELIVERED_AFTER_S]
         states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due if lane.expects([hold_id])}
         if states & {"waiting", "silent"}:
             yield Observation("hold_undelivered", gateway, "a lane has not confirmed a hold on a truck")

@@ -2,8 +2,15 @@
 
 import pytest
 
-from tests.support.access.yards import ESCORT_VERSIONS, LOADING_YARD, REMOTE_YARD, gateway_with_yards
-from tests.support.harnesses.memory_post import GATE, KZ
+from tests.support.access.yards import (
+    ESCORT_VERSIONS,
+    LOADING_YARD,
+    REMOTE_YARD,
+    UNLOADING_YARD,
+    gateway_with_yards,
+    send,
+)
+from tests.support.harnesses.memory_post import GATE, HOUR, KZ, T
 from tests.support.lanes.lane_status import status_of
 
 OWN_PLATE, RIVAL_PLATE, WANTED = "KZ/501ABC18", "KZ/502RIV18", "KZ/666WAN18"
@@ -143,3 +150,60 @@ def test_a_yard_cannot_invent_the_lift_of_a_hold(gateway):
     holds = gateway.ask("lanes/holds?lifted_days=1")
     assert holds["lifted"] == []
     assert holds["unrecorded"] == []
+
+
+def weighed_trip(gateway, until):
+    """Return a trip of the wanted truck, which the yard keeps because it has weighed it."""
+    post = gateway.border
+    mrn = post.trip(post.declare(30), until="planned", vehicle=WANTED)
+    assert send(gateway, LOADING_YARD, "read", mrn, tare_g=15 * T) == "accepted"
+    if until != "planned":
+        post.on(mrn, until)
+    return mrn
+
+
+@pytest.mark.parametrize("until", ["planned", "started", "discharged"])
+@pytest.mark.parametrize("vehicle", ["", OWN_PLATE])
+def test_an_order_holds_the_plate_that_the_screen_shows(gateway, until, vehicle):
+    mrn = weighed_trip(gateway, until)
+    read = status_of("")["trucks"][0]["read"] | {"vehicle": OWN_PLATE}
+    report(gateway, {"orders": ["hold"], "movement": mrn, "vehicle": vehicle, "read": read})
+    (truck,) = gateway.ask("lanes/status")["lanes"][0]["trucks"]
+    order(gateway, "hold")
+    assert held_names(gateway) == {truck["movement"], truck["vehicle"]}
+
+
+def test_a_finished_trip_neither_reveals_nor_lifts_the_present_hold_of_its_plate(gateway):
+    mrn = weighed_trip(gateway, "discharged")
+    order(gateway, "hold", truck=WANTED)
+    answer = report(gateway, {"orders": ["release"], "movement": mrn, "claimed_movement": mrn, "vehicle": ""})
+    order(gateway, "release")
+    assert answer["holds"] == []
+    assert held_names(gateway) == {WANTED}
+
+
+@pytest.mark.parametrize("escort", ESCORT_VERSIONS)
+def test_a_yard_stops_a_wanted_truck_only_while_it_may_weigh_it_out(escort):
+    with gateway_with_yards(escort, "cn-gacc") as gateway:
+        post = gateway.border
+        gateway.own = post.trip(post.declare(30), until="arrived", vehicle=WANTED)
+        assert send(gateway, UNLOADING_YARD, "read", gateway.own, mass_g=45 * T) == "accepted"
+        post.on(gateway.own, "discharged")
+        order(gateway, "hold", truck=WANTED)
+        assert [hold["names"] for hold in report(gateway, {}, UNLOADING_YARD)["holds"]] == [[WANTED]]
+        post.wait(2 * HOUR)
+        assert report(gateway, {}, UNLOADING_YARD)["holds"] == []
+
+
+@pytest.mark.parametrize("trip", ["own", "rival"])
+def test_a_hold_that_only_a_yard_reports_does_not_show_on_a_trip(gateway, trip):
+    mrn = getattr(gateway, trip)
+    report(gateway, other_holds=[{"id": "invented", "names": [mrn], "by": KZ}])
+    assert not gateway.is_held(mrn)
+    assert not any(each.get("trouble") for each in gateway.ask("fleet")["trips"])
+
+
+def test_a_yard_cannot_raise_a_condition_about_customs_lanes(gateway):
+    report(gateway, terminal=GATE)
+    report(gateway, other_holds=[{"id": "invented", "names": [gateway.rival], "by": KZ}])
+    assert gateway.gateway.lane_board.truck_hold_observations("gateway") == []

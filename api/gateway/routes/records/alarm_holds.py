@@ -138,7 +138,7 @@ async def close_alarm(gateway: Gateway, given: OrderRequest, order: dict[str, An
         if given.harmless:
             trips, outcome = await _release_of(gateway, given, truck)
         held = outcome["held"]
-        holds = (await read_for_lanes(gateway.lane_board.hold_overview)).holds
+        holds = (await read_for_lanes(gateway.lane_board.hold_overview)).of_customs().holds
         rows = [_trip_row(trip) | {"held": hold_on(holds, trip) is not None} for trip in trips]
         receipt["truck"] = {"name": truck.name, "expected": truck.is_expected, "trips": rows, **outcome}
         first, *others = [trip.plan.mrn for trip in trips] or [""]

@@ -7,7 +7,8 @@ It stops those trucks as a customs lane does. It learns nothing of other holds, 
 
 Its report cannot direct an officer's order at another truck. `hold` concerns the trip that the screen shows, if the
 yard may see that trip, and otherwise the one plate that the screen shows. `release` lifts only the holds on that trip,
-and those that were placed on this visit. A hold that only a yard reports is listed under the yard's name.
+and those that were placed on this visit. A finished trip has its vehicle's holds only while the yard may weigh it out.
+A hold that only a yard reports is in the list of holds under the yard's name, and does not show on the trip.
 """
 
 from __future__ import annotations
@@ -20,9 +21,10 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models.lanes import LaneStatus, LaneTruck
 from comity._api.gateway.records.trips import board_row, by_key, listed_movements, visible_movements
-from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, spellings_of
+from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, spellings_of, stopping_names
 from comity._api.protocol.lanes import READING
 from comity._api.protocol.plates import plates_are_alike, plates_are_similar
+from comity._contracts.escort.lane_steps import WEIGH_OUT, WEIGH_OUT_WITHIN_MS
 from comity._contracts.escort.record import Movement, movement_key
 from comity._contracts.queries.lists import UNDER_WAY
 
@@ -36,13 +38,14 @@ async def take_yard_report(gateway: Gateway, yard: Principal, status: LaneStatus
     of_customs = [hold for hold in overview.holds if hold.by != yard.id]
     own_ids = {hold.id for hold in status.other_holds} - {hold.id for hold in of_customs}
 
+    now_s = gateway.access.now_s
     report = status.model_dump()
-    report["trucks"] = [_checked_truck(yard, truck, trips, of_customs, own_ids) for truck in status.trucks]
+    report["trucks"] = [_checked_truck(yard, truck, trips, of_customs, own_ids, now_s) for truck in status.trucks]
     report["other_holds"] = [hold | {"by": yard.id, "entry": 0, "closure": None} for hold in report["other_holds"]]
     if report["local_lifts"] is not None:
         report["local_lifts"] = [lift for lift in report["local_lifts"] if lift["id"] in stored_ids]
 
-    names = {name for trip in trips.values() for name in identifiers_of(trip)}
+    names = {name for trip in trips.values() for name in _names_at_yard(yard, trip, now_s)}
     names |= await _names_of_open_trips(gateway, yard) if overview.own else set()
 
     def holds_for_yard(holds: Sequence[TruckHold]) -> list[TruckHold]:
@@ -53,18 +56,26 @@ async def take_yard_report(gateway: Gateway, yard: Principal, status: LaneStatus
     return await write_for_lanes(gateway.lane_board.report, yard.id, report, holds_for_yard)
 
 
+def _names_at_yard(yard: Principal, trip: Movement, now_s: float) -> list[str]:
+    """Return the names whose holds stop a trip at a yard. A truck may be weighed out after its discharge."""
+    weighs_out = WEIGH_OUT in yard.steps and yard.authority == trip.plan.destination
+    is_recent = now_s * 1000 - trip.since_ms <= WEIGH_OUT_WITHIN_MS
+    return identifiers_of(trip) if weighs_out and is_recent else stopping_names(trip)
+
+
 def _checked_truck(
     yard: Principal,
     truck: LaneTruck,
     trips: Mapping[str, Movement],
     holds: Sequence[TruckHold],
     own_hold_ids: Collection[str],
+    now_s: float,
 ) -> dict[str, Any]:
     """Return a reported truck, with the gateway's own account of what `hold` would place and `release` would lift."""
     visit = f"visit:{yard.id}:{truck.visit}"
     trip = trips.get(movement_key(truck.movement))
-    known = spellings_of([visit, *(identifiers_of(trip) if trip else ())])
-    vehicle = trip.vehicle if trip and truck.vehicle else truck.vehicle
+    known = spellings_of([visit, *(_names_at_yard(yard, trip, now_s) if trip else ())])
+    vehicle = trip.vehicle if trip else truck.vehicle
     names = [visit, trip.plan.mrn, trip.vehicle] if trip else [visit, vehicle or truck.read.vehicle]
     liftable = [hold.id for hold in holds if _names_among(hold, known, plates_are_similar)]
     liftable += [hold_id for hold_id in truck.holds or () if hold_id in own_hold_ids]
