@@ -16,6 +16,7 @@ from comity._api.documents.formats.report import Problem
 from comity._api.messages import Message, message_of
 from comity._contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity._contracts.declaration.goods_list import check_full_content, fold_if_large
+from comity._contracts.declaration.mistyped_masses import mistyped_mass
 from comity._contracts.declaration.newest import CONTENT, MAX_DOCUMENTS, consistency_fault, mass_fault
 from comity._contracts.declaration.private_fields import COMMITMENTS
 from comity._contracts.kernel.outcome import Outcome
@@ -128,11 +129,13 @@ def _problems_of_the_whole(subject: str, content: Mapping[str, Any]) -> Iterator
         message = Message("import.gross_below_net", net=net, got=gross)
         yield DraftProblem(message, "content.gross_mass_g", outcome=Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS)
     if fault := mass_fault(content) or consistency_fault(content):
-        path, _, detail = fault[1].partition(": ")
-        yield DraftProblem(message_of(detail), path, outcome=fault[0])
+        yield _problem_of_fault(*fault)
     try:
         # Whoever signs makes the real goods list, with a secret salt.
-        CONTENT.check("content", fold_if_large(subject or "?", content, bytes)[0])
+        folded = fold_if_large(subject or "?", content, bytes)[0]
+        CONTENT.check("content", folded)
+        if fault := mistyped_mass("declaration.lodge", {"content": folded}):
+            yield _problem_of_fault(*fault)
     except PayloadError as error:
         yield _problem_of(error)
     except LedgerError as error:
@@ -176,3 +179,8 @@ def _problem_of(error: PayloadError) -> DraftProblem:
     is_missing = error.outcome is Outcome.PAYLOAD_FIELD_MISSING
     message = Message("import.missing_field", detail=error.detail) if is_missing else message_of(error.detail)
     return DraftProblem(message, error.path, outcome=error.outcome)
+
+
+def _problem_of_fault(outcome: Outcome, explanation: str) -> DraftProblem:
+    path, _, detail = explanation.partition(": ")
+    return DraftProblem(message_of(detail), path, outcome=outcome)

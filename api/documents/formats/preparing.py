@@ -12,7 +12,7 @@ and through the command, Python, the console or a connector. The checks change n
 | finding | result |
 | --- | --- |
 | a missing party, country, gross mass, tariff code or description, or any invalid field | refused |
-| a net mass above the gross mass | refused |
+| a net mass above the gross mass, or quantities that weigh over twice as much | refused |
 | an `amount` of money with a decimal point: it counts the smallest unit, so 7,200.50 USD is `720050` | refused |
 | a total that is not the sum of the items, or a quantity times a price that is not the value | warning |
 | a gross mass of over a hundred times the net mass, as when tonnes are taken for kilograms | warning |

@@ -64,6 +64,13 @@ CHECKS = {
     ),
     "wrong price": Check("price_differs", {"unit_price": "5"}, SIGNED, "quantity times price", _NO_QUANTITY),
     "wrong quantity": Check("mass_differs", {"quantity_kg": 2_000}, SIGNED, "differs from the net mass", _NO_QUANTITY),
+    "impossible quantity": Check(
+        "",
+        {"quantity_kg": 20_000_000},
+        REFUSED,
+        "expected a mass within the gross mass",
+        _NO_QUANTITY | _NO_CERTIFICATE,
+    ),
     "tonnes for kilograms": Check("gross_far_above_net", {"net_kg": 20, "quantity_kg": 20}, SIGNED, "check the units"),
     "unknown country": Check(
         "unknown_country",

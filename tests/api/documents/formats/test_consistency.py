@@ -2,6 +2,8 @@
 
 import pytest
 
+from comity._api.documents.formats.draft_problems import content_problems
+from tests.support.contracts import corridor as c
 from tests.support.formats.decmessage import example
 from tests.support.formats.r055 import imported, many_items, wheat
 from tests.support.formats.wco import lodged
@@ -23,7 +25,7 @@ CONTRADICTIONS = {
     "the net mass in kg is 1770, but the items add up to 17700": chinese(("<NetWt>17700", "<NetWt>1770")),
     "the net mass in kg is 17702, but": chinese(("<NetWt>17700", "<NetWt>17702")),
     "item 1: quantity times price is 15000 × 0.82 = 12300, but the value is 1230 USD": chinese(("12300", "1230")),
-    "item 2: the quantity 27 TNE differs from the net mass, 2700 kg": chinese(("2.7<", "27<"), ("1100", "110")),
+    "item 2: the quantity 5.4 TNE differs from the net mass, 2700 kg": chinese(("2.7<", "5.4<"), ("1100", "550")),
     "item 1: FirstQty is 60, but GQty is 15000 in the same unit": chinese(
         ("<GUnit>035", "<GUnit>007"), ("<FirstUnit>035", "<FirstUnit>007"), ("<FirstQty>15000", "<FirstQty>60")
     ),
@@ -70,3 +72,12 @@ def test_the_warnings_about_many_items_are_counted():
     group = b"<cacdo:GoodsItemGroupDetails>"
     warnings = about_figures(many_items(14).replace(group, measure.encode() + group))
     assert (sum(each.startswith("item ") for each in warnings), warnings[-1]) == (10, "4 more contradictions in items")
+
+
+@pytest.mark.parametrize("count", [1, 300], ids=["items", "goods list"])
+def test_a_mass_that_the_ledger_would_refuse_is_a_problem(count):
+    item = {"hs": "100199", "description": "Wheat " * 40, "quantities": [{"amount": "30000", "unit": "TNE"}]}
+
+    (problem,) = content_problems(c.UCR, c.content(goods=[item] * count))
+
+    assert "expected a mass within the gross mass" in problem.message
