@@ -233,7 +233,7 @@ class RoundTrips(Day):
         except NotRoutineError as error:
             truck.people.append((f"{side} {step}", str(error)))
             self._take_by_hand(truck, OFFICERS[side], step)
-            intent = referral_of(self.routine, authority, ledger.movement(truck.mrn), ledger.state, 0)
+            intent = referral_of(self.routine, authority, ledger.movement(truck.mrn), ledger.state, 0, ledger.now_ms)
         ledger.do(intent.kind, who, intent.subject, intent.payload)
         truck.mrn = intent.subject
 

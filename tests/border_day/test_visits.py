@@ -10,7 +10,7 @@ from comity._api.connect.routine.referrals import referral_of
 from comity._contracts.queries.figures.interventions import causes_of
 from tests.support.contracts.customs import attest
 from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts, LanePost
-from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, WHY, bolt, box, grams
+from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, WHY, bolt, box, grams
 from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE, TRAILER, after, drives_in, empty, opens, trip
 
 
@@ -274,7 +274,7 @@ def test_a_routine_step_by_an_officer_counts_unless_it_was_their_share(p, percen
     mrn, routine = trip(p, "sealed"), Routine({"start": RoutineRule(officer_percent=percent)}, b"secret")
 
     def referral(authority="kz-kgd", since_ms=0):
-        return referral_of(routine, authority, p.movement(mrn), p.state, since_ms)
+        return referral_of(routine, authority, p.movement(mrn), p.state, since_ms, p.now_ms)
 
     assert referral() is None
     p.do("start", KZ, mrn)
@@ -283,6 +283,17 @@ def test_a_routine_step_by_an_officer_counts_unless_it_was_their_share(p, percen
     p.do("read", KZ_SYSTEM, mrn, referral().payload)
     assert (referral(), causes_of(p.movement(mrn)), p.view(mrn)["state"]) == (None, cause, "started")
     assert p.say("undo", KZ, mrn, {"statement": start, **WHY}) == "sealed"
+
+
+@pytest.mark.parametrize(("delay_s", "is_reported"), [(5, True), (120, False)])
+def test_a_late_referral_leaves_the_certificate_of_a_closed_trip_current(p, delay_s, is_reported):
+    mrn = p.trip(p.declare(30), until="arrived")
+    assert p.say("unload", CN, mrn, {"as_declared": True, **p.weighed(mrn, 45)}) == "discharged"
+    routine = Routine({"unload": RoutineRule()}, b"secret")
+
+    referral = referral_of(routine, "cn-gacc", p.movement(mrn), p.state, 0, p.now_ms + delay_s * 1000)
+
+    assert (referral is not None) == is_reported
 
 
 def test_a_call_gives_no_clearance_and_carries_no_reading(p, gate):

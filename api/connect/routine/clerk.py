@@ -215,10 +215,12 @@ class RoutineClerk:
 
     def _first_referral(self) -> tuple[str, Statement] | None:
         authority = self._session.me.authority
+        now_ms = int(time.time() * 1000)
         for key in self._agenda.taken_since(self._since_ms):
             # An officer has taken this step already. A referral that fails stays due.
             with suppress(FailedRecordError), self._failures.for_one_record(key):
-                intent = referral_of(self._routine, authority, self._records.get(key), self._store, self._since_ms)
+                record = self._records.get(key)
+                intent = referral_of(self._routine, authority, record, self._store, self._since_ms, now_ms)
                 if intent is None or self._records.is_signed(intent):
                     self._agenda.drop_taken(key)
                 elif f"{intent.kind} {intent.subject}" not in self._sent_s:
