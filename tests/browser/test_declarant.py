@@ -145,6 +145,25 @@ def test_the_descriptions_of_a_wco_file_are_sealed_without_that_file_and_in_a_co
         assert record_of(corridor, "declarations", ucr)["content"]["goods"][0]["description"] is None
 
 
+@pytest.mark.parametrize(("has_invoice_line", "warnings"), [(False, 0), (True, 1)])
+def test_only_an_invoice_line_must_have_the_invoices_currency(corridor, computers, has_invoice_line, warnings):
+    text = (EXAMPLES / "wheat.xml").read_text()
+    total = '<InvoiceAmount currencyID="EUR">6500</InvoiceAmount>'
+    text = text.replace("<GoodsItemQuantity>", f"{total}<GoodsItemQuantity>")
+    if has_invoice_line:
+        line = '<InvoiceLine><ItemChargeAmount currencyID="USD">7200.50</ItemChargeAmount></InvoiceLine>'
+        text = text.replace("</Commodity>", f"{line}</Commodity>")
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"})
+    upload(page, "#import", "wheat.xml", text.encode())
+    expect(page.locator("main")).to_contain_text("Filled in from wheat.xml")
+    page.fill("[name=subject]", f"KZ-WCO-CURRENCY-{warnings}")
+
+    page.click("[data-review]")
+
+    expect(page.locator("#sealed-fields")).to_be_visible()
+    expect(page.locator(".concerns li", has_text="but the items are in")).to_have_count(warnings)
+
+
 AS_SAVED_BY_0_10 = """async () => {
   const { read, readKeys, write } = await import("./core/store.js");
   for (const key of await readKeys("drafts")) {

@@ -149,6 +149,7 @@ class ImportResult:
                 "payload": wco.as_json(self.payload),
                 "commercial": list(self.sealed_by_default),
                 "seal_all": self.source.seals_all,
+                "uninvoiced_items": sorted(self.source.uninvoiced_items),
                 "escort": dict(self.escort),
                 "problems": [problem.as_dict() for problem in self.problems[:limit]],
                 "notes": list(self.notes[:limit]),

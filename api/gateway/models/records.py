@@ -349,6 +349,7 @@ class ImportReport(Model):
     payload: dict[str, Any] = Field(description='Bytes as {"hex": "00ff"}.')
     commercial: list[str] = Field(description="Fields that you can hide.")
     seal_all: bool = Field(False, description="Pass this on when you have the gateway seal the content.")
+    uninvoiced_items: list[int] = Field([], description="Pass this on too: the items whose value is only statistical.")
     escort: dict[str, Any] = Field(description="For the plan of the escort: seals, transport, itinerary.")
     problems: list[ImportProblem]
     notes: list[str]

@@ -152,6 +152,7 @@ export function copyOf({ attachments: _attachments, original: _original, ...cont
 export function imported(values, report, file, keepsSubject) {
   const content = structuredClone({ containers: [], ...report.payload.content });
   content.goods ??= [{}];
+  for (const at of report.uninvoiced_items ?? []) if (content.goods[at]) content.goods[at]["#uninvoiced"] = true;
   const dropped = [];
   for (const problem of report.problems) {
     const [, at, name] = problem.field.match(/^items\[(\d+)\]\.(\w+)/) ?? [];

@@ -66,8 +66,10 @@ const fieldOf = (path) => (path === "sub" ? "subject" : path.replace(/\[(\d+)\]/
  */
 export async function sealedStatement(kind, head, values, refuse) {
   const { subject, home, partner, leave_open = false } = values;
+  const uninvoiced_items = values.content.goods.flatMap((item, at) => (item["#uninvoiced"] ? [at] : []));
+  const options = { leave_open, seal_all: values.sealsAll, uninvoiced_items };
   const prepare = async (content, check_only) => {
-    const json = { kind, subject, payload: { ...head, content }, check_only, leave_open, seal_all: values.sealsAll };
+    const json = { kind, subject, payload: { ...head, content }, check_only, ...options };
     const answer = await get("v1/seal/declaration", { method: "POST", json, timeout_ms: SLOW_MS });
     if (answer.problems.length)
       refuse(answer.problems.map((each) => ({ field: fieldOf(each.field), message: messageText(each, each.message) })));

@@ -81,6 +81,7 @@ class SealingRequest(Model):
     check_only: bool = False
     leave_open: bool = False
     seal_all: bool = Field(False, description="Also seal descriptions, specifications and references to documents.")
+    uninvoiced_items: frozenset[int] = Field(frozenset(), description="The positions of items with no invoice value.")
     former_positions: list[Annotated[int, Field(ge=0)] | None] | None = Field(
         None,
         description="With `amend_import`: where each item is in the present figures, or null for a new one. An item "
@@ -223,7 +224,8 @@ async def post_declaration(request: Request, gateway: GatewayDep, caller: AnyPar
         asked = await queue.run(caller, _parse_draft, await read_body(request, MAX_DRAFT_BYTES))
         if asked.kind in _WITH_FIGURES:
             return json_response(await _seal_figures(gateway, caller, asked), 200, NO_STORE)
-        source = Source(_original_format(asked.payload), repeats_sealed_texts=asked.seal_all)
+        form = _original_format(asked.payload)
+        source = Source(form, uninvoiced_items=asked.uninvoiced_items, repeats_sealed_texts=asked.seal_all)
         draft = Draft(asked.kind, asked.subject, asked.payload, source)
         prepared = await queue.run(caller, prepare, draft, await _present_record(gateway, caller, draft))
         found: Sequence[FormProblem] = prepared.problems[:MAX_FORM_PROBLEMS]
