@@ -96,6 +96,22 @@ def test_the_day_begins_at_midnight_of_the_post(corridor, computers):
     assert times == {"from_ms": 1_797_706_800_000, "until_ms": 1_797_793_200_000}  # 19:00 UTC on the 19th and 20th
 
 
+def test_an_officer_learns_above_the_queue_that_the_tables_lack_a_record(corridor, computers):
+    conditions = [
+        {"code": code, "severity": "warning", "subject": "connector", "cause": "seen", "remedy": "mend"}
+        for code in ("connector_tables_incomplete", "connector_behind")
+    ]
+    page = computers.enter(corridor, "customs.officer", link={"to": "decide"})
+    expect(page.locator("#work")).to_be_visible()
+    expect(page.locator("[data-condition]")).to_have_count(0)
+
+    page.route("**/v1/status", lambda route: route.fulfill(json=route.fetch().json() | {"conditions": conditions}))
+
+    expect(page.locator("[data-condition]")).to_contain_text(["A connector's tables lack some records"])
+    expect(page.locator("[data-condition]")).to_have_count(1)
+    page.unroute_all(behavior="ignoreErrors")
+
+
 def test_the_networks_trouble_is_translated_and_needs_no_key(corridor, computers):
     trouble = {
         "state": "waiting for cn-gacc",

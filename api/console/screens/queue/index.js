@@ -21,7 +21,7 @@
 import { notificationPermission, playChime } from "../../core/alerts.js";
 import { useData } from "../../core/data.js";
 import { age, duration } from "../../core/format.js";
-import { getAll, query } from "../../core/gateway.js";
+import { getAll, health, query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { useObservable } from "../../core/observable.js";
 import { usePost, withPost } from "../../core/post.js";
@@ -61,6 +61,7 @@ import { awaitingSecond, SecondAnswers } from "../movement/second-answers.js";
 import { useIsSigned } from "../records/parts.js";
 import { actionHref, actionsOf, contractName, offerName, profileOf } from "../records/profiles.js";
 import { StateBadges } from "../records/record.js";
+import { Condition } from "../reports/network.js";
 import { Alarms, Gates, isAlarm } from "./gates.js";
 import { rememberPlace } from "./place.js";
 import { hasQueue, isUrgent, work, workCount } from "./work.js";
@@ -249,9 +250,17 @@ function Queue({ data: { items, counts, gates: alerts, gatesError, erasures, cit
   `;
 }
 
+/** The statistics lack a record until an officer has corrected it, so this condition is not only for operators. */
+function IncompleteTables() {
+  const { conditions = [] } = useObservable(health).status ?? {};
+  const found = conditions.filter(({ code }) => code === "connector_tables_incomplete");
+  return found.map((condition) => html`<${Condition} condition=${condition} />`);
+}
+
 function QueueScreen({ params: [contract = ""], caller }) {
   return html`
     <${Page} title=${t("queue.title")} actions=${html`<${PostPicker} /><${AlertControls} />`}>
+      ${caller.isOfficer && html`<${IncompleteTables} />`}
       <${Loaded} result=${useObservable(work)}>${(data) => html`<${Queue} data=${data} contract=${contract} caller=${caller} />`}<//>
       ${caller.isOfficer && html`<${Holds} />`}
       <${AlarmDialog} />

@@ -58,7 +58,7 @@ function Evidence({ messages, caller }) {
 
 const TONES = { error: "danger", warning: "warning", advice: "neutral" };
 
-function Condition({ condition: { code, severity, subject, cause, remedy } }) {
+export function Condition({ condition: { code, severity, subject, cause, remedy } }) {
   const title = subject ? pair(subject, word("node.state", code)) : word("node.state", code);
   // A node of a later release may report a code that this console does not know.
   const advice = hasWord(`remedy.${code}`)
