@@ -17,9 +17,15 @@ from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.terminal_steps import is_yard
 from comity._contracts.registry.withdrawn_signers import withdrawal_of
 from comity._contracts.weather.v1 import withdrawal_text
 from comity._ledger.statement import Statement
+
+YARD_NAMED_LIKE_CUSTOMS = (
+    "a certificate can take this yard for customs, because its id begins with the authority's name; "
+    "enrol a private yard under another id"
+)
 
 
 def signing_warnings(working: WorkingSet, statement: Statement, before: Any, after: Any) -> Iterator[str]:
@@ -33,6 +39,10 @@ def signing_warnings(working: WorkingSet, statement: Statement, before: Any, aft
         yield from _of_retraction(working, statement, after.notes)
     elif statement.kind == "escort.retract_note":
         yield from _of_retraction(working, statement, timeline_of(after).notes)
+    elif statement.kind in ("registry.enrol", "registry.assign_steps"):
+        terminal = load_participant(working, statement.sub)
+        if terminal and is_yard(working, terminal) and statement.sub.startswith(f"{terminal.authority}/"):
+            yield YARD_NAMED_LIKE_CUSTOMS
     elif isinstance(before, Movement):
         yield from _of_movement(working, statement, before, after)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import sys
 import time
+from collections.abc import Mapping
 from pathlib import Path
 from textwrap import wrap
 from typing import TYPE_CHECKING, Any
@@ -36,9 +37,10 @@ def enrol_list(
         _stop_if_faulty(path, listed)
         # Rejections count against the registrar, so a second run must not simply send every row again.
         results = {each.row: _compare(client, each) for each in listed}
-        for each in listed:
+        for each in (each for each in listed if results[each.row]["state"] == "new"):
             is_unasked = each.is_privileged and not set(each.payload["roles"]) <= set(roles)
-            if is_unasked and results[each.row]["state"] == "new" and not _is_confirmed(each):
+            is_declined = is_unasked and not _is_confirmed(each)
+            if is_declined or not confirm_terminal(client, each.id, defaults | each.payload):
                 results[each.row] = {"state": "failed", "detail": "not confirmed"}
         new = [each for each in listed if results[each.row]["state"] == "new"]
         statements = [("registry.enrol", participant.id, defaults | participant.payload) for participant in new]
@@ -73,6 +75,16 @@ def _is_confirmed(listed: ListedParticipant) -> bool:
     warning = f"WARNING: row {listed.row} enrols {listed.id} as {roles}, with the key {digits}"
     click.secho(warning, err=True, bold=True)
     return not _is_interactive() or click.confirm("Have you compared these digits with the key's owner?", err=True)
+
+
+def confirm_terminal(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
+    """Show the gateway's warnings about a terminal's enrolment, and ask about them if somebody is there to answer."""
+    if "terminal" not in payload["roles"]:
+        return True
+    warnings = client._trial("registry.enrol", participant, payload).get("warnings", ())
+    for each in warnings:
+        click.secho(printable_line(f"WARNING: {participant}: {each}"), err=True, bold=True)
+    return not warnings or not _is_interactive() or click.confirm("Enrol it under this id?", err=True)
 
 
 def _is_interactive() -> bool:

@@ -176,6 +176,10 @@ def enrol(
     payload: dict[str | int, cbor.Value] = {"key": public.cose_key, "roles": list(roles)}
     payload.update(given.items())
     statement = signed_statement(private_key(key), "registry.enrol", registrar, participant, payload)
+    if "terminal" in roles and not is_dry_run():
+        with open_client(gateway, registrar, key) as client:
+            if not _enrol_list.confirm_terminal(client, participant, payload):
+                stop("nobody was enrolled", EXIT_FAILED)
     with open_client(gateway) as client:
         show_receipt(send_one(client, statement.raw), as_json)
 

@@ -17,7 +17,7 @@ A movement's record has its signers' ids, but not their roles. So the summary in
 - A lane does if it offered or accepted this truck.
 - An officer does after answering a finding, signing a lane's step or naming a lane on this movement.
 - If a signer's steps do not show its role, it is taken for customs if its id begins with the authority's name, as in
-  `kz-kgd/officer-2`. So never enrol a private yard under such an id.
+  `kz-kgd/officer-2`. So `comity enrol` and the console warn of a yard with such an id.
 
 At the unloading, a customs system may merely pass on a yard's figures. So if it repeats an earlier weighing, the
 certificate does not say that customs saw that mass. A new mass is attributed to customs only if the signer's role is

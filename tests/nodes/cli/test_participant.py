@@ -27,6 +27,9 @@ class Gateway:
     def status(self) -> dict[str, Any]:
         return {"genesis_sha256": "ab" * 32}
 
+    def _trial(self, *_: Any) -> dict[str, Any]:
+        return {}
+
     def submit(self, raw: bytes, wait: str) -> None:
         self.sent.append(raw)
 
