@@ -734,7 +734,7 @@ class ProtocolSpoken(_message.Message):
     def __init__(self, validator: _Optional[str] = ..., lowest: _Optional[int] = ..., highest: _Optional[int] = ..., release: _Optional[str] = ..., refusal: _Optional[str] = ..., unknown_messages: _Optional[int] = ...) -> None: ...
 
 class ValidatorStatus(_message.Message):
-    __slots__ = ("validator", "authority", "origin", "term", "leader", "commit_index", "applied_index", "size", "height", "final_size", "final_lag_ms", "authorities", "ready", "state", "genesis", "halted", "protocol_effective", "protocols", "endings", "evidence", "releases_needed", "state_code", "further", "unreachable", "peers", "conditions", "time_ms", "contracts", "indexing")
+    __slots__ = ("validator", "authority", "origin", "term", "leader", "commit_index", "applied_index", "size", "height", "final_size", "final_lag_ms", "authorities", "ready", "state", "genesis", "halted", "protocol_effective", "protocols", "endings", "evidence", "releases_needed", "state_code", "further", "unreachable", "peers", "conditions", "time_ms", "contracts", "indexing", "expiry_limit_bytes")
     class ContractsEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -771,6 +771,7 @@ class ValidatorStatus(_message.Message):
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
     CONTRACTS_FIELD_NUMBER: _ClassVar[int]
     INDEXING_FIELD_NUMBER: _ClassVar[int]
+    EXPIRY_LIMIT_BYTES_FIELD_NUMBER: _ClassVar[int]
     validator: str
     authority: str
     origin: str
@@ -800,7 +801,8 @@ class ValidatorStatus(_message.Message):
     time_ms: int
     contracts: _containers.ScalarMap[str, int]
     indexing: bool
-    def __init__(self, validator: _Optional[str] = ..., authority: _Optional[str] = ..., origin: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[str] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., size: _Optional[int] = ..., height: _Optional[int] = ..., final_size: _Optional[int] = ..., final_lag_ms: _Optional[int] = ..., authorities: _Optional[_Iterable[_Union[AuthorityStatus, _Mapping]]] = ..., ready: _Optional[bool] = ..., state: _Optional[str] = ..., genesis: _Optional[bytes] = ..., halted: _Optional[str] = ..., protocol_effective: _Optional[int] = ..., protocols: _Optional[_Iterable[_Union[ProtocolSpoken, _Mapping]]] = ..., endings: _Optional[_Iterable[_Union[Ending, _Mapping]]] = ..., evidence: _Optional[_Iterable[str]] = ..., releases_needed: _Optional[_Iterable[str]] = ..., state_code: _Optional[str] = ..., further: _Optional[_Union[FurtherStatus, _Mapping]] = ..., unreachable: _Optional[_Iterable[_Union[Unreachable, _Mapping]]] = ..., peers: _Optional[_Iterable[_Union[PeerConnection, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., time_ms: _Optional[int] = ..., contracts: _Optional[_Mapping[str, int]] = ..., indexing: _Optional[bool] = ...) -> None: ...
+    expiry_limit_bytes: int
+    def __init__(self, validator: _Optional[str] = ..., authority: _Optional[str] = ..., origin: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[str] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., size: _Optional[int] = ..., height: _Optional[int] = ..., final_size: _Optional[int] = ..., final_lag_ms: _Optional[int] = ..., authorities: _Optional[_Iterable[_Union[AuthorityStatus, _Mapping]]] = ..., ready: _Optional[bool] = ..., state: _Optional[str] = ..., genesis: _Optional[bytes] = ..., halted: _Optional[str] = ..., protocol_effective: _Optional[int] = ..., protocols: _Optional[_Iterable[_Union[ProtocolSpoken, _Mapping]]] = ..., endings: _Optional[_Iterable[_Union[Ending, _Mapping]]] = ..., evidence: _Optional[_Iterable[str]] = ..., releases_needed: _Optional[_Iterable[str]] = ..., state_code: _Optional[str] = ..., further: _Optional[_Union[FurtherStatus, _Mapping]] = ..., unreachable: _Optional[_Iterable[_Union[Unreachable, _Mapping]]] = ..., peers: _Optional[_Iterable[_Union[PeerConnection, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., time_ms: _Optional[int] = ..., contracts: _Optional[_Mapping[str, int]] = ..., indexing: _Optional[bool] = ..., expiry_limit_bytes: _Optional[int] = ...) -> None: ...
 
 class Condition(_message.Message):
     __slots__ = ("code", "severity", "subject", "cause", "remedy")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from comity._contracts.catalogue import CONTRACT_NAMES, kind_parts
 from comity._contracts.declaration.mistyped_masses import mistyped_mass
+from comity._contracts.declaration.v3.content_rules import Fault
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
@@ -66,10 +67,10 @@ class _Trial(BlockExecution):
         for key in hidden:
             self._working.put(key, None)
 
-    def predict(self, statement: Statement, *, is_last: bool) -> Prediction:
+    def predict(self, statement: Statement, refusal: Fault | None, *, is_last: bool) -> Prediction:
         before = self._subject_of(statement)
         self._watched.asked.clear()
-        outcome = self._refuse_or_execute(statement)
+        outcome = self._refuse_or_execute(statement, refusal)
         consulted = tuple(sorted(key for key in self._watched.asked if key.partition("/")[0] in CONTRACT_NAMES))
         if outcome is not Outcome.ACCEPTED:
             failure = self.failures[-1][1] if outcome is Outcome.EXECUTION_FAILED else None
@@ -81,9 +82,10 @@ class _Trial(BlockExecution):
         agreed = self._countersign(statement, record) if is_last else None
         return Prediction(outcome, None, consulted, record, work, before, agreed, warnings=warnings)
 
-    def _refuse_or_execute(self, statement: Statement) -> Outcome:
+    def _refuse_or_execute(self, statement: Statement, refusal: Fault | None) -> Outcome:
         """Execute a statement, unless a validator would refuse it at intake."""
-        fault = mistyped_mass(statement.kind, statement.payload) or repeated_findings(self._working, statement)
+        fault = refusal or mistyped_mass(statement.kind, statement.payload)
+        fault = fault or repeated_findings(self._working, statement)
         if fault is None:
             return self.execute(statement, lambda _statement, _key: None)
         outcome, self.detail = fault
@@ -117,15 +119,19 @@ def predict(
     statements: Sequence[Statement],
     hidden: Collection[str] = (),
     observe: Callable[[WorkingSet, Any], Any] | None = None,
+    refusals: Mapping[bytes, Fault] | None = None,
 ) -> list[Prediction]:
     """Execute the statements in order, as the next block would, with every check except that of their signatures.
 
     The records with the keys in `hidden` count as absent. Raises ReleaseNeeded like `BlockExecution`. `observe` is
-    given the state and the record of the last statement's subject, and must only read them.
+    given the state and the record of the last statement's subject, and must only read them. `refusals` has, by
+    statement id, what a validator would refuse for reasons outside the state.
     """
     trial = _Trial(state, time_ms, height, hidden)
     before = trial.observe(statements[-1], observe) if observe else None
-    predictions = [trial.predict(each, is_last=each is statements[-1]) for each in statements]
+    predictions = [
+        trial.predict(each, (refusals or {}).get(each.id), is_last=each is statements[-1]) for each in statements
+    ]
     if observe and predictions[-1].outcome is Outcome.ACCEPTED:
         predictions[-1] = replace(predictions[-1], observed=(before, trial.observe(statements[-1], observe)))
     return predictions

@@ -6,6 +6,8 @@ from collections.abc import Sequence
 
 from comity._api.gateway.core import Gateway
 from comity._api.proto import validator_pb2 as wire
+from comity._api.protocol.problems import Problem
+from comity._contracts.queries.expiry_limit import EXPIRING
 from comity._contracts.queries.figures.crossings import Route
 from comity._contracts.queries.figures.totals import CARRIED, ONWARD, ROUTES, TRADE, TRAFFIC, Total
 from comity._contracts.queries.figures.trade import NOTHING_ONWARD, OnwardLoads, TradeLine, TradeSums
@@ -34,6 +36,17 @@ async def first_crossing_ms(gateway: Gateway, route: Route) -> int | None:
     group = (TRAFFIC, *route)
     reply = await gateway.pool.totals(wire.TotalsQuery(first=group, last=group, limit=1))
     return int(reply.totals[0].group[-1]) if reply.totals else None
+
+
+async def expiring_bytes(gateway: Gateway, issuer: str) -> int:
+    """Return the size of an issuer's documents that have yet to expire; 0 while the validators rebuild their lists."""
+    try:
+        found, _ = await read_totals(gateway, (EXPIRING, issuer), (EXPIRING, issuer))
+    except Problem as problem:
+        if problem.code != "index_incomplete":
+            raise
+        return 0
+    return found[0].amounts[0] if found else 0
 
 
 async def trade_totals(

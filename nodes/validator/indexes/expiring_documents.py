@@ -6,11 +6,11 @@ All documents with the same last day expire in one block, which is executed in m
 from __future__ import annotations
 
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.queries.expiry_limit import EXPIRING
 from comity._contracts.queries.figures.totals import Total
 from comity._ledger.store.interface import Store
 from comity._nodes.validator.indexes.list_encoding import TRADE, decode_stored, group_key
 
-EXPIRING = "expiring"
 # A small document takes more memory than its size suggests, for its objects and its pages of the state.
 _OVERHEAD_BYTES = 512
 

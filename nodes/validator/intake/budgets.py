@@ -13,8 +13,8 @@ A statement's bytes include a tenth of its search rows. For a participant that i
 also include a tenth of the record that it rewrites.
 
 An issuer's official documents that have yet to expire may together take 24 times `budget_bytes`, whatever its role.
-Beyond that, a new document, and the renewal of an expired one, are rejected as `state_limit_reached`. This sum survives
-a restart, but is too low while the lists are rebuilt.
+Beyond that, a new document, and the renewal of an expired one, are rejected as `state_limit_reached`, in a dry run too.
+This sum survives a restart, but is too low while the lists are rebuilt.
 
 Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
 replayed statements. A validator counts the statements from all gateways, but limits only those from its own. So set
@@ -30,8 +30,7 @@ from dataclasses import dataclass
 import structlog
 
 from comity._contracts.kernel.machine import ESEAL, OFFICER, REGISTRAR, SYSTEM, TERMINAL, TRUCK
-from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.queries.expiry_limit import expiry_fault, issuer_of_new_expiry
 from comity._contracts.registry.record import decode_participant, participant_key
 from comity._ledger.statement import Statement
 from comity._nodes.config import Tuning
@@ -49,6 +48,11 @@ _LOG_INTERVAL_MS = 60_000
 _MIN_WAIT_MS = 1_000
 _CUSTOMS = frozenset({OFFICER, REGISTRAR, SYSTEM})
 _DEVICES = frozenset({ESEAL, TERMINAL, TRUCK})
+
+
+def expiry_limit(tuning: Tuning) -> int:
+    """Return how many bytes an issuer's documents that have yet to expire may take."""
+    return _EXPIRING_BUDGETS * tuning.budget_bytes
 
 
 @dataclass(slots=True)
@@ -102,25 +106,9 @@ class Budgets:
 
         A request to wait would hold up all that its sender has queued behind it, perhaps for months.
         """
-        limit_bytes = _EXPIRING_BUDGETS * self._tuning.budget_bytes
-        issuer = self._issuer_of_new_expiry(statement)
-        if issuer is None or self._expiring_bytes(issuer) < limit_bytes:
-            return None
-        return Rejected(
-            Outcome.STATE_LIMIT_REACHED,
-            f"its issuer's documents that have yet to expire have reached {limit_bytes} bytes: wait until some expire, "
-            "or ask the authority for a larger budget",
-        )
-
-    def _issuer_of_new_expiry(self, statement: Statement) -> str | None:
-        """Return the issuer to whose expiring documents a statement would add one, or None."""
-        if statement.kind == "document.issue":
-            return statement.iss
-        raw = self._get(OfficialDocument.key(statement.sub)) if statement.kind == "document.renew" else None
-        if raw is None:
-            return None
-        document: OfficialDocument = OfficialDocument.decode(raw)
-        return document.issuer if document.due_s is None else None
+        issuer = issuer_of_new_expiry(self._get, statement)
+        fault = None if issuer is None else expiry_fault(self._expiring_bytes(issuer), expiry_limit(self._tuning))
+        return None if fault is None else Rejected(*fault)
 
     def charge(self, participant: str, size_bytes: int, at_ms: int) -> None:
         """Charge a statement that was accepted in a block of this time."""

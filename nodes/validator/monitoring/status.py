@@ -11,6 +11,7 @@ from comity._api.protocol.conditions import Condition, ConditionTracker
 from comity._api.runtime.logs import dropped_lines
 from comity._ledger.tlog.membership import Role
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureHealth
+from comity._nodes.validator.intake.budgets import expiry_limit
 from comity._nodes.validator.monitoring import observations
 from comity._nodes.validator.monitoring.sources import StatusSources as StatusSources
 
@@ -244,6 +245,7 @@ class StatusReport:
             conditions=[validator_pb2.Condition(**asdict(each)) for each in self._conditions()],
             indexing=sources.stores.log_index.is_rebuilding,
             time_ms=sources.clock.calendar_ms(),
+            expiry_limit_bytes=expiry_limit(sources.config.tuning),
             contracts=observations.contracts_in_force(sources),
             unreachable=[
                 validator_pb2.Unreachable(validator=name, reason=why)

@@ -24,6 +24,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DescribedRecord, Model, StepObstacle
 from comity._api.gateway.records.summaries import list_row
+from comity._api.gateway.records.totals import expiring_bytes
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -50,6 +51,7 @@ from comity._contracts.catalogue import contract_of, kind_parts, read_record
 from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
+from comity._contracts.queries.expiry_limit import expiry_fault, issuer_of_new_expiry
 from comity._contracts.queries.trial import Prediction, predict
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PrivateKey
@@ -167,12 +169,13 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
         hidden = {key for key in subjects if not await _may_see(gateway, caller, key)}
         status, time_ms = gateway.pool.best_status(), int(gateway.access.now_s * 1000)
         height = 1 + (status.height if status else 0)
+        refusals = await _over_expiry_limit(gateway, statements, hidden, status.expiry_limit_bytes if status else 0)
 
         def run(state: StateView) -> list[Prediction]:
             def trucks(working: WorkingSet, record: Any) -> list[dict[str, Any]]:
                 return trucks_of(working, parameters_of(state), time_ms, record)
 
-            return predict(state, time_ms, height, statements, hidden, trucks if caller.sees_all else None)
+            return predict(state, time_ms, height, statements, hidden, trucks if caller.sees_all else None, refusals)
 
         try:
             predictions = await evaluate_on_snapshot(gateway, run)
@@ -184,6 +187,8 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
             if not await _may_know(gateway, caller, statement, prediction, subjects):
                 break  # the later statements depend on this one
             results.append(_result(caller, statement, prediction))
+            if statement.id in refusals:  # it names nobody's record
+                results[-1]["detail"] = prediction.detail
             if statement.kind == "declaration.assign_import" and prediction.before is not None:
                 results[-1] |= assigned_imports(prediction.before, statement.payload)
         are_accepted = all(each.outcome is Outcome.ACCEPTED for each in predictions)
@@ -191,6 +196,22 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
             results[-1] |= await predicted_verdicts(gateway, caller, predictions[0].before, predictions[-1].record)
     results += [{"result": "undisclosed"}] * (len(statements) - len(results))
     return json_response({"results": results}, 200, NO_STORE)
+
+
+async def _over_expiry_limit(
+    gateway: Gateway, statements: list[Statement], hidden: set[str], limit_bytes: int
+) -> dict[bytes, tuple[Outcome, str]]:
+    """Return, by statement id, the refusals of documents whose issuers have no room. Earlier releases give no limit."""
+
+    def issuers(state: StateView) -> dict[bytes, str | None]:
+        tried = (each for each in statements if each.kind == "document.issue" or _key_of(each) not in hidden)
+        return {each.id: issuer_of_new_expiry(state.get, each) for each in tried}
+
+    refusals = {}
+    for statement_id, issuer in (await evaluate_on_snapshot(gateway, issuers)).items():
+        if limit_bytes and issuer and (fault := expiry_fault(await expiring_bytes(gateway, issuer), limit_bytes)):
+            refusals[statement_id] = fault
+    return refusals
 
 
 def _log_failures(statements: list[Statement], predictions: list[Prediction]) -> None:
