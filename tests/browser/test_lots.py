@@ -32,7 +32,7 @@ def test_an_officer_names_the_truck_that_has_loaded_refused_goods_again(computer
     row = page.locator("#work tr", has_text=ucr)
     expect(row).to_contain_text("Have the refused goods been loaded again?")
     row.locator("[data-action='declaration.assign_import']").click()
-    expect(page.locator("label.choice", has_text=planned.mrn)).to_contain_text("this trip was given up")
+    expect(page.locator("label.choice", has_text=planned.mrn)).to_contain_text("this movement was given up")
     page.uncheck(f"[data-name='#trucks'][value='{planned.mrn}']")
     page.check(f"[data-name='#trucks'][value='{again.mrn}']")
     sign(page)
