@@ -48,6 +48,8 @@ nav:
           - guides/carrier.md
           - guides/declarant.md
           - guides/officer.md
+          - guides/procedures.md
+          - guides/recall.md
           - guides/exceptions.md
           - guides/cheating.md
           - guides/outage.md
@@ -89,6 +91,13 @@ nav:
           - reference/contract-governance.md
           - reference/contract-phytosanitary.md
           - reference/border-rules.md
+          - reference/readings.md
+          - reference/terminals.md
+          - reference/documents.md
+          - reference/verdicts.md
+          - reference/corrections.md
+          - reference/recalls.md
+          - reference/decisions.md
           - reference/remarks.md
           - reference/declarations.md
           - reference/outcomes.md
@@ -101,7 +110,13 @@ nav:
           - reference/api.md
           - reference/client.md
           - reference/connect.md
+          - reference/routine-steps.md
           - reference/bridges.md
+          - reference/lanes.md
+          - reference/holds.md
+          - reference/lane-doubts.md
+          - reference/devices.md
+          - reference/fleets.md
           - reference/demo.md
       - Files:
           - reference/national-formats.md

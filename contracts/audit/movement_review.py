@@ -3,7 +3,7 @@
 ### Movements and the balance of goods
 
 The report also lists the movements with an adverse fact, such as a loss or a broken seal. It judges them as
-[their certificates](docs/reference/border-rules.md#the-summary) would at the end of the audited entries, and shows them
+[their certificates](docs/reference/verdicts.md#the-summary) would at the end of the audited entries, and shows them
 before the exceptional events. They are ordered by severity, then by the mass that is lost, seized, destroyed or
 missing, then by load. In JSON, `movements` lists up to 1,000 of them, `verdicts` counts the trips by verdict, and
 `awaiting_second_source` has every MRN for which an officer's answer still needs somebody else's support.

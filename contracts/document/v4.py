@@ -5,7 +5,7 @@ suspended, withdrawn or not recognised, only that side's customs present another
 still replace the document, or issue one for these goods, because the partner must then recognise that.
 
 **Signers share the room** for the documents of a declaration or movement, [as in any
-record](docs/reference/border-rules.md#room-in-a-record). One firm can present 64.
+record](docs/reference/terminals.md#room-in-a-record). One firm can present 64.
 
 **Harmless notes make room for others**, except each side's last `satisfactory` one, which may resolve its findings.
 

@@ -18,9 +18,9 @@ ruling do not. If two officers retract an adverse result, that crossing is open 
 So has an ended trip whose note cites no open recall of its side, as when somebody has closed the recall by hand. A
 side's queue shows up to 100 of those at a time.
 
-A suspect officer [cannot settle its crossings](#settling-a-pending-note) while its own record has the recall's note.
-But it can write on that record, and push the note out with 64 pending ones, so suspend its key first. Certificates and
-the audit show a suspect's accepted notes as signed, but the recall does not count them:
+A suspect officer [cannot settle its crossings](docs/reference/corrections.md#settling-a-pending-note) while its own
+record has the recall's note. But it can write on that record, and push the note out with 64 pending ones, so suspend
+its key first. Certificates and the audit show a suspect's accepted notes as signed, but the recall does not count them:
 
 - A crossing that the suspect has settled is `void`. Resuming the recall gives it a new pending note.
 - If the suspect closes the recall, it stays open until a colleague signs the closing note, without `settles`.

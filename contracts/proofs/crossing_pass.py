@@ -27,7 +27,7 @@ movement has a breach and is not being sent back. An earlier pass stays valid un
 minutes. An offline gate cannot know whether a pass was used elsewhere. To detect reuse, it must keep its own list.
 
 The newest format of a pass, form 3, also has the truck's mass, its trailer and the tolerances. With those, [an offline
-lane](docs/reference/bridges.md#offline) can check the load as the ledger would.
+lane](docs/reference/lanes.md#offline) can check the load as the ledger would.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@
 
 A *terminal* is a participant that weighs or reads trucks: a customs lane, or the scale of a private yard. A yard must
 not act as customs, so a terminal may sign only the steps for which it is enrolled. The steps also decide what else it
-may send, and whose reading can [outvote](#a-second-scale) whose:
+may send, and whose reading can [outvote](docs/reference/readings.md#a-second-scale) whose:
 
 | enrolled for | it is | its reading |
 | --- | --- | --- |

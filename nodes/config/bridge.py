@@ -4,7 +4,8 @@ It opens no connection and does not read the trucks' private keys.
 
 ## The file of a fleet
 
-Paths are relative to the file, and an unknown key is an error. [Numbers](#numbers) has the defaults and ranges.
+Paths are relative to the file, and an unknown key is an error. [Numbers](docs/reference/bridges.md#numbers) has the
+defaults and ranges.
 
 | key | meaning |
 | --- | --- |

@@ -5,19 +5,19 @@ the terminal's private key.
 
 ## The file of a lane
 
-`gateway`, `authority`, `log`, `policy` and `mqtt` are as in [the file of a fleet](#the-file-of-a-fleet). Each lane
-needs its own `data`.
+`gateway`, `authority`, `log`, `policy` and `mqtt` are as in
+[the file of a fleet](docs/reference/fleets.md#the-file-of-a-fleet). Each lane needs its own `data`.
 
 | key | meaning |
 | --- | --- |
 | `participant`, `key`, `lane` | the signer, its key, and the lane's name in the console |
-| `signs`, `seal_class`, `seals_per_container` | see [what a lane signs](#what-a-lane-signs) |
+| `signs`, `seal_class`, `seals_per_container` | see [what a lane signs](docs/reference/lanes.md#what-a-lane-signs) |
 | `reread_s`, `patience_s`, `unseen_s` | how long it reads again, waits to call a person, and remembers a vehicle |
-| `settle_s` | how long a stable mass must last before [it counts](#a-visit) |
-| `zero_between_trucks` | true if an entry signal admits one truck at a time, so that [the scale shows zero](#a-visit) |
-| `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/border-rules.md#poor-readings) |
+| `settle_s` | how long a stable mass must last before [it counts](docs/reference/lanes.md#a-visit) |
+| `zero_between_trucks` | true if an entry signal admits one truck at a time, so that the scale shows zero |
+| `strictness` | `normal`, `strict` or `lenient` about [poor readings](docs/reference/readings.md#poor-readings) |
 | `listen` | where devices post to `/NAME`. **It is unauthenticated:** keep it on the gate's own network |
-| `opens_offline` | false keeps the barrier shut in [an outage](#offline) |
+| `opens_offline` | false keeps the barrier shut in [an outage](docs/reference/lanes.md#offline) |
 | `exit_lanes` | at the entry: the other side's terminals whose offers count in an outage |
 | `offers_listen` | at the entry: host:port at which they deliver. It takes only what they or the validators signed |
 | `offers_to` | at the exit: the URLs of those addresses. `GET /offer` at `listen` has the leaving truck's QR text |
@@ -25,7 +25,7 @@ needs its own `data`.
 | `readings.kind` | `message`, `vehicle`, `containers`, `seals`, `photo`, `pass` (QR text), `hikvision` or `dahua` |
 | `readings.preset`, `map` | instead of `kind`: a [known reader](#drivers), or [its paths](#mapping-a-reader) |
 | `readings.reads` | the fields of [the lane's message](#the-lanes-message) that it sends, such as `["plate", "tags"]` |
-| `readings.required` | true for [another system](#other-systems) whose yes the lane needs |
+| `readings.required` | true for [another system](docs/reference/lanes.md#other-systems) whose yes the lane needs |
 | `readings.yes_needs_plate` | true to ignore its `yes` without a plate |
 | `readings.direction` | what it reports of an arriving truck: `forward`, `reverse` or `any` (a rear camera's default) |
 | `readings.field` | the JSON path of the value, such as `result.0.plate` |
@@ -44,10 +44,10 @@ needs its own `data`.
 | `barrier.opcua`, `node`, `opened_node` | or a variable to set to true, and optionally one that must then be true |
 | `barrier.topic` | or an MQTT topic that gets `open` |
 | `side_exit` | the output of the side exit, with the keys of a `barrier` |
-| `side_exit.place`, `after_s`, `capacity` | where [stopped trucks go](#instructions), when (30), how many fit (10) |
-| `return_s` | after how long a truck that [stands aside](#trucks-that-stand-aside) reaches the queue (900) |
+| `side_exit.place`, `after_s`, `capacity` | where stopped trucks go, when (30), how many fit (10) |
+| `return_s` | after how long a truck that [stands aside](docs/reference/lanes.md) reaches the queue (900) |
 | `trigger` | an output that makes the readers read again, as after a restart, with the keys of a `barrier` |
-| `dispatch.topic` | where the lane publishes [its instructions](#instructions-over-mqtt) |
+| `dispatch.topic` | where the lane publishes [its instructions](docs/reference/lanes.md#instructions-over-mqtt) |
 
 - A customs seal is read as a number, or as `{"id": "HS1", "state": "broken"}`; `status` may stand for `state`. An
   object with unknown keys and no state counts as unread.

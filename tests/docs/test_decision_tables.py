@@ -22,6 +22,7 @@ SEEN = "--seal S1,intact --mass 45t"
 NEW_TRUCK = "--vehicle KZ/778ABC18"
 NUMBER, OTHER_NUMBER = c.make_kz_number(71), c.make_kz_number(72)
 SECOND_OFFICER = "kz-kgd/officer-2"
+TABLES = {"officer": "reference/decisions.md", "carrier": "guides/carrier.md"}
 
 
 class Step(NamedTuple):
@@ -191,8 +192,9 @@ def post(gateway):
 
 def tabled_commands(guide):
     """Return the commands in the last column of a guide's tables, each with its group."""
-    page = (DOCS / "guides" / f"{guide}.md").read_text(encoding="utf-8")
-    section = page.partition("\n## What happened, what to do\n")[2].partition("\n## ")[0]
+    section = (DOCS / TABLES[guide]).read_text(encoding="utf-8")
+    if guide == "carrier":
+        section = section.partition("\n## What happened, what to do\n")[2].partition("\n## ")[0]
     commands = []
     for row in re.findall(r"(?m)^\|.*\|([^|]*)\|$", section):
         spans = row.split("`")[1::2]

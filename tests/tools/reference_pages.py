@@ -26,6 +26,9 @@ def render():
 def _page(title, about, parts):
     notice = "<!-- `make generate` writes this page from the sources that pages.toml names. Edit those. -->"
     text = "\n\n".join([f"# {title}", notice, about.strip(), *map(_part, parts)])
+    # A docstring's subsection that comes before the page's first section is a section of that page.
+    opening, section, rest = text.partition("\n## ")
+    text = opening.replace("\n### ", "\n## ") + section + rest
     return re.sub(r"\]\(([^)\s#:]+)(?=[)#])", lambda link: f"]({posixpath.relpath(link[1], FOLDER)}", text) + "\n"
 
 

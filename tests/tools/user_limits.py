@@ -55,7 +55,7 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 A record shows at most {contracts.escort.timeline:MAX_STEPS_KEPT} steps,
 {contracts.escort.timeline:MAX_READINGS_KEPT} readings and {contracts.kernel.notes:MAX_NOTES_KEPT} notes.
 Further ones are accepted, and the log keeps all of them. A firm gets only
-[its share](border-rules.md#room-in-a-record) of a movement's lists and of the presented documents.
+[its share](terminals.md#room-in-a-record) of a movement's lists and of the presented documents.
 
 ## Permits and other official documents
 

@@ -20,9 +20,10 @@
   officers are asked to look at the barrier. The same applies over MQTT and OPC UA, and to an HTTP redirect or the
   status 500, 502 or 504, after which the barrier may have opened too.
 - **A command that broke off before its Digest login** is repeated. So set `username` only if the device demands it.
-- **A sign** shows [the instruction](#instructions) of the first truck, and `go` only until that truck moves. If you
-  configure no text for `aside` and `back_out`, it shows `wait` for them, which suits a traffic light. In a text,
-  `{place}` is replaced by the place to which the truck is sent. A faulty sign is reported, and delays nobody.
+- **A sign** shows [the instruction](docs/reference/lanes.md#instructions) of the first truck, and `go` only until that
+  truck moves. If you configure no text for `aside` and `back_out`, it shows `wait` for them, which suits a traffic
+  light. In a text, `{place}` is replaced by the place to which the truck is sent. A faulty sign is reported, and delays
+  nobody.
 - **A lane that stops** sets its sign to `wait`. One that loses its power cannot, so set the sign to fall back to `wait`
   after five seconds without a command. The lane repeats every other state each two seconds.
 """

@@ -6,8 +6,8 @@
 never contacts a gateway, a barrier or a sign. It does send its query to an indicator that must be asked.
 
 `observe` lets you test the devices on real traffic before the lane goes live. It tells [one vehicle from the
-next](#a-visit) by the lane's own rules. Since it opens nothing, a weighed vehicle that drives off the scale counts as
-let through. Alarms and broken seals are printed as they come. Each device has a row:
+next](docs/reference/lanes.md#a-visit) by the lane's own rules. Since it opens nothing, a weighed vehicle that drives
+off the scale counts as let through. Alarms and broken seals are printed as they come. Each device has a row:
 
 | column | meaning |
 | --- | --- |

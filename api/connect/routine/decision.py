@@ -34,7 +34,7 @@ goods = ["10", "1101"]                # every tariff code must begin with one of
 | `clear` | all goods of a declaration have left, on at most 64 trucks, which were all in order |
 
 `clear` also waits while the importing side has a task about [figures that contradict the
-export](docs/reference/border-rules.md#imports). No contract enforces that, so an officer can still clear it.
+export](docs/reference/verdicts.md#imports). No contract enforces that, so an officer can still clear it.
 
 The connector plans a carrier's request only if its declarations are released and recognised, and name that firm as
 carrier or declarant. A declaration has one carrier at a time, so a declarant who uses several
@@ -42,7 +42,7 @@ carrier or declarant. A declaration has one carrier at a time, so a declarant wh
 may take goods whose declaration has none.
 
 A yard that is enrolled with a place of its own [signs only for plans that name
-it](docs/reference/border-rules.md#what-a-yard-may-send). So list in `yards` the places of both countries at which
+it](docs/reference/terminals.md#what-a-yard-may-send). So list in `yards` the places of both countries at which
 a firm loads and unloads. A plan gets those of its declarants, its carrier and its receiver.
 
 A plan that the connector makes names no customs guarantee. It states no tare either, because the yard's scale weighs
@@ -67,11 +67,11 @@ container or a declaration with it. A truck whose holds the gateway cannot look 
 
 An officer must also start these trucks:
 
-- one with an implausible tare that is not [attested](docs/reference/border-rules.md#the-register-of-vehicles). That is
+- one with an implausible tare that is not [attested](docs/reference/readings.md#the-register-of-vehicles). That is
   a tare above 22 t, plus 5 t for each container. It is also one that, without containers, is 2 t above or 3 t below the
   lightest that this tractor and trailer have had;
 - with `needs_attested_tare = true`, every one whose tare is not attested;
-- one with a new container of [unusual tare](docs/reference/border-rules.md#containers);
+- one with a new container of [unusual tare](docs/reference/readings.md#containers);
 - one that customs *kept back* under an earlier plan, so that its carrier cannot evade a check with a new request. A
   truck counts as kept back if that plan never started, and has an open finding, a step that an officer undid, or an
   officer's cancellation. A cancellation does not count if its reason is `trader_request`, `data_error`,

@@ -16,7 +16,7 @@ Customs and auditors of either authority see everything. Everybody else sees onl
   and the destination side's until the arrival, or until the unloading if a barrier has opened for the truck. While a
   finding about its mass, a plate or something unread stops a movement, the lanes of that side see it for a second
   reading. A lane keeps the movements whose records name it as an author.
-- A *yard* is [any other terminal](docs/reference/border-rules.md#terminals-and-their-steps).
+- A *yard* is [any other terminal](docs/reference/terminals.md#terminals-and-their-steps).
   It sees a movement on whose route it is while one of its steps is due, or while its barrier has yet to open for a step
   that an officer has signed. It keeps those on which it has taken a step, or made a weighing while one was due. Other
   reports give it no access. So a key that only weighs out must do so before the unloading is recorded.

@@ -11,7 +11,8 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 - The gateway keeps a truck's photo, of at most 2 MiB, for the screen only while the truck is stopped or stands aside.
   It neither accepts nor shows a photo that has been erased. A photo that the lane names in a signed statement is stored
   separately, for as long as other attachments.
-- For a year, it remembers when each lane's data began, so that it notices [a replaced lane](#repeated-and-lost-alarms).
+- For a year, it remembers when each lane's data began, so that it notices
+  [a replaced lane](docs/reference/holds.md#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
 - For ten minutes, an order that is repeated with the same `Idempotency-Key` gets its first receipt, and does nothing.
 """

@@ -14,7 +14,7 @@ partner may add its own national number.
 | `suspended` | `suspend_recognition` of a recognised version | not until `resume_recognition` |
 | `withdrawn` | `withdraw_recognition` of a recognised or suspended version | not until `recognise` |
 
-[Another table](docs/reference/border-rules.md#later-events) says what these mean for a truck that has crossed.
+[Another table](docs/reference/verdicts.md#later-events) says what these mean for a truck that has crossed.
 """
 
 from __future__ import annotations

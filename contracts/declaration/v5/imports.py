@@ -29,7 +29,7 @@ gets no task, and must change the cancellation's list itself.
 
 If an import's assigned trip ends before the handover, the import has no truck again. A refused truck that turns back
 stays refused. If its goods may have come again on a new trip, [the importing side is
-asked](docs/reference/border-rules.md#imports).
+asked](docs/reference/verdicts.md#imports).
 """
 
 from __future__ import annotations

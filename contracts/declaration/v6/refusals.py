@@ -8,7 +8,7 @@
 | false | none, even if some were assigned; a system cannot say this of an approved refusal |
 | absent otherwise | those assigned |
 
-If that leaves the trucks open, [the queue may ask](docs/reference/border-rules.md#imports). Unless `refused` is false,
+If that leaves the trucks open, [the queue may ask](docs/reference/verdicts.md#imports). Unless `refused` is false,
 the cancellation of an approved refusal is stored with the receipt code `return`. So is a refusal without a list, once
 its export has at most one truck, and until its trucks are named. No release makes such a cancellation count as a typing
 error.

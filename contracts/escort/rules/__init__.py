@@ -21,7 +21,7 @@ rules in `invariants` are strict, and that the account of the goods balances (`m
 Movements and payloads of every earlier version are still accepted.
 
 The comment above a guard says why it exists. It names one of the six rules in docs/reference/border-rules.md#the-rules,
-or quotes a heading of that page. The guard's docstring is its condition, which the reference of the contracts prints.
+or quotes a heading of the pages listed there. The guard's docstring is its condition, which the reference prints.
 
 The files are listed by subject. Read them in this order: the first three subjects are
 enough to follow an ordinary crossing.

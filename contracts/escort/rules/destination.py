@@ -7,8 +7,8 @@ field `by_declaration`. If a scale has already shown a loss, that loss is attrib
 
 Customs may also find goods with a tariff code that the declaration lacks. That opens the finding `undeclared`, and the
 declaration cannot be cleared before a joint ruling. The undeclared mass is deducted from the declaration as [a
-breach](#breaches), and only the rest is exported. It is also written off the declaration's documents, unless the ruling
-gives the tariff codes of all the goods.
+breach](docs/reference/corrections.md#breaches), and only the rest is exported. It is also written off the declaration's
+documents, unless the ruling gives the tariff codes of all the goods.
 
 ### Release without unloading
 

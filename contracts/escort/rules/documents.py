@@ -6,7 +6,7 @@ Documents cover net mass, but a scale shows the goods with their packaging. So a
 share of the declared net mass. If a declaration has 100 t gross and 98 t net, a load of 25 t uses 24.5 t. No scale
 shows the net mass, so customs must check that it is plausible.
 
-- All loads together may exceed a document by [the tolerance](#tolerances).
+- All loads together may exceed a document by [the tolerance](docs/reference/readings.md#tolerances).
 - A load that is heavier than the declared gross mass, beyond the tolerance, uses more in proportion.
 - Each goods line of a document covers only its own tariff code, up to its own mass.
 - A declaration may have wheat, which needs a certificate, and salt, which does not. A certificate that lists no goods

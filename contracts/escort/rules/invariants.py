@@ -12,7 +12,8 @@ takes back a wrong click. Whatever happens, six rules apply:
 1. **One authority has custody**, and one party is liable, at every instant. A truck, trailer, container or customs seal
    is on one movement at a time.
 2. **Goods cross only if** they are released, recognised, within their declaration, and [covered by their
-   documents](#official-documents). `GET /v1/movements/{mrn}/obstacles` lists what stands in the way.
+   documents](docs/reference/documents.md#official-documents). `GET /v1/movements/{mrn}/obstacles` lists what stands in
+   the way.
 3. **Mass is conserved.** What was loaded and gained equals what is on board, crossed, returned, destroyed, seized or
    lost. The record's `balance` shows this equation.
 4. **The recorded mass stands until a difference is confirmed.** A reading within the tolerance is only evidence.

@@ -5,8 +5,8 @@
 Any officer, system or terminal of the side that wrote a pending note can settle it. But an officer may doubt that very
 system or terminal. So on a movement, **only an officer settles an officer's note that has a `sha256`**, or declines a
 retraction. A system can still settle a note of the kind `laboratory`, because results arrive that way. Nobody
-settles a note whose `sha256` is the statement of a note about themselves, as in [a recall](#recalls), or retracts its
-result.
+settles a note whose `sha256` is the statement of a note about themselves, as in
+[a recall](docs/reference/recalls.md#recalls), or retracts its result.
 """
 
 from __future__ import annotations

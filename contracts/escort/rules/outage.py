@@ -2,7 +2,7 @@
 
 ### Crossing on a pass
 
-In an outage, a lane decides by the truck's [crossing pass](docs/reference/bridges.md#offline), and sends its statement
+In an outage, a lane decides by the truck's [crossing pass](docs/reference/lanes.md#offline), and sends its statement
 afterwards. It signs `offer` or `accept` if its barrier opened, and `read` if not, and says which in `passage.opened`.
 The ledger judges the statement as of its signing, and compares its readings as usual. The exit lane's statement also
 shows when the truck reached the border, so a truck that came in time is not overdue.

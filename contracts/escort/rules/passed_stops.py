@@ -3,8 +3,8 @@
 ### Crossing against a hold
 
 An offline lane may let a truck through that customs had already stopped. If the hold was final before the barrier
-opened, the truck gets [the breach](#breaches) `held`. If the recognition of its goods was suspended before the entry
-barrier opened, it gets the breach `unrecognised`.
+opened, the truck gets [the breach](docs/reference/corrections.md#breaches) `held`. If the recognition of its goods was
+suspended before the entry barrier opened, it gets the breach `unrecognised`.
 
 Lifting the hold or the suspension afterwards does not remove the breach, and neither does answering the findings. That
 takes a joint ruling with `lift_breaches`. After a suspension, the goods must first be recognised again.

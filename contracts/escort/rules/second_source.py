@@ -18,7 +18,8 @@ their declaration cannot be cleared.
 
 Usually the next gate is the second source. Suppose that Kazakhstan's scale shows 29 t instead of 30 t, and an officer
 answers `misread`. If China's scale then shows 30 t, the matter is settled. Until the movement closes, another
-[customs lane](#terminals-and-their-steps) or officer can likewise confirm a quantity, seal or container.
+[customs lane](docs/reference/terminals.md#terminals-and-their-steps) or officer can likewise confirm a quantity, seal
+or container.
 
 Weighing the loaded truck again proves nothing in two cases. A changed tare is supported only by a weighing of the empty
 vehicle. A mass that was corrected as `data_error` needs a second officer, because after a theft every scale would show

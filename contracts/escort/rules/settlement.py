@@ -24,8 +24,8 @@ work, it rejects the amendment (`too_many_movements_affected`) if over 10,000 go
 lines are added up over the declaration's movements, with six more for each declaration on a movement.
 
 A truck with undeclared goods may also lose part of its load. A scale cannot tell which goods were lost, so
-[the account](#the-account-of-the-goods) lists lost undeclared goods as declared ones. Their mass is nevertheless not
-deducted from any certificate or permit.
+[the account](docs/reference/border-rules.md#the-account-of-the-goods) lists lost undeclared goods as declared ones.
+Their mass is nevertheless not deducted from any certificate or permit.
 """
 
 from __future__ import annotations

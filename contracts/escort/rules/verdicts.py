@@ -10,7 +10,8 @@ Ordinarily, a confirmed difference in mass is booked as a loss or a gain. But th
 recorded wrongly. Before the handover, an officer can therefore confirm the difference with the reason `data_error`,
 which corrects the loaded mass instead.
 
-If an officer confirms after the handover that a required document was lacking, the truck gets [a breach](#breaches).
+If an officer confirms after the handover that a required document was lacking, the truck gets
+[a breach](docs/reference/corrections.md#breaches).
 
 If the device was wrong, the officer answers `misread`, and the record stays as it was. If the mass was misread, that
 whole weighing is disregarded. If only the tare was, the weighing is used with the tare on record.

@@ -26,7 +26,7 @@ again. **It replaces nothing of customs, and outvotes nobody:**
 
 The ledger cannot tell a trip's own yard from its neighbour, unless the plan says so. So enrol each yard with a place of
 its own as `post`, such as `KZ/ELEVATOR-7@46700000,82700000`, and put that place in the plan's `route`. [The connector
-can do that](docs/reference/connect.md#routine-steps). If the truck goes to another yard, customs amend the route.
+can do that](docs/reference/routine-steps.md). If the truck goes to another yard, customs amend the route.
 """
 
 from __future__ import annotations

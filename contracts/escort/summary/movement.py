@@ -7,15 +7,16 @@ on which vehicle they crossed, what stops the truck, and which facts keep it fro
 order](docs/explanations/in-order.md). The summary in a movement's record knows only that record. A certificate's also
 covers the truck's declarations and documents.
 
-The summary's `masses_g` has a mass for each status of [the account](#the-account-of-the-goods), and `sent_back` for
-goods on their way home. A declaration's page adds up the summaries of its movements.
+The summary's `masses_g` has a mass for each status of
+[the account](docs/reference/border-rules.md#the-account-of-the-goods), and `sent_back` for goods on their way home. A
+declaration's page adds up the summaries of its movements.
 
 Suppose that a truck gets another tractor or trailer, or an additional customs seal. The crossing is in order once an
 officer has recorded that, even if a gate noticed it first. A confirmed finding of a missing seal or an exchanged
 container stays adverse.
 
 If an officer corrects the loaded mass as a `data_error`, the crossing is in order only after somebody else has weighed
-the same, and [a second officer has agreed](#a-second-source).
+the same, and [a second officer has agreed](docs/reference/readings.md#a-second-source).
 """
 
 from __future__ import annotations

@@ -25,7 +25,7 @@ proven. For that, the certificate includes the signer's record from the registry
 [unless that would reveal a name](docs/explanations/privacy.md).
 
 Of a plate, a certificate says only that it *matched the plan*, because a lane may have [completed a partial
-reading](docs/reference/bridges.md#partial-plates).
+reading](docs/reference/lanes.md#partial-plates).
 
 A truck may cross although customs never weighed it, or dismissed all its own weighings. Its certificate then has a
 *notice*: a remark that does not change the verdict. It also has one if the tare was attested, but customs did not read

@@ -17,7 +17,7 @@ The answer to "in order" is one of these:
 - `yes`: the movement has ended, and nothing adverse is on record. A customs inspection, another tractor or a misread
   scale is not adverse.
 - `no`: there is a loss, a breach, a broken customs seal, an accident, a return of the goods, a stopped or overdue
-  truck, or [later news against its own goods](docs/reference/border-rules.md#later-events).
+  truck, or [later news against its own goods](docs/reference/verdicts.md#later-events).
 - `not_yet`: the truck is on the road, or a decision is still to come, such as a laboratory result or the second
   signature of a ruling.
 - `not_shown`: the file lacks a part of the record, such as a declaration that its maker may not see.

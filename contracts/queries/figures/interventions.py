@@ -14,8 +14,8 @@ A crossing is **unaided** unless one of these causes is on its record, from the 
 | `decision` | It was amended, ruled on, refused, sent back or ended early, or a step was undone. |
 
 A crossing still counts as unaided if officers did only their routine work. A random check from
-[the officers' share](docs/reference/connect.md#the-officers-share) is listed apart, as `officers_share`. On a side
-without a connector, officers always plan, start and unload, so those steps are ignored.
+[the officers' share](docs/reference/routine-steps.md#the-officers-share) is listed apart, as `officers_share`. On a
+side without a connector, officers always plan, start and unload, so those steps are ignored.
 
 The figure leaves out trucks that never crossed, and calls for a vehicle that the lane never identified. A connector
 reports a step of a closed trip only within a minute, because the report outdates the trip's certificate.

@@ -3,7 +3,7 @@
 ## Lanes
 
 For each lane, **trucks** is the number of crossings that used it. **Poorly read** is the number of those for
-which it [missed or misread a value](docs/reference/border-rules.md#poor-readings). The lane's row also shows [how its
+which it [missed or misread a value](docs/reference/readings.md#poor-readings). The lane's row also shows [how its
 scale compares](#scales) with the others at the period's end.
 """
 

@@ -5,7 +5,7 @@ But the truck has yet to be admitted, so for figures the ruling annuls the hando
 
 ## After a ruling
 
-A [joint ruling](docs/reference/border-rules.md#joint-rulings) on a truck that was handed over changes the figures:
+A [joint ruling](docs/reference/corrections.md#joint-rulings) on a truck that was handed over changes the figures:
 
 - `returned`, dated after the handover: the crossing stays, with the goods that stayed abroad.
 - `departing`, dated after the handover: the handover is annulled. The wait for the destination side (`answer`) still

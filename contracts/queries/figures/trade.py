@@ -18,7 +18,7 @@
   An amendment makes a suspended declaration undecided again.
 - **Trucks that arrived**, in `comity trade --goods`, reached their destination with goods of the declaration. Trucks
   whose goods were lost or all came back do not count.
-- **Written off** is what movements [have used of a document](docs/reference/border-rules.md#official-documents). What
+- **Written off** is what movements [have used of a document](docs/reference/documents.md#official-documents). What
   unshipped goods will need is shown apart.
 """
 

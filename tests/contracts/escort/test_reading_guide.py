@@ -15,7 +15,9 @@ def test_the_order_of_reading_names_every_file_once():
 
 
 def test_every_guard_names_a_rule_or_a_heading_of_the_manual():
-    headings = re.findall(r"(?m)^##+ (.+)", (FOLDER.parents[2] / "docs/reference/border-rules.md").read_text())
+    pages = ("border-rules", "readings", "terminals", "documents", "verdicts", "corrections", "recalls")
+    text = "".join((FOLDER.parents[2] / f"docs/reference/{page}.md").read_text() for page in pages)
+    headings = re.findall(r"(?m)^##+ (.+)", text)
     citation = re.compile(rf'# (Rules? [1-6]\b|"({"|".join(map(re.escape, headings))})")')
     comments = [
         (path.name, number, above)

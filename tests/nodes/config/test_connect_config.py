@@ -103,7 +103,8 @@ def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_p
 
 
 def test_the_examples_of_the_manual_make_one_valid_file(tmp_path):
-    page = (Path(__file__).parents[3] / "docs" / "reference/connect.md").read_text(encoding="utf-8")
+    reference = Path(__file__).parents[3] / "docs" / "reference"
+    page = "".join((reference / name).read_text(encoding="utf-8") for name in ("connect.md", "routine-steps.md"))
     config = load(tmp_path, "\n".join(re.findall(r"(?s)```toml\n(.*?)```", page)))
     assert {type(each.transport).__name__ for each in config.outputs} == {"Folder", "Webhook", "Amqp"}
     assert SECRET not in repr(config)

@@ -11,7 +11,7 @@ nothing, and calls an officer, who identifies the truck or has it back off the s
 - It has read a wholly different plate of another open movement before this one's, or in its place.
 - It has read the plates of two vehicles, and no more identifiers speak for the movement than against it.
 - It has read two vehicles and a foreign trailer. A rear camera does not see the truck behind.
-- [A partial plate](#partial-plates) fits several open movements, and nothing else decides.
+- [A partial plate](docs/reference/lanes.md#partial-plates) fits several open movements, and nothing else decides.
 - A Chinese plate was read without its province, and the lane's readers have found no trailer, container or seal of the
   movement that would confirm it.
 - Only one reading identifies the truck, although the lane has a tag reader or a second camera, and another open

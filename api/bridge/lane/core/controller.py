@@ -3,14 +3,14 @@
 ## When the barrier opens
 
 The barrier opens once, when a proof that both authorities have cosigned shows
-[a clearance](docs/reference/border-rules.md#clearances) for this lane. It must close by itself behind each truck.
+[a clearance](docs/reference/readings.md#clearances) for this lane. It must close by itself behind each truck.
 
 | the barrier stays shut if | until |
 | --- | --- |
 | the movement has a finding | an officer answers it. An outage does not lift it |
-| the lane has [an open alarm](#an-open-alarm) | an officer closes it |
+| the lane has [an open alarm](docs/reference/holds.md#an-open-alarm) | an officer closes it |
 | [a required system](#other-systems) has not approved the truck | it answers `yes` |
-| [a hold](#holds) or `comity bridge stop` names the truck | that is lifted. It also applies [offline](#offline) |
+| [a hold](docs/reference/holds.md) or `comity bridge stop` names the truck | that is lifted. It also applies offline |
 | the ledger has rejected the lane's statement | a retry succeeds, on a new reading or after 60 seconds |
 | the lane's hardware token is unavailable | the token is back |
 

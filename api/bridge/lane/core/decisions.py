@@ -16,7 +16,7 @@ The setting `signs` says which steps of a movement this lane records. List one o
 | `weigh_out` | arrived | the tare after unloading, against the mass on arrival |
 
 The lane signs every plate, container number, customs seal and mass that it has read, and says what it could not read.
-[The contract](docs/reference/border-rules.md#poor-readings) judges them. If all agree with the record, the lane signs
+[The contract](docs/reference/readings.md#poor-readings) judges them. If all agree with the record, the lane signs
 as soon as [the mass is stable](#a-visit). Otherwise it first reads again for `reread_s` (5) seconds.
 
 Before it signs `offer`, a lane also waits up to `reread_s` seconds for a photo, and for the truck's own computer to

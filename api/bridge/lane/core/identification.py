@@ -7,7 +7,7 @@ several movements, the lane signs for the one that most of them match. For examp
 outweigh a seal that was heard from the truck behind.
 
 If no movement has a majority, the lane signs nothing, and calls an officer. The officer *identifies the truck*, by
-[signing that its movement stands in this lane](docs/reference/border-rules.md#clearances). An officer is also needed if
+[signing that its movement stands in this lane](docs/reference/readings.md#clearances). An officer is also needed if
 customs has planned several movements for one vehicle, unless exactly one of them has been weighed in or loaded.
 """
 

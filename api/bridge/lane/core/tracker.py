@@ -1,7 +1,5 @@
 """Follows the vehicles in a lane: turns readings and time into the events of `visit_table`, and applies its effects.
 
-## Rare cases at a lane
-
 ### Telling one truck from the next
 
 - **A truck follows so closely that the scale never empties.** The lane weighs it once the load has fallen by 2 t and
@@ -14,7 +12,8 @@
   on again.
 - **The presence sensor flickers.** The lane keeps the visit if the sensor corrects itself within 2 seconds, even if the
   scale has frozen at zero. If the scale is loaded and the sensor says `none` for 2 seconds, the truck must be read
-  again. The same applies to `partial` under a truck that had stopped. Both count as [a gap](#a-visit).
+  again. The same applies to `partial` under a truck that had stopped. Both count as
+  [a gap](docs/reference/lanes.md#a-visit).
 - **A truck is read, and turns away before the scale.** Another plate begins a new visit if no sensor shows a vehicle
   and the first plate has not been read for 30 seconds. A lane without a scale waits only 10 seconds, so it needs an
   induction loop, or a camera that repeats the plate.

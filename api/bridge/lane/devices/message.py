@@ -16,7 +16,7 @@ Every driver turns what its device sends into this message. Your own adapter can
 | `time` | when the device saw it, by its own clock: ISO 8601, or Unix seconds or milliseconds |
 | `stored` | true for an event from the device's memory |
 | `direction` | `forward` (towards the barrier), `reverse` or `unknown` |
-| `plate`, `trailer` | the plates, [as far as they were read](#partial-plates) |
+| `plate`, `trailer` | the plates, [as far as they were read](docs/reference/lanes.md#partial-plates) |
 | `tags` | the radio tags of tractor and trailer, as the register of vehicles has them |
 | `containers` | container numbers |
 | `seals` | customs seals, each with its `id` and its `state`: `intact`, `broken` or `missing` |
@@ -24,7 +24,7 @@ Every driver turns what its device sends into this message. Your own adapter can
 | `mass.once` | true if each vehicle gets only this weighing. The visit then ends as in a lane without a scale |
 | `presence` | `none` or `occupied`; or how vehicles stand on the scale: `partial`, `whole` (exactly one) or `several` |
 | `photo`, `pass` | a JPEG in base64; the text of a crossing pass or an offer |
-| `answer` | [another system's](#other-systems) `yes`, `no` or `alarm` |
+| `answer` | [another system's](docs/reference/lanes.md#other-systems) `yes`, `no` or `alarm` |
 
 [The JSON Schema](docs/schemas/lane-message.json) has the limits. The lane answers 204 once the message is on disk, and
 400 with the reason if any of it was unusable. It still takes the usable fields, so that a bad plate cannot hide a

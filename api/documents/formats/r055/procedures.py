@@ -10,7 +10,7 @@ procedure as a release.**
 | --- | --- |
 | 40, 51, 53, 60, 91 | The goods are released. |
 | 70, 77, 78 | The goods are in a warehouse or a free zone, which is no release. |
-| 93, 94, or 31 towards the exporter's country | The goods are [refused](docs/reference/border-rules.md#imports). |
+| 93, 94, or 31 towards the exporter's country | The goods are [refused](docs/reference/verdicts.md#imports). |
 | 31 towards a third country | Nothing is decided. |
 | any other, none, or several in one file | An officer is asked. |
 

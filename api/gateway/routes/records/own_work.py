@@ -6,7 +6,7 @@ The console's queue leaves out these steps, whereas `comity queue` lists everyth
 
 | step | it appears when |
 | --- | --- |
-| a [routine step](docs/reference/connect.md#routine-steps) | the connector refuses or samples it, or has stopped |
+| a [routine step](docs/reference/routine-steps.md) | the connector refuses or samples it, or has stopped |
 | a routine unloading | also when the truck is not weighed out four hours after its arrival |
 | a loading that a lane will sign | the plan is older than `plan_lapse_s`, or no such lane reports |
 | another step of a lane | the truck has an obstacle or has waited `offer_lapse_s`, or no such lane reports |
