@@ -6,7 +6,7 @@ both cases, after the same look-ups. A signer who may see the record gets the re
 declarant that the UCR of a new declaration is taken.
 
 Up to version 10, `escort` accepts any terminal's report about any trip. So the gateway itself rejects a yard's
-statement about a trip that the yard may not see.
+statement about a trip that the yard may not see, and any kind of statement that version 11 reserves for customs.
 
 A signer who may see the record is also told its state, and what it could send, if a transition is not allowed. Any
 signer whom the contract lets send the statement is told whether it is only too early.
@@ -28,6 +28,7 @@ from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, 
 from comity._api.protocol.early import is_early
 from comity._api.protocol.problems import Problem, problem_from_rejection
 from comity._contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, kind_parts, read_record
+from comity._contracts.escort.rules.terminals import YARD_EVENTS
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.machine import ABSENT, TERMINAL
 from comity._contracts.kernel.outcome import Outcome
@@ -48,6 +49,7 @@ _CREATING = frozenset(
     if state == ABSENT
 )
 _TERMINAL_KINDS = frozenset(kind for kind, roles in SIGNERS.items() if TERMINAL in roles and kind.startswith("escort."))
+_YARD_KINDS = frozenset(f"escort.{event}" for event in (*YARD_EVENTS, "consent"))
 # "Unknown" alone makes no sense to somebody who creates a record. This is said whether or not the record exists.
 _CHOOSE_ANOTHER = "sub: the signer cannot use this reference; choose another, and check the authority that is named"
 
@@ -68,7 +70,7 @@ class RejectionFilter:
         self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
 
     async def require_part_in_trip(self, statement_id: bytes, raw: bytes) -> None:
-        """Reject a yard's statement about a movement that it may not see, as if that movement did not exist."""
+        """Reject a yard's statement of a kind that is not for yards, or about a movement that it may not see."""
         _, kind, kid, issuer, *_ = parse_statement_header(raw)
         if kind not in _TERMINAL_KINDS or self._is_yard.get(issuer) is False:
             return
@@ -82,10 +84,11 @@ class RejectionFilter:
         # The validators reject a forgery, whose sender must not learn what the yard sees.
         if not await self._access.has_valid_signature(statement):
             return
-        if await self._access.may_see_movement(signer, statement.sub):
+        may_see = await self._access.may_see_movement(signer, statement.sub)
+        if may_see and kind in _YARD_KINDS:
             return
         if not (await self._pool.statement(statement_id)).found:  # a repetition still gets its receipt
-            outcome = await self._as_if_absent(statement)
+            outcome = Outcome.SIDE_NOT_ALLOWED if may_see else await self._as_if_absent(statement)
             raise replace(problem_from_rejection(int(outcome), outcome.fact), statement_id=statement_id.hex())
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:

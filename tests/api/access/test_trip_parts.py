@@ -92,6 +92,16 @@ def test_every_statement_of_a_yard_about_a_hidden_trip_is_rejected_like_one_abou
     assert gateway.border.chain.size == size
 
 
+def test_a_yard_has_none_of_customs_powers_over_a_trip_that_awaits_it(gateway):
+    mrn = trip(gateway, "planned")
+    size = gateway.border.chain.size
+    own_events = ("load", "seal", "reach_border", "arrive", "read", "consent")
+    attempts = [(kind.removeprefix("escort."), payload) for kind, _, payload in outsiders.attempts_of("terminal")]
+    outcomes = {send(gateway, RIVAL_YARD, event, mrn, **each) for event, each in attempts if event not in own_events}
+    assert outcomes == {"side_not_allowed"}
+    assert gateway.border.chain.size == size
+
+
 def test_a_forged_statement_does_not_tell_which_trips_a_yard_sees(gateway):
     post = gateway.border
     outcomes = set()
