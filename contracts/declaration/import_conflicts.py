@@ -17,6 +17,7 @@ from comity._contracts.declaration.import_coverage import (
     stated_mass_g,
 )
 from comity._contracts.declaration.record import Declaration, load_declaration, number_key
+from comity._contracts.declaration.v6.open_refusals import may_refuse
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.kernel.working_set import WorkingSet
 
@@ -62,16 +63,23 @@ def has_unconfirmed_conflict(record: Declaration) -> bool:
 def differing_numbers(record: Declaration, working: WorkingSet) -> Iterator[str]:
     """Yield each import that is refused or examined here but not on another export, until a remark confirms that."""
     for declared in record.all_imports:
-        may_refuse = declared.state == CANCELLED and declared.movements != () and not is_superseded(record, declared)
-        if not (may_refuse or declared.state == UNDER_CONTROL) or _is_confirmed(record, (declared,)):
+        decision = _adverse_decision(declared)
+        is_replaced = declared.state == CANCELLED and is_superseded(record, declared)
+        if decision is None or is_replaced or _is_confirmed(record, (declared,)):
             continue
         # A cancellation takes its export off this row, so only the export with the bad news can find the others.
         for ucr in set(working.row(number_key(record.partner_country, declared.number)) or ()) - {record.ucr}:
             other = load_declaration(working, str(ucr))
             copies = [each for each in other.all_imports if each.number == declared.number] if other else []
-            states = [each.state for each in copies if each.movements != ()]
-            if states and declared.state not in states:
+            decisions = [_adverse_decision(each) for each in copies if each.movements != ()]
+            if decisions and decision not in decisions:
                 yield declared.number
+
+
+def _adverse_decision(declared: ImportDeclaration) -> Literal["refused", "examined"] | None:
+    if declared.state == UNDER_CONTROL:
+        return "examined"
+    return "refused" if may_refuse(declared) and declared.movements != () else None
 
 
 def _is_confirmed(record: Declaration, imports: tuple[ImportDeclaration, ...]) -> bool:

@@ -97,6 +97,17 @@ def test_bad_news_on_one_export_is_a_task_until_all_have_it(event, fields):
     assert list(map(differing, lots)) == [[], [], []]
 
 
+def test_an_approved_destruction_on_one_export_is_a_task_until_all_have_it():
+    post = MemoryPost(10)
+    first, second = (Lot(0, 30, post) for _ in range(2))
+    for lot in (first, second):
+        lot.do("declare", 1, shared=True, procedure="refusal", figures={"goods": [{"hs": "100199", "mass_g": 1}]})
+    first.do("release", 1)
+    assert differing(first) == ASKED
+    second.do("release", 1)
+    assert differing(first) == differing(second) == []
+
+
 def test_only_the_importing_sides_remark_with_the_number_confirms_a_difference():
     first, second = sharing(2)
     first.do("cancel", 1, refused=True)
