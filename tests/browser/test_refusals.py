@@ -202,10 +202,17 @@ def test_sealed_values_follow_their_items_and_a_typed_value_is_sealed_too(comput
     expect(page.locator("#decision")).to_contain_text("this change would lose them")
 
     page.click("[data-review]")
+    expect(page.locator("#decision")).to_contain_text("enter the total value again")
+
+    type_value(page, "figures.value", "5324")
+    page.click("[data-review]")
     expect(page.locator("#decision .changes")).to_contain_text("4,321")
     confirm(page)
     typed = {"amount": 4321_00, "currency": "USD"}
-    assert opened_figures(lot) == {"goods": [goods[1], goods[2] | {"value": typed}], "value": total}
+    assert opened_figures(lot) == {
+        "goods": [goods[1], goods[2] | {"value": typed}],
+        "value": total | {"amount": 5324_00},
+    }
 
 
 def test_the_value_of_a_new_import_is_sealed(computers, corridor):

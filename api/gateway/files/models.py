@@ -192,7 +192,7 @@ class AuthorityEnvelopeKeys(Model):
     authority: str
     keys: list[EnvelopeKeyDocument]
     status_proof: str | None = Field(
-        None, description="Of the record `envelope_keys/AUTHORITY`, in base64. Null while no final state has a key."
+        None, description="Of the record `envelope_keys/AUTHORITY`, in base64. Null if it has no key."
     )
 
 

@@ -402,12 +402,12 @@ async def delete_attachment(
         "verify its authority's `status_proof`, and check that its block is recent."
     ),
     response_model=EnvelopeKeysDocument,
-    responses={200: example(_KEYS_EXAMPLE), **problems("validators_unreachable")},
+    responses={200: example(_KEYS_EXAMPLE), **problems("validators_unreachable", "state_not_final")},
 )
 async def get_envelope_keys(gateway: GatewayDep) -> Response:
     keys = await gateway.attaching.envelope_keys()
     authorities = []
     for name in sorted(keys):
-        proof = (await gateway.pool.status_proof(envelope_keys_key(name))).proof if keys[name].current else b""
+        proof = await gateway.status_proof(envelope_keys_key(name)) if keys[name].current else b""
         authorities.append({**envelope_keys_view(keys[name]), "status_proof": base64.b64encode(proof).decode() or None})
     return json_response({"authorities": authorities}, 200, NO_STORE)

@@ -41,7 +41,7 @@ from comity._api.gateway.routes.common import (
     validate_identifier,
 )
 from comity._api.gateway.routes.subjects import check_sees_declaration
-from comity._api.messages import message_json, message_of
+from comity._api.messages import Message, message_json, message_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import read_record
@@ -85,7 +85,7 @@ class SealingRequest(Model):
     former_positions: list[Annotated[int, Field(ge=0)] | None] | None = Field(
         None,
         description="With `amend_import`: where each item is in the present figures, or null for a new one. An item "
-        "without a value keeps its sealed one, and so does the total.",
+        "without a value keeps its sealed one. So does the total, unless an item is removed or gets a value.",
     )
 
 
@@ -284,6 +284,10 @@ async def _with_kept_values(
     total, goods = dict(figures), [dict(item) for item in figures["goods"]]
     holders = [(total, "value"), *((item, f"goods/{at}/value") for item, at in zip(goods, positions, strict=True))]
     kept = [(holder, name) for holder, name in holders if "value" not in holder and name in commitments_of(present)]
+    has_all_items = set(positions).issuperset(range(len(present["goods"])))
+    has_same_sum = has_all_items and not any("value" in item for item in goods)
+    if not has_same_sum and any(name == "value" for _, name in kept):
+        raise Problem("bad_request", Message("import.total_needed"))
     if kept:
         opened = await gateway.opener.figures(caller, asked.subject, present, purpose="amend")
         values = {f"goods/{at}/value": item.get("value") for at, item in enumerate(opened["goods"])}
