@@ -1,69 +1,101 @@
-"""Measures the state map's cost per key: ``python -m tests.benchmarks.statemap [--keys N] [--store ...]``.
+"""Measures how the state map's cost per key grows: `python -m tests.benchmarks.statemap [--keys N N]`.
 
-Fills a map with N keys, then sets random existing and new keys in batches of 200, as a block does, and times computing
-the update, writing it, and adopting it. The budget is 30 us a key at a million keys.
+It fills a map to each size in turn. At each, it sets random existing and new keys in batches, as a block does, and
+takes the processor time of computing the update and of writing it. The ratio is to the first size.
 """
-
-from __future__ import annotations
 
 import argparse
 import random
-import resource
 import sys
 import tempfile
 import time
+from contextlib import closing
 from hashlib import sha256
+from pathlib import Path
 
 from comity._ledger.state.statemap import StateMap
-from comity._ledger.store.interface import MemoryStore, Store
+from comity._ledger.store.interface import MemoryStore
 from comity._ledger.store.leveldb import LevelDBStore
 
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--keys", type=int, default=1_000_000)
-    parser.add_argument("--batch", type=int, default=200)
-    parser.add_argument("--batches", type=int, default=200)
-    parser.add_argument("--store", choices=("leveldb", "memory"), default="leveldb")
-    arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory() as directory:
-        store: Store = LevelDBStore(directory) if arguments.store == "leveldb" else MemoryStore()
-        run(store, arguments.keys, arguments.batch, arguments.batches)
-        store.close()
+VALUE = sha256(b"value").digest() * 4
+FILLING_BATCH = 20_000
 
 
-def run(store: Store, keys: int, batch: int, batches: int) -> None:
-    state = StateMap(store)
-    value = sha256(b"value").digest() * 4
-    for start in range(0, keys, 20_000):
-        update = state.update(
-            {f"declaration/{number:012d}": value for number in range(start, min(start + 20_000, keys))}
-        )
+def key_of(number):
+    return f"declaration/{number:012d}"
+
+
+def fill(store, state, first, end):
+    for start in range(first, end, FILLING_BATCH):
+        sys.stderr.write(f"\r{start:,} of {end:,} keys")
+        update = state.update({key_of(number): VALUE for number in range(start, min(start + FILLING_BATCH, end))})
         store.write(update.writes, sync=False)
         state.adopt(update)
-    chooser = random.Random(1)
-    spent = {"update": 0.0, "write": 0.0}
-    written_bytes = pages = 0
-    for number in range(batches):
-        changes: dict[str, bytes | None] = {
-            f"declaration/{chooser.randrange(keys + keys // 4):012d}": value[number % 32 :] for _ in range(batch)
-        }
-        began = time.thread_time()
+    sys.stderr.write("\n")
+
+
+def wait_for_compaction():
+    """Return once LevelDB's thread rests, because a real ledger grows far more slowly than this one."""
+    while True:
+        before_s = time.process_time()
+        time.sleep(1)
+        if time.process_time() - before_s < 0.05:
+            return
+
+
+def measure(store, state, keys, batch, batches, chooser):
+    """Return the microseconds of the update and of the write, and the number of pages, for each key."""
+    update_s = write_s = pages = 0
+    for _ in range(batches):
+        changes = {key_of(chooser.randrange(keys + keys // 4)): chooser.randbytes(len(VALUE)) for _ in range(batch)}
+        began_s = time.thread_time()
         update = state.update(changes)
-        computed = time.thread_time()
+        computed_s = time.thread_time()
         store.write(update.writes)
         state.adopt(update)
-        done = time.thread_time()
-        spent["update"] += computed - began
-        spent["write"] += done - computed
-        written_bytes += sum(len(key) + len(data or b"") for key, data in update.writes.items())
+        update_s += computed_s - began_s
+        write_s += time.thread_time() - computed_s
         pages += len(update.pages)
     total = batch * batches
-    rss_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
-    sys.stdout.write(
-        f"keys {keys}: update {spent['update'] / total * 1e6:.1f} us a key, write {spent['write'] / total * 1e6:.1f} us"
-        f", {pages / total:.2f} pages, {written_bytes / total:.0f} bytes; rss {rss_mb:.0f} MB\n"
-    )
+    return 1e6 * update_s / total, 1e6 * write_s / total, pages / total
+
+
+def private_mb():
+    """The tables that LevelDB maps are the system's disk cache, so they do not count."""
+    status = dict(line.split(":", 1) for line in Path("/proc/self/status").read_text().splitlines())
+    return int(status["RssAnon"].split()[0]) // 1024
+
+
+def run(store, sizes, batch, batches):
+    state = StateMap(store)
+    chooser = random.Random(1)
+    filled = 0
+    first_us = None
+    for keys in sizes:
+        fill(store, state, filled, keys)
+        filled = keys
+        wait_for_compaction()
+        measure(store, state, keys, batch, batches // 4, chooser)  # this opens the tables
+        update_us, write_us, pages = measure(store, state, keys, batch, batches, chooser)
+        first_us = first_us or update_us + write_us
+        sys.stdout.write(
+            f"{keys:,} keys: update {update_us:.0f} us a key, write {write_us:.0f} us, "
+            f"ratio {(update_us + write_us) / first_us:.2f}; {pages:.2f} pages; {private_mb()} MB of private memory\n"
+        )
+        sys.stdout.flush()
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.statemap", description=__doc__)
+    parser.add_argument("--keys", type=int, nargs="+", default=[1_000_000, 10_000_000])
+    parser.add_argument("--batch", type=int, default=200)
+    parser.add_argument("--batches", type=int, default=100)
+    parser.add_argument("--store", choices=("leveldb", "memory"), default="leveldb")
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="comity-bench-") as folder:
+        store = LevelDBStore(folder) if arguments.store == "leveldb" else MemoryStore()
+        with closing(store):
+            run(store, sorted(arguments.keys), arguments.batch, arguments.batches)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,9 @@ A shared machine's speed drifts by a third within minutes, which is more than th
 networks run side by side, and get the same load in turns of a few seconds. One is ours, and takes every other turn
 with an officer's queue being read at each gateway. The other is CometBFT with our executor as its application.
 CometBFT's bare key-value store, which does far less for each transaction, is measured at the end.
+
+Each turn also counts the processor time of both systems and of the load generator. A system is saturated if the cores
+are busy throughout its turns, and the resting one has only a small share of them.
 """
 
 import argparse
@@ -12,14 +15,14 @@ import json
 import sys
 import tempfile
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from pathlib import Path
 from statistics import median
 
 from comity._api.proto import validator_pb2
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from tests.benchmarks import cometbft
+from tests.benchmarks import cometbft, processor_time
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.saturated import LoadFailed, drive_all
 from tests.support.harnesses.validator_processes import ValidatorClient
@@ -35,6 +38,29 @@ WINDOW = 800
 READ_EVERY_S = 1.5
 STATEMENT_BYTES = 295
 WITH_READER, SAME_WORK = "Comity, with readers", "CometBFT with our executor"
+OUR_PROGRAMS = ("validators", "gateways")
+THEIR_PROGRAMS = ("CometBFT", "executors")
+
+
+def program_of(command):
+    if "cometbft_application" in command:
+        return "executors"
+    if "--proxy_app" in command:
+        return "CometBFT"
+    return "gateways" if " gateway run " in command else "validators"
+
+
+def processor_figures(seconds, own, statements):
+    """Describe a system's turns, given the processor time of every program during them."""
+    own_s = sum(seconds[program] for program in own)
+    available_s = seconds.total()
+    resting_s = sum(seconds[program] for program in OUR_PROGRAMS + THEIR_PROGRAMS) - own_s
+    shares = {"own": own_s, "resting_system": resting_s} | {name: seconds[name] for name in processor_time.OTHERS}
+    return {
+        "processor_ms_per_statement": round(1000 * own_s / statements, 2),
+        "processor_ms_by_program": {program: round(1000 * seconds[program] / statements, 2) for program in own},
+        "share_of_cores": {name: round(each / available_s, 3) for name, each in shares.items()},
+    }
 
 
 class Ours:
@@ -86,6 +112,7 @@ async def set_up(workload, send):
 async def measure(directory, shape, lanes, steps, turns, store_s):
     other = init_network(directory / "keys", origin=ORIGIN, authorities=AUTHORITIES, **shape.init_options())
     spent = defaultdict(list)
+    used_s = defaultdict(Counter)
     async with (
         linked_network.running(None, directory / "own", lift_limits, shape=shape) as ledger,
         cometbft.Peers(directory / "executor", 2 * shape.validators, network=other) as peers,
@@ -106,9 +133,11 @@ async def measure(directory, shape, lanes, steps, turns, store_s):
                 signed = await asyncio.to_thread(workload.lanes, steps)
                 if name == WITH_READER:
                     await ours.list_everything()
+                before_s = processor_time.by_program(program_of)
                 began_s = time.perf_counter()
                 await send(signed)
                 spent[name].append(time.perf_counter() - began_s)
+                used_s[name] += processor_time.by_program(program_of) - before_s
     rates = {name: turns * lanes * steps / sum(seconds) for name, seconds in spent.items()}
     if store_s:
         async with cometbft.Peers(directory / "store", 2 * shape.validators) as peers:
@@ -121,6 +150,9 @@ async def measure(directory, shape, lanes, steps, turns, store_s):
         }
         for name, rate in rates.items()
     }
+    for name, seconds in used_s.items():
+        own = THEIR_PROGRAMS if name == SAME_WORK else OUR_PROGRAMS
+        systems[name] |= processor_figures(seconds, own, turns * lanes * steps)
     reads = {status: {"count": len(times), "p50_ms": round(median(times))} for status, times in ours.read_ms.items()}
     return {"network": str(shape), "contracts": contracts, "systems": systems, "reads_by_status": reads}
 
