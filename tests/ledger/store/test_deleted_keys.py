@@ -6,11 +6,17 @@ from contextlib import closing
 
 import pytest
 
+from comity._ledger.store import leveldb
 from comity._ledger.store.leveldb import LevelDBStore
 from comity._ledger.store.leveldb_files import split_keys
 
 # The keys fill several tables, and have bytes that LevelDB's list of tables escapes.
 KEYS = [b"k'\\\x00\xfe" + b"%05d" % number + bytes(900) for number in range(3000)]
+
+
+@pytest.fixture(autouse=True)
+def tables_of_earlier_releases(monkeypatch):
+    monkeypatch.setattr(leveldb, "TABLE_BYTES", 2 * 1024 * 1024)
 
 
 def everything(store):
