@@ -125,6 +125,9 @@ nav:
           - reference/epcis.md
           - reference/sealed-data.md
           - reference/formats.md
+          - reference/log-formats.md
+          - reference/proof-formats.md
+          - reference/audit-formats.md
       - Proofs and audits:
           - reference/proofs.md
           - reference/journeys.md
@@ -136,8 +139,11 @@ nav:
       - Operation:
           - reference/installation.md
           - reference/earlier-releases.md
+          - reference/first-releases.md
+          - reference/inactive-versions.md
           - reference/configuration.md
           - reference/nodes.md
+          - reference/failures.md
           - reference/keys.md
           - reference/storage.md
           - reference/corridors.md

@@ -110,7 +110,7 @@ async function accepted(policy, note) {
   return checkpoint;
 }
 
-// docs/reference/formats.md, "Freshness proof".
+// docs/reference/proof-formats.md, "Freshness proof".
 async function verifyAnswer(answer, policy, { tree, records }) {
   const parts = decode(answer, MAX_ANSWER_BYTES);
   const [tag, note, consistency, blockBytes, path, states] = Array.isArray(parts) && parts.length === 6 ? parts : [];

@@ -1,4 +1,4 @@
-// COSE receipts (RFC 9942) and statements with attached receipts (RFC 9943): docs/reference/formats.md,
+// COSE receipts (RFC 9942) and statements with attached receipts (RFC 9943): docs/reference/proof-formats.md,
 // "Receipt".
 //
 // A receipt is a validator's signature over the log's root hash, with an inclusion path from the

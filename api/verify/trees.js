@@ -49,7 +49,7 @@ export async function verifyInclusion(index, size, leaf, proof, root) {
 
 const split = (count) => 1n << BigInt(bitLength(count - 1n) - 1);
 
-// Verify one proof for many leaves: docs/reference/formats.md, "Crossing certificate". `leaves` is [[index,
+// Verify one proof for many leaves: docs/reference/proof-formats.md, "Crossing certificate". `leaves` is [[index,
 // hash], ...] in ascending order of index.
 export async function verifyMultiproof(leaves, size, proof, root) {
   const last = leaves.at(-1)?.[0];
@@ -87,7 +87,7 @@ async function rootOf(leaves, start, stop, proof) {
   return nodeHash(first, await rootOf(right, middle, stop, proof));
 }
 
-// --- the state map: docs/reference/formats.md, "State proof"
+// --- the state map: docs/reference/proof-formats.md, "State proof"
 
 const digit = (path, depth) => (depth & 1 ? path[depth >> 1] & 15 : path[depth >> 1] >> 4);
 const quadHash = (children) =>

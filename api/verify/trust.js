@@ -1,4 +1,4 @@
-// Verifies the steps of a trust file (docs/reference/formats.md#trust-file) and selects the period whose keys
+// Verifies the steps of a trust file (docs/reference/log-formats.md#trust-file) and selects the period whose keys
 // signed a file.
 //
 // It checks every signature and the hash that links each step to the previous one. It relies on the

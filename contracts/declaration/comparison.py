@@ -7,8 +7,8 @@ new contract version. Currencies are not converted, because no rate is agreed.
 ## The importing side
 
 Once the home authority has accepted the export, the partner records each of its import declarations under its own
-number. None of this changes the export, its recognition or a movement. An import belongs to one export, and
-`comity find` finds that export by the import's number.
+number. None of this changes the export, its recognition or a movement. An import belongs to one export, or is
+[shared by several](#one-import-for-several-exports). `comity find` finds them by the import's number.
 
 The record's `differences` compare the export with all its imports together. Everybody who may see the declaration sees
 them, and neither side's figure replaces the other's.

@@ -20,7 +20,8 @@ The row for `back_to_storage` holds only if a `release` or a `storage` is record
 counts, so record the first entry into the warehouse.
 
 A cancelled refusal keeps no mass that could be deducted. Instead, a `storage` stops counting once goods of its export
-are refused, unless both name their trucks and share none. What is released from the warehouse then counts.
+are refused, unless both name their trucks and share none. So warehoused goods that may have been refused count as
+imported only once they are released.
 
 The record stores the mark in place of the first item's `extension`, and a mark that is sent there counts too.
 **An import without a procedure or a mark is a release.** It ends no refusal, and after one

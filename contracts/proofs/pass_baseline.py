@@ -8,7 +8,7 @@ from comity._ledger.errors import Malformed
 
 
 class Baseline(NamedTuple):
-    """The fields are described in `docs/reference/formats.md`. As in the record, none holds a boolean."""
+    """The fields are described in `docs/reference/proof-formats.md`. As in the record, none holds a boolean."""
 
     destination: str
     moved_ms: int

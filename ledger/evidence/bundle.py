@@ -1,9 +1,9 @@
 """The file format of evidence: signed heads of one log that contradict each other, or that include an invalid entry.
 
 An evidence bundle is one file in deterministic CBOR. A third party verifies it with the policies alone, without ledger,
-archive or network. `docs/reference/formats.md` describes the format. A bundle cannot prove a wrong state root, which
-takes an audit. An unreadable entry is no evidence, since a newer release may read it. Faulty memory, or keys that were
-reused in a rehearsal, look the same as lying.
+archive or network. `docs/reference/proof-formats.md` describes the format. A bundle cannot prove a wrong state root,
+which takes an audit. An unreadable entry is no evidence, since a newer release may read it. Faulty memory, or keys that
+were reused in a rehearsal, look the same as lying.
 
 Each bundle has one canonical encoding; `decode` accepts only what `encode` writes. Sizes and counts are limited before
 anything is parsed. The id of a bundle is the SHA-256 of its bytes.

@@ -212,7 +212,8 @@ def _guard_table(guards: Iterable[Guard]) -> Iterator[str]:
     yield "| --- | --- | --- |"
     for guard in guards:
         otherwise = ", ".join(_link(outcome) for outcome in refusals(guard))
-        yield f"| {_words(guard.__name__)} | {_docstring(guard)} | {otherwise} |"
+        source = guard.__module__.removeprefix("comity._").replace(".", "/")
+        yield f"| [{_words(guard.__name__)}](../../{source}.py) | {_docstring(guard)} | {otherwise} |"
     yield ""
 
 

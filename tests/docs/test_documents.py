@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.manual.documents import anchors
-from tests.tools.contract_pages import SITE_ONLY
+from tests.support.manual.documents import anchors, count_words
+from tests.tools.contract_pages import COMMITTED, SITE_ONLY
 
 ROOT = Path(__file__).resolve().parents[2]
 # Chapters are checked as parts of the reference pages that include them.
@@ -17,6 +17,8 @@ MANUAL = [page for page in (ROOT / "docs").rglob("*.md") if page.parent.name != 
 PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *MANUAL])
 # `make docs` checks the links and headings of these.
 BUILT = {ROOT / "docs" / name for name in SITE_ONLY if name.endswith(".md")}
+# These are derived from definitions. A page that is assembled from docstrings counts as handwritten.
+DERIVED = {ROOT / "docs" / name for name in (*COMMITTED, "reference/commands.md", "reference/http.md")}
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -78,3 +80,28 @@ def test_every_redirect_leads_from_a_page_or_section_that_is_gone_to_one_that_ex
         assert not (docs / source).exists() or section not in anchors(docs / source), old
         for page, _, anchor in (target.partition("#") for target in targets):
             assert docs / page in BUILT or anchor in {"", *anchors(docs / page)}, old
+
+
+def test_no_handwritten_page_has_over_4000_words() -> None:
+    words = {str(page.relative_to(ROOT)): count_words(page) for page in PAGES if page not in DERIVED}
+    assert {page: count for page, count in words.items() if count > 4_000} == {}
+
+
+def test_the_guides_together_have_at_most_19000_words() -> None:
+    assert sum(map(count_words, (ROOT / "docs/guides").glob("*.md"))) <= 19_000
+
+
+def test_known_faults_stand_on_one_page() -> None:
+    assert [page.name for page in PAGES if "known-faults" in anchors(page)] == ["before-you-go-live.md"]
+
+
+@pytest.mark.parametrize(
+    ("page", "link"),
+    [
+        ("readings.md", "## Tolerances\n\n*Source: [`{0}`](../../{0})*".format("contracts/escort/rules/quantities.py")),
+        ("contract-declaration.md", "| [text is not reserved](../../contracts/declaration/v6/notes.py) |"),
+    ],
+    ids=["docstring", "guard"],
+)
+def test_the_reference_links_a_rule_to_its_source_file(page: str, link: str) -> None:
+    assert link in (ROOT / "docs/reference" / page).read_text()

@@ -34,6 +34,7 @@ from tests.support.ledger.formats_document import (
 )
 
 DOCUMENT = Path(__file__).parents[2] / "docs" / "reference/formats.md"
+PAGES = (DOCUMENT, *(DOCUMENT.with_name(f"{each}-formats.md") for each in ("log", "proof", "audit")))
 _BLOCK = re.compile(r"<!-- example: ([a-z-]+) -->\n```text\n(.*?)```\n", re.DOTALL)
 _LIMIT = re.compile(r"^\| `(MAX_[A-Z_]+)` \| ([0-9 ]+) ", re.MULTILINE)
 
@@ -128,7 +129,7 @@ def test_the_contracts_accept_the_example_statement() -> None:
 
 
 def test_every_example_in_the_document_is_what_the_code_produces() -> None:
-    found = {name: body.rstrip("\n") for name, body in _BLOCK.findall(DOCUMENT.read_text())}
+    found = {name: body.rstrip("\n") for page in PAGES for name, body in _BLOCK.findall(page.read_text())}
     assert found == examples()
 
 
@@ -172,10 +173,11 @@ def test_the_examples_are_deterministic(name: str) -> None:
 
 def write_examples() -> None:
     made = examples()
-    text = _BLOCK.sub(
-        lambda block: f"<!-- example: {block[1]} -->\n```text\n{made[block[1]]}\n```\n", DOCUMENT.read_text()
-    )
-    DOCUMENT.write_text(text)
+    for page in PAGES:
+        text = _BLOCK.sub(
+            lambda block: f"<!-- example: {block[1]} -->\n```text\n{made[block[1]]}\n```\n", page.read_text()
+        )
+        page.write_text(text)
 
 
 if __name__ == "__main__":

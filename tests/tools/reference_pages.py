@@ -2,6 +2,7 @@
 
 A docstring begins with its summary for developers. What follows its first Markdown heading is for users, and is
 published. Its links are written from the root of the repository, as `[the trust file](docs/reference/proofs.md)`.
+Each of its sections gets a link to the source file.
 A chapter that describes no single module is a Markdown file in `docs/reference/chapters`, with links of the same form.
 """
 
@@ -39,7 +40,8 @@ def _part(part):
     source = (ROOT / path).read_text(encoding="utf-8")
     if path.endswith(".md"):
         return published(source, part)
-    return published(_first_comment(source) if path.endswith((".js", ".ts")) else _docstring(source, name), part)
+    text = published(_first_comment(source) if path.endswith((".js", ".ts")) else _docstring(source, name), part)
+    return re.sub(r"(?m)^##+ .*", lambda heading: f"{heading[0]}\n\n*Source: [`{path}`]({path})*", text)
 
 
 def published(docstring, origin):

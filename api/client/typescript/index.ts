@@ -7,10 +7,10 @@
 // - Methods are in camel case, such as `reachBorder`. Fields keep their names, and bytes are a `Uint8Array`.
 // - `key` and `trust` are the contents of the files. `key` may also be a WebCrypto `CryptoKeyPair`, Ed25519 or P-256,
 //   whose private key cannot be exported.
-// - `lodge(content, { ucr })` takes a content, and no national file. **The gateway sees the parties and prices, and seals
-//   them**, so you keep no openings, and cannot disclose a field. The options `partner`, `carrier`, `amend`, `correct`
-//   and `version` are Python's, and `attach` takes `{ name, data }`. Where Python raises `Misuse`, it throws a
-//   `TypeError`.
+// - `lodge(content, { ucr })` takes a content, and no national file, because only Python has the readers of those.
+//   **The gateway sees the parties and prices, and seals them**, so you keep no openings, and cannot disclose a field.
+//   The options `partner`, `carrier`, `amend`, `correct` and `version` are Python's, and `attach` takes
+//   `{ name, data }`. Where Python raises `Misuse`, it throws a `TypeError`.
 // - A repeated `lodge` compares sealed values only if the gateway has its envelope key, and never compares files.
 //   Where that leaves a doubt, another connection's repeated lodging warns, and its repeated amendment throws.
 // - A handle's methods sign a content as it is given, and warn of readable parties or prices.

@@ -15,8 +15,8 @@ identifies. Otherwise it sets the message aside, as a [dead letter](#operate).
   reference means the newest accepted file. An import declaration with such a reference is recorded for the last of
   those drafts.
 - If the connector does not know a reference, the decision waits for that file, even if it also has a `subject` or a
-  number. A decision with a `version` does not wait. If your references never pass through the connector, set
-  `ignore_unknown_references = true`.
+  number. A decision with a `version` does not wait, and nor does the partner's on a declaration that has only one
+  version. If your references never pass through the connector, set `ignore_unknown_references = true`.
 - A customs number that is not the declaration's makes a dead letter.
 
 When your system accepts or refuses an amendment, it must say which one. It gives the reference of the amended file, or

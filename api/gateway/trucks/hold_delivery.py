@@ -12,7 +12,7 @@ that follow from the ledger, and that of an alarm which was closed on the machin
 hold only at the lanes and at its own gateway. Any other keeps refusing crossing passes and routine steps for that
 truck, and reports `hold_lifted_elsewhere` until an officer lifts the hold there too.
 
-A lane of 0.12.0 or later also reports up to 50 stops of `comity bridge stop`, and says if it has more. They appear in
+A lane also reports up to 50 stops of `comity bridge stop`, and says if it has more. They appear in
 the list of holds, and no other lane gets them. A customs lane's stop of one truck also shows on that trip.
 """
 

@@ -15,6 +15,7 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
   [a replaced lane](docs/reference/holds.md#repeated-and-lost-alarms).
 - An order that the lane has not fetched within ten seconds expires.
 - For ten minutes, an order that is repeated with the same `Idempotency-Key` gets its first receipt, and does nothing.
+  A proxy may repeat any request, so give each order a key, as the console and the commands do.
 """
 
 from __future__ import annotations

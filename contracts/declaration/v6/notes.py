@@ -2,12 +2,13 @@
 
 ## Many notes
 
-A declaration keeps 63 notes. A further one replaces the oldest harmless note of the side that has more of those.
-Pending notes, notes with findings and their retractions are not harmless. If no note is, the list fills up, and the
-export's trucks cannot be shown to be in order. The log keeps every note.
+A note that would [fill a declaration](docs/reference/verdicts.md#later-events) replaces the oldest harmless note of the
+side that has more of those. Pending notes, notes with findings and their retractions are not harmless. If no note is,
+the list fills up, and the export's trucks cannot be shown to be in order. The log keeps every note.
 
 Retracted findings take three places. So validators refuse a note with findings, on a declaration or a movement, that
-repeats a standing one of its signer in every field. Copies whose texts differ still fill the list.
+repeats a standing one of its signer in every field. Notes whose texts differ can still fill the list, because no
+program can tell them from further findings.
 """
 
 from __future__ import annotations

@@ -17,7 +17,7 @@ A system's `assign_import` must name in `frees` each truck that it takes off a r
 undo an officer's decision. If a refusal has no list, an empty one needs at least one of the export's trucks in `frees`.
 `POST /v1/trials` tells an officer's program which trucks a list would take off the present one.
 
-A refusal can lose its list if one of those trips is given up. Under `escort` 11, a cancellation keeps it while it names
+A refusal can lose its list if one of those trips is given up. A cancellation keeps it while it names
 a truck that goes on. The record of a lost list cannot show whom a new one frees. From then on, only an officer gives a
 list to a cancellation or an approved refusal of that export that has none.
 """

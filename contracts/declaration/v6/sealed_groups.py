@@ -19,7 +19,8 @@ The ledger cannot see inside a goods list, which is stored beside it. If only a 
 itself keep open prices out of a new list's items.
 
 Once an import has sealed its values, no later figures of that export may state values openly under the same number,
-even after an amendment, a cancellation or a correction of the number. Its figures for other exports are not checked.
+even after an amendment, a cancellation or a correction of the number. That protects
+[only this export](docs/start/before-you-go-live.md#known-faults).
 
 Only the declarant can publish a group, by naming it in `reveals` of `request_amendment`. That takes effect at once,
 even if customs refuses the amendment.

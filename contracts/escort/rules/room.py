@@ -4,6 +4,7 @@
 
 In a movement, an entry does not count towards a share if its signer has an earlier and a later one of the same kind.
 Sightings, calls and poor readings never count. Once a trip has 64 incidents, a firm repeats none that stops nothing.
+A swapped seal makes two findings, and a firm's share is at most 50, so a yard's report of more than 25 is rejected.
 
 A full list drops such an entry first, from whichever of the firms or customs have more than half, and from the signer
 that has most. Only customs can overfill a list beyond that, and then lose their own entries first. A dropped finding or

@@ -1,7 +1,7 @@
 """Stores whole states of a log as increments, in the folder of `ledger.audit.saved_states`.
 
 `<entries>.increment` has the records in which the state after that many entries differs from an earlier state, its
-base; docs/reference/formats.md has the layout. The format depends on no release.
+base; docs/reference/audit-formats.md has the layout. The format depends on no release.
 
 Nothing in the folder is trusted: a state is used only if it hashes to the root in the log's block record. Files are
 streamed, so memory does not grow with the state.

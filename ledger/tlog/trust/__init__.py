@@ -1,7 +1,7 @@
 """The trust file: one file with which a verifier checks proofs of every period of a ledger.
 
 It holds the genesis record, the membership changes that the registrars signed, and the key history that the newest
-validators signed. docs/reference/formats.md#trust-file has the format.
+validators signed. docs/reference/log-formats.md#trust-file has the format.
 
 ## Retired keys
 
@@ -35,9 +35,9 @@ A trust file learns of each kind of retired key at another moment:
   refuse every change by that key, except its own retirement.
 - **An extra cosigner's key,** when the verifier confirms the new agreement. It still counts for earlier checkpoints.
 - **An envelope key,** never, because trust files do not list the keys for which prices are encrypted. Clients demand
-  [a recent proof](docs/reference/sealed-data.md#how-it-is-done) that a key is current. For up to 14 days, a dishonest
-  gateway can replay an earlier proof to a client that has seen nothing newer. So encrypt through your own authority's
-  gateway.
+  [a recent proof](docs/reference/sealed-data.md#how-it-is-done) that a key is current. Until an earlier proof is too
+  old, a dishonest gateway can replay it to a client that has seen nothing newer. So encrypt through your own
+  authority's gateway.
 
 These risks remain:
 

@@ -8,7 +8,7 @@ genesis record or the verifier's own terms. It never alters what the file knows:
 
 A trust file, such as `kz-kgd.trust`, contains the genesis record and every signed change of validators and keys. **Get
 it from your own authority**, never from whoever shows you a proof. Every `--policy` option accepts it. A plain [policy
-file](docs/reference/formats.md#policy) covers the keys of only one period.
+file](docs/reference/log-formats.md#policy) covers the keys of only one period.
 
 When validators are replaced, older proofs stay valid: the trust file accepts [retired
 keys](docs/reference/security.md#retired-keys) up to the last checkpoint of their time in service. If you fetch a new

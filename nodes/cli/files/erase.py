@@ -2,10 +2,9 @@
 
 ## Erasure
 
-A gateway deletes each file a fixed time after it was stored, unless a legal hold covers it. By default, tracks are kept
-for 400 days (`telemetry_days`), and envelopes, goods lists, documents and photos for 1,830 days, or five years
-(`envelope_days`). Each authority sets these under [`[attachments]`](docs/reference/configuration.md#attachments) in its
-`gateway.toml`.
+A gateway deletes each file a fixed time after it was stored, unless a legal hold covers it. Each authority sets
+`telemetry_days` for tracks, and `envelope_days` for all other files, under
+[`[attachments]`](docs/reference/configuration.md#attachments) in its `gateway.toml`.
 
 `comity erase` deletes the envelopes, goods lists, documents, telemetry and photos of one subject sooner. The gateway
 keeps a signed record of that. Requests and answers between the authorities are signed too, and never reach the ledger.

@@ -24,7 +24,7 @@ version to keep, for every file that is not data, and for each setting in a prog
   and a program whose folder has vanished, as when its disk is not mounted.
 - Backups that the user `comity` cannot write, as when it had another id on a lost machine, are handed over to it.
 - When you rebuild a lost machine, the backup lacks the latest holds on trucks. So a lane that is installed beside a
-  gateway which awaits its restore stops all trucks, until you have
+  replaced gateway stops all trucks, until you have
   [repeated the latest holds](docs/guides/repair.md#when-a-gateway-is-lost).
 """
 

@@ -367,7 +367,7 @@ def test_the_page_names_the_configuration_keys_that_the_previous_release_does_no
     done = subprocess.run(
         [sys.executable, "-c", SETTINGS, *paths], cwd=released.program, capture_output=True, text=True, check=True
     )
-    page = (ROOT / "docs" / "reference/earlier-releases.md").read_text()
+    page = (ROOT / "docs" / "reference/first-releases.md").read_text()
     for line, (file, _, key) in zip(done.stdout.splitlines(), cases, strict=True):
         assert line == key or re.search(rf"\b{key}: is (not a known key|missing)", line), line
         (row,) = re.findall(rf"(?m)^\| `{file.name}` \| (.*) \|$", page)

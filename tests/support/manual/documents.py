@@ -1,4 +1,4 @@
-"""Computes the anchors of a Markdown page's headings, as GitHub does."""
+"""Computes the anchors of a Markdown page's headings, as GitHub does, and counts its words."""
 
 from __future__ import annotations
 
@@ -19,3 +19,9 @@ def anchors(page: Path) -> set[str]:
             number += 1
         found.add(anchor)
     return found
+
+
+def count_words(page: Path) -> int:
+    """Count what a reader reads, without code blocks, comments, the targets of links and the rules of tables."""
+    prose = re.sub(r"(?ms)^ *```.*?^ *```|<!--.*?-->|(?<=\])\([^)]*\)", "", page.read_text())
+    return sum(bool(re.search(r"\w", word)) for word in prose.split())

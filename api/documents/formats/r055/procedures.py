@@ -15,9 +15,9 @@ procedure as a release.**
 | any other, none, or several in one file | An officer is asked. |
 
 The previous procedure of the items shows goods that were declared before, so that they count once. If it means
-something else for some items than for others, an officer is asked. Goods that are refused or re-exported from a
-warehouse stay in the statistics as imported. A certificate adds up all releases, so goods that are released both before
-and after a warehouse get a notice of too much mass.
+something else for some items than for others, an officer is asked.
+[The statistics and certificates](docs/reference/declarations.md#the-procedure-of-an-import) count goods that pass
+through a warehouse once. Those that leave it for a third country stay in the statistics as imported.
 
 To record an unknown procedure, add it to [your copy of the table](#code-tables) as `release`, `storage` or `refusal`,
 and record the file again with `--amend`. An officer can also say what it means in the console.

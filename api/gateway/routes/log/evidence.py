@@ -62,7 +62,7 @@ async def list_evidence(gateway: GatewayDep, caller: CustomsOrAuditor) -> Respon
             "content": {
                 MEDIA_TYPE: {
                     "schema": {"type": "string", "format": "binary"},
-                    "example": "(deterministic CBOR; docs/reference/formats.md)",
+                    "example": "(deterministic CBOR; docs/reference/proof-formats.md)",
                 }
             },
         },

@@ -68,7 +68,7 @@ router = APIRouter(tags=["proofs"])
         200: {
             "description": "Freshness proof",
             "content": {
-                MEDIA_TYPE: {"schema": _BINARY, "example": "<Freshness proof, as docs/reference/formats.md has it>"}
+                MEDIA_TYPE: {"schema": _BINARY, "example": "<Freshness proof: docs/reference/proof-formats.md>"}
             },
         },
         **problems(

@@ -42,7 +42,7 @@ _DESCRIPTION = (
 def _bytes(media_type: str, what: str) -> dict[int | str, dict[str, Any]]:
     content = {
         "schema": {"type": "string", "format": "binary"},
-        "example": f"<{what}, as docs/reference/formats.md has it>",
+        "example": f"<{what}, as docs/reference/proof-formats.md has it>",
     }
     return {200: {"description": what, "content": {media_type: content}}}
 

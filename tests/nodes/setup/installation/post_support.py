@@ -262,8 +262,8 @@ def bundle(tmp_path_factory):
     return next(folder.iterdir())
 
 
-def blocks(page, heading, language="toml"):
-    text = (ROOT / f"docs/guides/{page}.md").read_text().split(f"\n## {heading}\n")[1].partition("\n## ")[0]
+def blocks(page, heading, language="toml", folder="guides"):
+    text = (ROOT / f"docs/{folder}/{page}.md").read_text().split(f"\n## {heading}\n")[1].partition("\n## ")[0]
     return re.findall(rf"(?s)```{language}\n(.*?)```", text.replace("127.0.", "10.0."))
 
 

@@ -35,7 +35,7 @@ def test_the_guides_commands_end_every_service_and_leave_only_the_backups(tmp_pa
     install("post", "--program", program)
     for unit in host.running:
         enable(host.root, unit)
-    stop, delete = blocks("operator", "Remove an installed post", "text")
+    stop, delete = blocks("installation", "Remove an installed post", "text", folder="reference")
 
     disabled, reloaded = run_on(host.root, stop)
     assert len(host.running) == 6
