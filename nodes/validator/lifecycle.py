@@ -35,7 +35,7 @@ status.
 - **Its disk is full or read-only, or it has no file descriptors left.** It stops acknowledging and cosigning, and
   resumes without loss when the cause is gone. A disk counts as full below 256 MiB, which compaction may need.
 - **It has halted.** It could not execute a block, or another validator got a different result for one.
-  [Repair](docs/reference/failures.md) says what to do for each cause.
+  [Another page](docs/reference/failures.md#when-a-validator-halts) says what to do for each cause.
 - **It has halted in doubt.** One validator of the other side contradicts it, and the rest cannot be reached. It retries
   at intervals of up to ten minutes, and resumes when they return.
 - **Two machines use its keys.** Peers log `peer_is_there_twice`, and the one that is behind exits with status 4. Do not
