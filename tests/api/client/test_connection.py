@@ -34,7 +34,9 @@ from tests.api.client.connection_support import AlteringTransport, connected, lo
 from tests.support.browser.console import browsing
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.connector_network import CN, EXAMPLES, KZ, TRADER, ConnectorNetwork
+from tests.support.paths import ROOT
 from tests.support.releases import installed_typescript
+from tests.support.releases.history import RELEASES, Checkout
 
 pytestmark = pytest.mark.processes
 OFFICER, KZ_GATE, CN_GATE = "kz-kgd/officer", "kz/terminal/bakhty", "cn/terminal/baketu"
@@ -309,13 +311,28 @@ def options_of(world, who):
     return {"participant": who, "key": world.key(who).read_text(), "trust": world.trust(KZ).read_text()}
 
 
-def test_the_typescript_package_resends_and_verifies(world, package):
-    mrn = world.trip(7, "plan")
+def run_typescript_tests(world, package, serial, tests):
+    mrn = world.trip(serial, "plan")
     given = {"url": world.urls[KZ], "options": options_of(world, OFFICER), "ucr": world.lodged()[0], "mrn": mrn}
     given["otherTrust"] = world.trust(CN).read_text()
-    shutil.copy(Path(__file__).with_name("failures.json"), package)
-    shutil.copy(Path(__file__).with_name("connection.test.mjs"), package)
+    shutil.copy(tests / "failures.json", package)
+    shutil.copy(tests / "connection.test.mjs", package)
     installed_typescript.run(package, "node", "connection.test.mjs", env=os.environ | {"GIVEN": json.dumps(given)})
+
+
+def test_the_typescript_package_resends_and_verifies(world, package):
+    run_typescript_tests(world, package, 7, Path(__file__).parent)
+
+
+@pytest.mark.parametrize(("release", "serial"), [("0.11.0", 711), ("0.12.0", 712)])
+def test_an_earlier_typescript_package_passes_its_own_tests_under_the_new_contracts(world, tmp_path, release, serial):
+    earlier = Checkout(RELEASES[release], tmp_path / "release").folder
+    (earlier / "node_modules").symlink_to(ROOT / "node_modules")
+    package = tmp_path / "project"
+    package.mkdir()
+    installed_typescript.project(package, tools=False, checkout=earlier)
+    (tests,) = (earlier / "tests").rglob("connection.test.mjs")
+    run_typescript_tests(world, package, serial, tests.parent)
 
 
 def test_the_typescript_package_signs_in_a_browser(world, package):

@@ -24,8 +24,17 @@ def serve(stack):
         url, trust, who, key, kind, subject, payload = request
         if who not in connections:
             connections[who] = stack.enter_context(comity.client.connect(url, participant=who, key=key, trust=trust))
-        result = connections[who].submit(kind, subject, payload)
-        state = result.record.state if kind.startswith("escort.") else "accepted"
+        state = perform(connections[who], kind, subject, payload)
+
+
+def perform(connection, kind, subject, payload):
+    """`kind` is that of a statement, or one of the two calls about recalls."""
+    if kind == "start_recall":
+        return connection.start_recall(connection.reliance(subject), **payload)["id"]
+    if kind == "acknowledge_recall":
+        return [row["mrn"] for row in connection.acknowledge_recall(subject)["crossings"]]
+    result = connection.submit(kind, subject, payload)
+    return result.record.state if kind.startswith("escort.") else "accepted"
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ from tests.nodes.processes.earlier_clients_support import earlier_clients
 from tests.nodes.processes.half_shipped_lot_support import ship_half, ship_the_rest
 from tests.nodes.processes.open_alarm_support import AlarmLane
 from tests.nodes.processes.open_decisions_support import OpenDecisions
+from tests.nodes.processes.open_recalls_support import OpenRecalls
 from tests.support.commands import run_command
 from tests.support.harnesses.validator_processes import sources_in
 from tests.support.load.workload import STEPS_PER_PASS, Workload
@@ -148,9 +149,10 @@ def try_too_early(border):
     china("withdraw", f"{CN}/early", "--reason", "too early")
 
 
-def follow_both_plans(border):
+def follow_both_plans(border, recalls):
     assert sorted(border.follow_plan(KZ, "Wait until release")) == [f"{KZ}-1", f"{KZ}-2", f"{KZ}-3", f"{KZ}-gateway-1"]
     assert f"release {PREVIOUS}: {CN}-1, {CN}-2, {CN}-3" in run_command("status", "--gateway", border.urls[KZ]).stdout
+    recalls.start_between()
     if NEW_VERSIONS:
         try_too_early(border)
         assert border.follow_plan(CN, "Wait until the other side has approved")[3:] == [f"{CN}-gateway-1", "propose"]
@@ -178,12 +180,16 @@ async def test_both_sides_follow_the_plan_and_the_border_never_stops(border, tmp
     await asyncio.to_thread(border.goes_on, STEPS_PER_PASS)
     lot = await asyncio.to_thread(ship_half, border.network, border.urls[KZ])
     decisions = await asyncio.to_thread(OpenDecisions, lot.post, lot.trucks[-1])
+    recalls = OpenRecalls(lot.post, border.network, border.earlier, border.urls)
+    await asyncio.to_thread(recalls.start_before)
     lane = AlarmLane(border.network, border.urls[KZ], lot.post.keys, tmp_path)
     async with earlier_clients(border.earlier, border.network, border.urls[CN], lot.post, tmp_path) as clients:
         await asyncio.to_thread(clients.begin_trip)
         async with lane.alarming_under(border.earlier):
-            await asyncio.to_thread(follow_both_plans, border)
+            await asyncio.to_thread(follow_both_plans, border, recalls)
         await clients.finish_trip()
+    assert await asyncio.to_thread(decisions.held_trips) > recalls.trips
+    await asyncio.to_thread(recalls.finish)
     await asyncio.to_thread(decisions.finish)
     await asyncio.to_thread(ship_the_rest, lot)
     assert await asyncio.to_thread(decisions.held_trips) == set()

@@ -15,8 +15,8 @@ def run(folder, *command, **options):
     return done.stdout
 
 
-def project(folder, *, tools=True):
-    """Install the packed package and, with `tools`, the pinned compiler and generator."""
+def project(folder, *, tools=True, checkout=ROOT):
+    """Install a checkout's packed package and, with `tools`, the pinned compiler and generator."""
     if shutil.which("npm") is None or not (ROOT / "node_modules/.bin/tsc").exists():
         pytest.skip("Node.js or the TypeScript compiler is not installed: run `make web-tools`")
     if tools:
@@ -25,7 +25,7 @@ def project(folder, *, tools=True):
         run(folder, "npm", "ci", "--prefer-offline")
     else:
         (folder / "package.json").write_text("{}")
-    packed = run(folder, "node", ROOT / "api/client/typescript/pack.mjs", ".").strip()
+    packed = run(folder, "node", checkout / "api/client/typescript/pack.mjs", ".").strip()
     run(folder, "npm", "install", "--prefer-offline", "--no-audit", packed)
     if tools:  # the checkout's compiler is much faster than the one that the generator needs
         (folder / "node_modules/.bin/tsc").unlink()

@@ -1,6 +1,8 @@
 """The search rows of a name can be hundreds of times its size. However many there are, they stop no validator."""
 
+import itertools
 import random
+from contextlib import suppress
 
 import pytest
 
@@ -115,6 +117,51 @@ def test_a_rebuild_writes_the_rows_of_one_block_in_slices(undeferred, deferring)
     while rebuilt.catch_up() or rebuilt.write_deferred():
         pass
     assert rows(deferring) == rows(undeferred)
+
+
+class PowerCutError(Exception):
+    pass
+
+
+@pytest.mark.parametrize("is_rebuild", [False, True], ids=["deferred rows", "rebuild"])
+def test_a_power_cut_at_any_write_of_the_search_rows_loses_none(undeferred, deferring, monkeypatch, is_rebuild):
+    monkeypatch.setattr(log_index, "DELETE_KEYS", 1000)
+    if is_rebuild:
+        deferring.store.write({log_index.AT: b"of another version"})
+    for cut_at in itertools.count():
+        disk = interface.MemoryStore()
+        disk.write(dict(deferring.store.iterate(b"", b"\xff")))
+        with suppress(PowerCutError):
+            finish(log_index.LogIndex(losing_power(disk, cut_at), deferring.chain))
+            break
+        restarted = log_index.LogIndex(disk, deferring.chain)
+        finish(restarted)
+        assert dict(disk.iterate(log_index.PREFIX, log_index.PREFIX + b"\xff")) == rows(undeferred)
+        assert answers(restarted) == answers(undeferred.index)
+    assert cut_at > 3
+
+
+def finish(index):
+    while index.catch_up() or index.write_deferred():
+        pass
+
+
+def losing_power(disk, cut_at):
+    """Return a copy of `disk` that passes on only synced writes, and fails at the write with this number."""
+    store = interface.MemoryStore()
+    store.write(dict(disk.iterate(b"", b"\xff")))
+    write = store.write
+    numbers = itertools.count()
+
+    def failing_write(batch, sync=True):
+        if next(numbers) == cut_at:
+            raise PowerCutError
+        write(batch, sync)
+        if sync:
+            disk.write(batch)
+
+    store.write = failing_write
+    return store
 
 
 @pytest.mark.parametrize(
