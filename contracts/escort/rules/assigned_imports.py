@@ -13,14 +13,15 @@ from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.v6.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.escort.rules.second_attempts import ENDINGS_AT_HOME
 from comity._contracts.governance.changes import contract_version
+
+_ENDINGS_AT_HOME = (states.REFUSED, states.RETURNED, states.ABORTED)
 
 
 def release_assignments(draft: MovementDraft) -> None:
     """Unassign the imports that name this movement, if the statement leaves their goods with the departure side."""
     milestone = draft.timeline.milestone
-    has_ended = milestone != draft.before.milestone and milestone in ENDINGS_AT_HOME
+    has_ended = milestone != draft.before.milestone and milestone in _ENDINGS_AT_HOME
     if draft.has_crossed or not (has_ended or draft.plan.declarations != draft.record.plan.declarations):
         return
     remaining = () if has_ended else dict(draft.plan.declarations)

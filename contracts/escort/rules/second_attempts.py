@@ -12,6 +12,8 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import (
     ABOARD,
+    CLOSED,
+    ENDED,
     FREE,
     MISSING,
     PLANNED,
@@ -23,7 +25,6 @@ from comity._contracts.escort.timeline import (
 )
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
-ENDINGS_AT_HOME = (states.REFUSED, states.RETURNED, states.ABORTED)
 
 
 def follow_goods(draft: MovementDraft) -> None:
@@ -65,7 +66,7 @@ def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, trips: di
 
 def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     """A truck that is sent back counts at once, because the other side may record its return late."""
-    has_ended_at_home = timeline.milestone in ENDINGS_AT_HOME and timeline.custody[-1].authority == draft.plan.departure
+    has_ended_at_home = timeline.phase in (ENDED, CLOSED) and timeline.custody[-1].authority == draft.plan.departure
     is_going_home = timeline.phase == RETURNING or has_ended_at_home
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)
 

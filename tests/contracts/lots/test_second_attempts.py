@@ -69,6 +69,17 @@ def test_china_is_asked_when_an_exports_only_load_comes_again(escort):
     assert (verdict(lot.post, second), is_asked(lot)) == ("no", False)
 
 
+@pytest.mark.parametrize("result", ["returned", "aborted"])
+def test_discharging_the_trip_that_came_home_does_not_clear_the_next_truck(result):
+    lot = lot_of(3)
+    refused = truck(lot, "offered")
+    refuse(lot, refused)
+    lot.post.do("incident", KZ, refused, {"code": "customs_hold"})
+    lot.post.do("end", KZ, refused, {"result": result, **WHY})
+    lot.post.do("discharge", KZ, refused, WHY)
+    assert (verdict(lot.post, truck(lot, "discharged")), is_asked(lot)) == ("not_yet", True)
+
+
 def test_only_the_trucks_that_start_after_the_return_are_in_doubt():
     lot = lot_of(4)
     refused, earlier, sealed = truck(lot, "started"), truck(lot, "started"), truck(lot, "sealed")

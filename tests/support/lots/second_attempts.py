@@ -110,6 +110,12 @@ class Story:
         while self.on_the_way_home:
             mrn = self.on_the_way_home.pop().mrn
             assert self.sends("take_back", KZ, mrn, self.post.weighed(mrn, 45))
+            self.close_returned_trip(mrn)
+
+    def close_returned_trip(self, mrn):
+        """The queue asks Kazakhstan to discharge a trip that has come home. Half of them wait."""
+        if sum(mrn.encode()) % 2:
+            assert self.sends("discharge", KZ, mrn, WHY)
 
     def give_up(self, load):
         trip = load.trip
@@ -123,6 +129,7 @@ class Story:
             if self.random.random() < 0.25:
                 assert self.sends("undo", KZ, trip.mrn, {"statement": self.post.last_statement.id, **WHY})
                 return
+            self.close_returned_trip(trip.mrn)
         else:
             assert self.sends("end", KZ_SYSTEM, trip.mrn, {"result": "cancelled", **WHY})
         trip.is_over = self.has_a_return = True
