@@ -50,11 +50,10 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.holds import standing_stops
 from comity._contracts.escort.record import DISPUTED, HELD, Movement, decode_movement, movement_key
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
-from comity._contracts.escort.timeline import CLOSED, CONFIRMED
+from comity._contracts.escort.timeline import CLOSED, CONFIRMED, ENDED, PHASE_OF
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.machine import CARRIER, ESEAL, TRUCK
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.queries.endings import has_ended
 from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
 from comity._contracts.registry.record import participant_key
 from comity._ledger.errors import LedgerError
@@ -170,7 +169,8 @@ class LedgerHolds:
                 reply = await self._pool.listed(*query, after=after, limit=PAGE_MAX_ENTRIES)
                 trips = self._unreadable.map({row.key: row.value for row in reply.records}, decode_movement)
                 for trip in trips.values():
-                    await self._apply(await self._standing_stop(trip))
+                    with self._unreadable.skipping(movement_key(trip.plan.mrn)):
+                        await self._apply(await self._standing_stop(trip))
             if not reply.more:
                 return
             after = reply.records[-1].position
@@ -221,7 +221,10 @@ class LedgerHolds:
         elif trip is not None:
             undone = statement.payload.get("statement")
             target = undone if isinstance(undone, bytes) else None
-            holds = holds_lifted_by(self._board.hold_overview().holds, trip, target)
+            holds = holds_lifted_by(self._board.hold_overview().holds, trip, target, entry.block_time_ms)
+            # A copy that was made after the statement goes only with its original.
+            originals = {(hold.by, hold.at_s) for hold in holds if not hold.spread_s}
+            holds = [hold for hold in holds if hold.spread_s <= recorded_s or (hold.by, hold.at_s) in originals]
             signed = [hold for hold in holds if 0 < hold.entry < entry.index]
             # A statement may have waited out an outage. Its signer knew nothing of the holds placed meanwhile.
             own_times_s = [hold.at_s for hold in signed if not hold.is_reported]
@@ -251,7 +254,9 @@ class LedgerHolds:
             is_released = is_own and not (await self._pool.statement(statement.id)).found
         else:
             is_released = any(finding.answer_statement == statement.id for finding in findings)
-            is_released |= has_ended(trip.state) and any(finding.recorded_ms <= recorded_ms for finding in still_open)
+            phases = {PHASE_OF.get(step.state) for step in timeline_of(trip).steps if step.statement == statement.id}
+            has_ended_trip = not phases.isdisjoint((ENDED, CLOSED))
+            is_released |= has_ended_trip and any(finding.recorded_ms <= recorded_ms for finding in still_open)
         first_id = alarm_hold_id(statement.id_hex, trip.plan.mrn)
         if is_released and not await read_for_lanes(self._holds.is_known, first_id):
             names = names_since(trip, recorded_ms or _END_OF_LOG)

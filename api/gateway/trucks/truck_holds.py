@@ -92,6 +92,7 @@ class TruckHold(NamedTuple):
     reason: str = ""
     recall: str = ""  # the id of the recall that has placed it
     signer: str = ""  # whose statements that recall is about
+    spread_s: float = 0  # when it was copied from another hold, whose `by` and `at_s` it keeps
 
     @classmethod
     def of_stored(cls, fields: dict[str, Any]) -> TruckHold:
@@ -205,11 +206,18 @@ def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[Truck
     return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
 
 
-def holds_lifted_by(holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None) -> list[TruckHold]:
-    """Return the holds that this side's `resume` lifts, or else its `undo` of a statement."""
+def holds_lifted_by(
+    holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None, recorded_ms: int | None = None
+) -> list[TruckHold]:
+    """Return the holds that this side's `resume` lifts, or else its `undo` of a statement.
+
+    A statement that is read late, or again, has its `recorded_ms`, because the trip may have another tractor by now.
+    """
     mrn = trip.plan.mrn
+    former_vehicles = [] if recorded_ms is None else _replaced_since(trip, recorded_ms + 1, ("vehicle",))
+    vehicle = former_vehicles[0] if former_vehicles else trip.vehicle
     # The vehicle's other trip may be held for a reason of its own. A gateway of 0.8.0 does not date its holds.
-    own = (hold for hold in holds_naming(holds, [mrn, trip.vehicle]) if hold.movement in ("", mrn))
+    own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
     lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
     if undone is None:
         return lifted
@@ -257,7 +265,7 @@ class TruckHolds:
 
     def add(self, hold: TruckHold) -> None:
         """Store a hold, unless it has been stored before."""
-        content = {name: getattr(hold, name) for name in ("entry", "reason", "recall", "signer")}
+        content = {name: getattr(hold, name) for name in ("entry", "reason", "recall", "signer", "spread_s")}
         content["names"] = [name for name in hold.names if name][:MAX_HOLD_NAMES]
         with self._notices._transaction("notices"):
             if content["names"] and not self.is_known(hold.id):
@@ -301,7 +309,7 @@ class TruckHolds:
                 held = {name for each in alike if each.movement in ("", mrn) for name in each.names}
                 for name in (name for name in _names_to_spread(hold, trip) if name not in held):
                     names = [name] if hold.kind == "alarm" else [*dict.fromkeys((mrn, name))]
-                    self.add(hold._replace(id=ids[name], names=names))
+                    self.add(hold._replace(id=ids[name], names=names, spread_s=self._clock_s()))
 
     def lift(self, hold_ids: Iterable[str], by: str, reason: str = "", shown: Iterable[TruckHold] = ()) -> None:
         """Lift holds, and record it. `shown` describes those that only lanes report.

@@ -253,3 +253,37 @@ def test_a_lane_can_read_a_held_trip_that_it_awaits(post):
     mrn = trip(post.border, "started")
     post.border.do("incident", KZ, mrn, HOLD)
     assert post.ask(f"movements/{mrn}", lane)["record"]["state"] == "held"
+
+
+@pytest.mark.parametrize("is_read_at_once", [True, False], ids=["read again", "read late"])
+def test_a_resumption_lifts_no_hold_of_a_tractor_that_its_trip_gets_later(post, is_read_at_once):
+    border = post.border
+    post.ask("lanes/orders", method="POST", json={"order": "hold", "truck": BEHIND})
+    border.wait(10)
+    mrn = trip(border, "started")
+    for event, payload in (("incident", HOLD), ("resume", WHY), ("amend", {"vehicle": BEHIND, **WHY})):
+        border.do(event, KZ, mrn, payload)
+        if is_read_at_once:
+            post.follow()
+        border.wait(10)
+    assert held_names(post) >= {BEHIND, mrn, TRAILER}
+    post.restart()
+    assert held_names(post) >= {BEHIND, mrn, TRAILER}
+
+
+def test_a_truck_that_is_turned_back_elsewhere_with_an_open_alarm_is_held(post):
+    mrn = trip(post.border, "at_border")
+    post.border.do("read", GATE, mrn, {"found": ["alarm of portal"]})
+    post.border.do("end", KZ, mrn, {"result": "returned", **WHY})
+    assert held_names(post) == {mrn, PLATE, TRAILER}
+
+
+def test_an_error_in_one_held_trip_keeps_no_other_from_being_taken_over():
+    with local_gateway(border=IndexedPost(NEWEST_ESCORT)) as post:
+        mrns = [trip(post.border, "started", vehicle=plate, trailer=None) for plate in (PLATE, BEHIND)]
+        for mrn in mrns:
+            post.border.do("incident", KZ, mrn, HOLD)
+        errors = [PlantedError, mock.DEFAULT]
+        with mock.patch.object(ledger_holds, "standing_stops", wraps=ledger_holds.standing_stops, side_effect=errors):
+            post.restart()
+        assert len(held_names(post).intersection(mrns)) == 1
