@@ -307,7 +307,8 @@ class AccessControl:
     async def _principal_of(self, participant: Participant, kid: bytes) -> Principal:
         is_terminal = TERMINAL in participant.roles
         rows = await self._records([steps_required_key(participant.authority)]) if is_terminal else {}
-        return principal_of(participant, kid, rows)
+        principal = principal_of(participant, kid, rows)
+        return replace(principal, asked_ms=int(self.now_s * 1000)) if is_terminal else principal
 
     async def key_of(self, participant_id: str, kid: bytes) -> PublicKey | None:
         """Return a participant's key, whether or not it is currently valid, or None if it is unknown."""

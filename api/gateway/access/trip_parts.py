@@ -8,7 +8,7 @@ from typing import Final, cast
 
 from comity._api.gateway.access.viewers import ANY_YARD, YardViewers
 from comity._contracts.escort.base.guards import may_act_on_route, place_of
-from comity._contracts.escort.lane_steps import LANE_STEPS, WEIGH_IN, is_done
+from comity._contracts.escort.lane_steps import LANE_STEPS, WEIGH_IN, WEIGH_OUT, WEIGH_OUT_WITHIN_MS, is_done
 from comity._contracts.escort.record import ABORTED, LOADED, PLANNED, SEALED, Movement
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import JOURNEY, PHASE_OF, Timeline
@@ -44,7 +44,18 @@ def yard_viewers(movement: Movement) -> YardViewers:
         for step in _DUE_AT[_milestone_before(timeline, reading.recorded_ms)]
     ]
     steps = frozenset((yard, getattr(movement.plan, LANE_STEPS[step].side), step) for yard, step in awaited + weighed)
-    return YardViewers(_step_takers(movement, timeline), steps, _places_on_route(movement) if steps else frozenset())
+    late_steps = frozenset([(ANY_YARD, movement.plan.destination, WEIGH_OUT)] if _awaits_weigh_out(timeline) else ())
+    places = _places_on_route(movement) if steps or late_steps else frozenset()
+    late_until_ms = movement.since_ms + WEIGH_OUT_WITHIN_MS
+    return YardViewers(_step_takers(movement, timeline), steps, places, late_steps, late_until_ms)
+
+
+def _awaits_weigh_out(timeline: Timeline) -> bool:
+    """An officer may unload a truck before it reaches the exit scale, which would otherwise miss a shortage."""
+    if timeline.phase in JOURNEY or timeline.milestone not in LANE_STEPS[WEIGH_OUT].done:
+        return False
+    has_arrived = any(step.what == StepKind.ARRIVED for step in timeline.steps)
+    return has_arrived and all(each.step != WEIGH_OUT for each in timeline.supplement.additions.clearances)
 
 
 def _bare_timeline(movement: Movement) -> Timeline:

@@ -33,6 +33,7 @@ class Principal:
     steps: tuple[str, ...] = ()  # for which a terminal is enrolled
     place: str = ""  # the code of the post or place to which it is bound, if any
     is_yard: bool = False
+    asked_ms: int | None = field(default=None, compare=False)  # the time of a terminal's request
 
     @property
     def is_customs_lane(self) -> bool:
@@ -47,17 +48,22 @@ class Principal:
 class YardViewers:
     """The yards that may see a movement: those in `ids`, and those at its `places` that are enrolled for a step.
 
-    Each of the `steps` names a yard or `ANY_YARD`, the authority on whose side it is taken, and the step.
+    Each of the `steps` names a yard or `ANY_YARD`, the authority on whose side it is taken, and the step. The
+    `late_steps` are awaited only until `late_until_ms`.
     """
 
     ids: frozenset[str] = frozenset()
     steps: frozenset[tuple[str, str, str]] = frozenset()
     places: frozenset[str] = frozenset()
+    late_steps: frozenset[tuple[str, str, str]] = frozenset()
+    late_until_ms: int = 0
 
     def include(self, yard: Principal) -> bool:
+        is_in_time = yard.asked_ms is not None and yard.asked_ms <= self.late_until_ms
+        steps = self.steps | self.late_steps if is_in_time else self.steps
         own_steps = ((name, yard.authority, step) for step in yard.steps for name in (ANY_YARD, yard.id))
         is_on_route = not yard.place or yard.place in self.places
-        return yard.id in self.ids or (is_on_route and not self.steps.isdisjoint(own_steps))
+        return yard.id in self.ids or (is_on_route and not steps.isdisjoint(own_steps))
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from comity._contracts.escort.lane_steps import WEIGH_OUT_WITHIN_MS
 from tests.support.access import outsiders
 from tests.support.access.yards import (
     ESCORT_VERSIONS,
@@ -54,7 +55,7 @@ def trip(gateway, until, **options):
         ("offered", set()),
         ("handed_over", {UNLOADING_YARD}),
         ("arrived", {UNLOADING_YARD}),
-        ("discharged", set()),
+        ("discharged", {UNLOADING_YARD}),
     ],
 )
 def test_a_yard_sees_a_trip_while_that_awaits_its_steps(gateway, milestone, yards):
@@ -81,6 +82,7 @@ def test_a_yard_sees_a_trip_whose_route_names_its_own_place(gateway):
 
 def test_every_statement_of_a_yard_about_a_hidden_trip_is_rejected_like_one_about_no_trip(gateway):
     mrn = trip(gateway, "discharged")
+    gateway.border.now_ms += WEIGH_OUT_WITHIN_MS
     size = gateway.border.chain.size
     outcomes = {
         send(gateway, yard, kind.removeprefix("escort."), subject, **payload)
@@ -143,6 +145,13 @@ def test_a_yard_weighs_out_after_the_discharge(gateway):
     assert sees(gateway, UNLOADING_YARD, mrn)
     passage = {"step": "weigh_out", "ticket": 1}
     assert send(gateway, UNLOADING_YARD, "read", mrn, tare_g=15 * T, passage=passage) == "accepted"
+
+
+def test_an_exit_scale_finds_a_shortage_after_an_officer_has_unloaded_the_truck(gateway):
+    mrn = trip(gateway, "discharged")
+    weighing = {"mass_g": 45 * T, "tare_g": 20 * T, "passage": {"step": "weigh_out", "ticket": 1}}
+    assert send(gateway, UNLOADING_YARD, "read", mrn, **weighing) == "accepted"
+    assert gateway.border.open(mrn)
 
 
 def test_a_yards_lane_still_finds_a_truck_whose_step_an_officer_has_signed(gateway):
