@@ -324,9 +324,9 @@ class Operations:
     def _put_lane_photo(self, sha256: str, photo: bytes) -> None:
         self._run(self._driver._put(f"/v1/lanes/photos/{sha256}", "image/jpeg", photo))
 
-    def _set_truck_hold(self, mrn: str, *, held: bool, reason: str = "") -> None:
+    def _set_truck_hold(self, mrn: str, *, held: bool, reason: str = "", recall: str = "") -> None:
         path = f"/v1/movements/{exchange.segment(mrn)}/hold"
-        wanted = {"held": held, **({"reason": reason} if reason else {})}
+        wanted = {"held": held} | {name: text for name, text in (("reason", reason), ("recall", recall)) if text}
         self._run(self._driver._put(path, "application/json", json.dumps(wanted).encode()))
 
     def _obstacles(self, mrn: str) -> dict[str, Any]:

@@ -21,7 +21,7 @@ from comity._contracts.governance.record import authorities
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.notes import note_tasks, notes_of
-from comity._contracts.kernel.recall_notes import notes_with_own_task, recall_tasks, recalls_in
+from comity._contracts.kernel.recall_notes import notes_with_own_task, recall_tasks, recalls_in, unacknowledged_results
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
 from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
@@ -51,6 +51,9 @@ def _tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
         else:
             yield task
     yield from retraction_tasks(timeline_of(record).notes, working)
+    for side in (record.plan.departure, record.plan.destination):
+        for recall in unacknowledged_results(timeline_of(record).notes, record.plan.mrn, side):
+            yield Task.of(["note"], side, (OFFICER,), "recall_adverse", about=recall.hex())
     if timeline_of(record).phase in (ENDED, CLOSED):
         yield from note_tasks(notes_with_own_task(timeline_of(record).notes, record.plan.mrn))
 

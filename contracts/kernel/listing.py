@@ -35,6 +35,8 @@ TASK_REASONS = {
     "scale_outvoted": "other scales have outvoted this one repeatedly: check it",
     "scale_differs": "its weighings differ from those of other scales: check it",
     "recall_open": "recall {about}: settle its crossings",
+    "recall_interrupted": "recall {about}: {detail} of its crossings lack their note, so resume it",
+    "recall_adverse": "recall {about}: the other side has recorded an adverse result, so acknowledge it",
     "recall_unacknowledged": "recall {about}: acknowledge it",
     "orphaned_crossing": "its pending note cites no open recall: give it a result",
 }
@@ -50,7 +52,8 @@ class Task:
     - `events`: the statements that would complete it. The first goes forward, and the others are its alternatives.
     - `code`: why it is there, as a key of `TASK_REASONS`. It is empty for an ordinary next step.
     - `about`: the id of the document, recall or cancellation that it concerns, or the number of a shared import.
-    - `detail`: a document's status, a recall's reason, an import's number, or why a signature does not count.
+    - `detail`: a document's status, a recall's reason or its number of missing notes, an import's number, or why a
+      signature does not count.
 
     `event` and `reason` say the same in English, such as `recognise or refuse`. Urgent tasks come first.
     """

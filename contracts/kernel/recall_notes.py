@@ -1,4 +1,4 @@
-"""The notes of which a recall consists. `api/console/screens/recalls/procedure.js` writes the same.
+"""The notes of which a recall consists. `api/console/screens/recalls/steps.js` writes the same.
 
 ### Recalls
 
@@ -11,12 +11,16 @@ which tells them from other notes that have a file. The recall's id is the hash 
 | a recalled crossing | the movement | `reference`, pending, the recall's id, and no text |
 | its result | the movement | `reference`, a result, the recall's id, and `settles` |
 | the other side has seen it | the participant | `reference`, and the recall's id |
+| it has seen an adverse result | the movement | the same |
 | the recall is closed | the participant | the same, and `settles` |
 
 Only a note of the same side that names a crossing's note in `settles` ends it. Another result, another recall and a
 ruling do not. If two officers retract an adverse result, that crossing is open again, and has a task of its own.
 So has an ended trip whose note cites no open recall of its side, as when somebody has closed the recall by hand. A
 side's queue shows up to 100 of those at a time.
+
+An adverse result gives the other side a task on that crossing, even after the recall has closed. The task ends when
+that side acknowledges the recall again, or adds any note without a file to the movement.
 
 A suspect officer [cannot settle its crossings](docs/reference/corrections.md#settling-a-pending-note) while its own
 record has the recall's note. But it can write on that record, and push the note out with 64 pending ones, so suspend
@@ -107,6 +111,18 @@ def _is_open(recall: Note, notes: Sequence[Note], suspect: str) -> bool:
 def informed_sides(notes: Sequence[Note], recall: bytes, suspect: str) -> set[str]:
     opening = {note.authority for note in notes if note.statement == recall}
     return opening | {note.authority for note in notes if note.sha256 == recall and note.by != suspect}
+
+
+def unacknowledged_results(notes: Sequence[Note], mrn: str, side: str) -> list[bytes]:
+    """Return the other side's recalls whose adverse result on a movement this side has not answered with a note."""
+    recall_of = {note.statement: note.sha256 for note in notes if is_recalling(note, mrn) and note.sha256}
+    recalls: list[bytes] = []
+    for note in notes:
+        if note.authority == side:
+            recalls = [recall for recall in recalls if note.sha256 not in (None, recall)]
+        elif note.result == "findings" and note.status != RETRACTED and note.settles and note.settles in recall_of:
+            recalls.append(recall_of[note.settles])
+    return [*dict.fromkeys(recalls)]
 
 
 def recall_tasks(notes: Sequence[Note], suspect: str, authorities: Sequence[str]) -> Iterator[Task]:

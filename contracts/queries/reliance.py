@@ -12,6 +12,12 @@ Positions count by the quarter of an hour. The crossing itself may be later.
 | `document` | used a document that has one, unless that was replaced before the trip was planned |
 | `equipment` | left a side whose register then had a tare that the signer proposed, attested or adopted |
 
+The list follows neither the holds that the signer has lifted, which `comity movement holds --lifted` shows, nor the
+participants and keys that a registrar has enrolled. List each of those by itself.
+
+It shows the mass of the goods as each side last weighed them. For the signer's side, that is the signer's own weighing,
+if there is one.
+
 `other_side` is `same` if the signer only took a lane's steps, the other side's customs read the mass, plates,
 containers and seals that it read, and nobody found a difference. A weighing within the tolerance is the same, and
 an intact seal stands for its container.
@@ -116,6 +122,14 @@ def other_side_view(
     return SAME if claimed and claimed <= confirmed else NOT_SEEN
 
 
+def masses_by_side(movement: Movement, signer: str) -> dict[str, int | None]:
+    masses_g: dict[str, int | None] = {"departure_g": None, "destination_g": None}
+    for reading, _, goods_g in sorted(observations_of(movement), key=lambda each: each.reading.by == signer):
+        if goods_g is not None:
+            masses_g["departure_g" if reading.authority == movement.plan.departure else "destination_g"] = goods_g
+    return masses_g
+
+
 def merge_crossings(rows: Iterable[Mapping[str, Any]]) -> list[dict[str, Any]]:
     """Join the rows that several pages have of one crossing, and return the newest crossing first."""
     merged: dict[str, dict[str, Any]] = {}
@@ -164,6 +178,7 @@ def crossing_row(movement: Movement) -> dict[str, Any]:
         "vehicle": movement.vehicle or "",
         "planned_ms": movement.plan.planned_ms,
         "under_way": is_under_way(movement),
+        "left_side": "" if movement.custody.authority == movement.plan.departure else movement.plan.departure,
     }
 
 

@@ -18,7 +18,7 @@ _OTHER_NAMES = {
     "document.resume_recognition": "resume",
     "document.withdraw_recognition": "withdraw",
 }
-_RECALL_ADVICE = {"recall_open": "settle its crossings", "recall_unacknowledged": "acknowledge it"}
+_RECALL_CODES = ("recall_open", "recall_interrupted", "recall_adverse", "recall_unacknowledged")
 _STEPS_STOPPED_BY_HOLD = events_with("held")
 
 
@@ -67,8 +67,9 @@ def task_text(described: Mapping[str, Any], listed: Mapping[str, Any], *, is_who
     is_own_side = hold and (listed.get("mine") or task.by == hold["authority"])
     if is_own_side and task.events[0] in _STEPS_STOPPED_BY_HOLD:
         return "nothing until an officer lifts the hold, with `comity movement resume`"
-    if task.code in _RECALL_ADVICE:
-        return f"`comity recall show {task.about}`, and {_RECALL_ADVICE[task.code]}"
+    if task.code in _RECALL_CODES:
+        advice = TASK_REASONS[task.code].removeprefix("recall {about}: ").format(detail=task.detail)
+        return f"`comity recall show {task.about}`: {advice}"
     names, contract = verbs(described, task.events), described["contract"]
     if is_whole:
         names = [f"`comity {_command(contract, each)}`" for each in names]

@@ -8,10 +8,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from comity._ledger.time_format import SHORT, time_text
-from comity._nodes.cli.text import table
+from comity._nodes.cli.text import kilograms, table
 
 INCOMPLETE = "the list may be incomplete, because a record is set aside"
-_HEADINGS = ("MRN", "VEHICLE", "PLANNED", "OTHER SIDE", "RELIED ON")
+NOT_FOLLOWED = (
+    "the list follows neither the holds that the signer has lifted (`comity movement holds --lifted`) "
+    "nor whom it has enrolled"
+)
+_HEADINGS = ("MRN", "VEHICLE", "PLANNED", "OTHER SIDE", "RELIED ON", "DEPARTURE", "DESTINATION")
 
 
 def _cells(row: Mapping[str, Any]) -> tuple[str, ...]:
@@ -20,7 +24,8 @@ def _cells(row: Mapping[str, Any]) -> tuple[str, ...]:
         for each in row["grounds"]
     )
     planned = time_text(row["planned_ms"] // 1000, SHORT)
-    return row["mrn"], row["vehicle"], planned, row["other_side"].replace("_", " "), ", ".join(grounds)
+    masses = ("" if row.get(side) is None else kilograms(row[side]) for side in ("departure_g", "destination_g"))
+    return row["mrn"], row["vehicle"], planned, row["other_side"].replace("_", " "), ", ".join(grounds), *masses
 
 
 def reliance_lines(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:

@@ -64,7 +64,7 @@ from comity._api.client.errors import (
 )
 from comity._api.client.exchange import Paginator, Retry
 from comity._api.client.planning import open_trip_warning
-from comity._api.client.recalls import RecallProcedure, fetch_reliance
+from comity._api.client.recalls import RecallSigner, fetch_reliance
 from comity._api.client.responses import Event, Receipt
 from comity._api.client.sdk import plans, records, statements
 from comity._api.client.sdk.arguments import check_filters, check_positive, is_selected, parse_days, period_query
@@ -626,48 +626,60 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         """Return the `crossings` that relied on what a participant, or one of its keys, signed on these days.
 
         It is for customs and auditors. The days are as for `movements`. If `incomplete` is true, a record is set aside.
+        It follows neither the holds that the signer has lifted nor whom it has enrolled.
         """
         days = parse_days(first, last, utc_offset_min)
         return await self._long_task(lambda client: fetch_reliance(client, signer, kid, days.from_ms, days.until_ms))
 
     async def start_recall(
-        self, reliance: Mapping[str, Any], *, reason: str, mrns: Sequence[str] | None = None, hold: bool = False
+        self,
+        reliance: Mapping[str, Any],
+        *,
+        reason: str,
+        mrns: Sequence[str] | None = None,
+        hold: bool = False,
+        suspend: bool = False,
     ) -> dict[str, Any]:
         """Recall crossings from a result of `reliance`, and return what `recall` does. Repeating the call is safe.
 
         Without `mrns`, it takes those that the other side has not confirmed. `hold` also holds the trucks under way,
         even those that an officer has released since an earlier call. A crossing that is settled stays settled.
+        `suspend` first suspends the signer's keys, or the one of `reliance`. Only a registrar can resume them.
         A recall's notes bypass the outbox, and `timeout_s` applies to each request.
         """
-        return await self._recalling(lambda procedure: procedure.start(reliance, reason, mrns, hold))
+        return await self._recalling(lambda signer: signer.start(reliance, reason, mrns, hold, suspend))
 
     async def recall(self, recall_id: str) -> dict[str, Any]:
         """Return a recall: its `id`, whether it is `open`, its `crossings`, and those that are still `unsigned`.
 
-        `unreviewed` are the unconfirmed crossings that have come to rely on the signer since the review.
+        `unreviewed` are the unconfirmed crossings that rely on the signer, and were neither recalled nor left out.
+        Every call about a recall raises `Misuse` if the gateway is older than 0.13.0.
         """
-        return await self._recalling(lambda procedure: procedure.status(recall_id))
+        return await self._recalling(lambda signer: signer.status(recall_id))
 
     async def resume_recall(self, recall_id: str, *, add: Sequence[str] = ()) -> dict[str, Any]:
         """Sign the notes that a recall of your side still lacks, and recall the crossings in `add` too.
 
-        If the recall was started with `hold`, those of them that are under way are held.
+        If the recall was started with `hold`, the trucks under way that it has never held are held.
         """
-        return await self._recalling(lambda procedure: procedure.resume(recall_id, add))
+        return await self._recalling(lambda signer: signer.resume(recall_id, add))
 
     async def settle_recall(
-        self, recall_id: str, mrns: Sequence[str], *, findings: str | None = None
+        self, recall_id: str, mrns: Sequence[str], *, findings: str | None = None, leave_out: int = 0
     ) -> dict[str, Any]:
-        """Clear crossings, or record the `findings` of exactly one. The last result closes the recall."""
-        return await self._recalling(lambda procedure: procedure.settle(recall_id, mrns, findings))
+        """Clear crossings, or record the `findings` of exactly one. The last result closes the recall.
+
+        It stays open while crossings are `unreviewed`. To leave those out, pass their number as `leave_out`.
+        """
+        return await self._recalling(lambda signer: signer.settle(recall_id, mrns, findings, leave_out))
 
     async def acknowledge_recall(self, recall_id: str) -> dict[str, Any]:
-        """Take the other side's recall off your side's queue."""
-        return await self._recalling(lambda procedure: procedure.acknowledge(recall_id))
+        """Take the other side's recall, and its adverse results so far, off your side's queue."""
+        return await self._recalling(lambda signer: signer.acknowledge(recall_id))
 
-    async def _recalling(self, step: Callable[[RecallProcedure], T]) -> T:
+    async def _recalling(self, step: Callable[[RecallSigner], T]) -> T:
         sign = self._identity.sign
-        return await self._long_task(lambda client: step(RecallProcedure(client, self.participant, sign)))
+        return await self._long_task(lambda client: step(RecallSigner(client, sign)))
 
     async def _long_task(self, work: Callable[[Any], T]) -> T:
         return await AsyncRuntime.blocking(lambda run: work(LongTaskAdapter(self._delivery, math.inf, run)))

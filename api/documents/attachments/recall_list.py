@@ -18,7 +18,7 @@ class RecallList(NamedTuple):
     from_ms: int
     until_ms: int
     chosen: list[str]
-    left_out: list[str]
+    left_out: list[str]  # by the officer; those that the other side had confirmed are not listed
     incomplete: bool  # a record was set aside during the review
     hold: bool = False  # the trucks under way are to be held
 

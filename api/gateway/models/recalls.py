@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Any, Literal
 
 from pydantic import Field
 
@@ -14,6 +14,7 @@ class AffectedTrip(Model):
     vehicle: str
     planned_ms: int
     under_way: bool
+    left_side: str = Field("", description="The side of departure, once the other side has the truck.")
 
 
 class RelianceGround(Model):
@@ -25,12 +26,25 @@ class RelianceGround(Model):
 class RelyingCrossing(AffectedTrip):
     grounds: list[RelianceGround]
     other_side: Literal["same", "not_seen", "differs"]
+    departure_g: int | None = Field(None, description="The goods as the side of departure has weighed them.")
+    destination_g: int | None = Field(None, description="The goods as the side of destination has weighed them.")
+
+
+class RecallStart(Model):
+    """What a recall of this signer, key and period would find."""
+
+    side: str = Field(description="The caller's authority.")
+    kid: str = Field(description="The key's whole id, for the reviewed list.")
+    open_recalls: dict[str, str] = Field(description="The ids of that side's recalls to continue, by their reasons.")
+    active_keys: list[str]
+    suspension: Literal["impossible", "possible", "advised"] = Field(description="Of those keys, by the caller.")
 
 
 class ReliancePage(Model):
     crossings: list[RelyingCrossing]
     incomplete: bool = Field(description="A record is set aside, so a crossing may be missing.")
     next: str | None
+    starting: RecallStart | None = None
 
 
 class RecalledCrossing(AffectedTrip):
@@ -40,6 +54,16 @@ class RecalledCrossing(AffectedTrip):
     pending: list[str] = Field(description="The statements that a result must settle.")
     settled_by: str | None
     settled_ms: int | None
+
+
+class DueNote(Model):
+    mrn: str = Field(description="Empty for a note on the signer.")
+    settles: str | None
+
+
+class DueForStep(Model):
+    holds: list[str] = Field(description="The MRNs to hold for this recall, before the notes are signed.")
+    notes: list[DueNote]
 
 
 class RecallPage(Model):
@@ -55,6 +79,15 @@ class RecallPage(Model):
     crossings: list[RecalledCrossing]
     incomplete: bool = Field(description="A record is set aside, so a crossing may be missing.")
     next: str | None
+    due: DueForStep | None = None
+    reviewed: dict[str, Any] | None = Field(None, alias="list", description="Null if the gateway lacks that file.")
+    scope: dict[str, Any] | None = Field(None, description="The query of `/v1/reliance` that finds crossings to add.")
+    unsigned: list[str] | None = Field(None, description="Chosen, but without their note. Null without the list.")
+    unheld: list[str] = Field([], description="Meant to be held, but never held. Only for this gateway's officers.")
+    unreviewed: list[str] | None = Field(None, description="Unconfirmed, and neither recalled nor left out.")
+    unacknowledged: list[str] = Field([], description="Adverse results that the caller's side has yet to acknowledge.")
+    active_keys: list[str] = Field([], description="Those of the recalled keys that can still sign.")
+    all_settled: bool = Field(False, description="Nothing but unreviewed crossings can keep it open.")
 
 
 class RecalledTripPage(Model):

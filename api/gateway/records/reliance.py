@@ -63,7 +63,7 @@ async def reliance_page(
             readers = {each.by for each in timeline_of(movement).readings if each.authority != signer.authority}
             witnesses = {name: await search.participant(name) for name in readers if name}
             row["other_side"] = reliance.other_side_view(movement, signer.id, witnesses, found)
-            rows.append(row)
+            rows.append(row | reliance.masses_by_side(movement, signer.id))
     return rows, following
 
 

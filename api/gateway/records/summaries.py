@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lookup import RecordSource, viewers_by_key
+from comity._api.gateway.records.recalls import with_progress
 from comity._api.gateway.records.scales import listed_scales, scale_task
 from comity._contracts.catalogue import read_record
 from comity._contracts.kernel.listing import Summary
@@ -91,6 +92,9 @@ async def describe(
         # A scale that is also outvoted has this task already.
         if caller.sees_all and not works[number].tasks and (task := await scale_task(gateway, record)):
             works[number] = Work((task,), "")
+        if caller.sees_all:
+            tasks = [await with_progress(gateway, caller, task, record) for task in works[number].tasks]
+            works[number] = Work(tuple(tasks), works[number].priority)
     return [list_row(each, work, caller) for each, work in zip(found, works, strict=True)]
 
 

@@ -62,6 +62,7 @@ _UNRECORDED: Final = NoticeRules(_UNRECORDED_KIND, math.inf, 10**6, 10**6, "too 
 _POSITION: Final = NoticeRules("hold_position", math.inf, 1, 1, "")
 # Lanes pass a hold on to other gateways by its id, so that must tell its kind.
 _RECALL_HOLD: Final = "recall-"
+_DAY_S: Final = 86_400
 # A gateway of 0.12.0 may share the storage, and reads a lifted hold with exactly these fields.
 _RELEASED_FIELDS: Final = ("id", "by", "at_s", "names", "entry", "is_reported", "reason")
 
@@ -293,6 +294,13 @@ class TruckHolds:
             if not any((hold.recall, hold.movement) == (recall["id"], trip.plan.mrn) for hold in self.all()):
                 hold_id += f"-{secrets.token_hex(4)}" if self.is_known(hold_id) else ""
                 self.add(TruckHold(hold_id, by, self._clock_s(), identifiers_of(trip), 0, **about))
+
+    def ever_held_for(self, recall: str, since_s: float) -> set[str]:
+        """Return the trips that a recall holds, or whose hold has been lifted since it was made."""
+        # The ledger's clock may be ahead of this one.
+        lifts = self.lifts(self._clock_s() - since_s + _DAY_S)
+        holds = (*self.all(), *(lift.hold for lift in lifts if lift.hold))
+        return {hold.movement for hold in holds if hold.recall == recall}
 
     def spread(self, holds: Sequence[TruckHold], trip: Movement) -> None:
         """Give the same holds to the names that a trip has got since they were placed."""

@@ -26,7 +26,7 @@ from comity._nodes.cli.connection import gateway_option, open_client, signer_opt
 from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.keys import write_new
 from comity._nodes.cli.offline import read_small_file, stop
-from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_csv, reliance_lines
+from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_csv, reliance_lines
 from comity._nodes.cli.subjects import is_in_final_state
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import hold_warnings
@@ -174,6 +174,7 @@ def _print_reliance(
             click.echo(reliance_csv(reliance), nl=False)
         else:
             click.echo("\n".join(reliance_lines(reliance["crossings"])) or f"no crossing relied on {signer} then")
+            click.echo(f"note: {NOT_FOLLOWED}", err=True)
         if reliance["incomplete"]:
             click.echo(f"warning: {INCOMPLETE}", err=True)
     return EXIT_OK if reliance["crossings"] else EXIT_FAILED

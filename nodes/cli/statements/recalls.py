@@ -21,13 +21,13 @@ from comity._nodes.cli.days import LOCAL_DAY, OFFSET_HELP, chosen_days
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
-from comity._nodes.cli.reliance_text import INCOMPLETE, reliance_lines
+from comity._nodes.cli.reliance_text import INCOMPLETE, NOT_FOLLOWED, reliance_lines
 from comity._nodes.cli.session import Session, with_session
 from comity._nodes.cli.text import printable_line, table
 from comity._nodes.exit_status import EXIT_USAGE
 
 if TYPE_CHECKING:
-    from comity._api.client.recalls import Document, RecallProcedure
+    from comity._api.client.recalls import Document, RecallSigner
 
 _recall_id = click.argument("recall_id", metavar="RECALL")
 _yes = click.option("--yes", is_flag=True, help="Sign without asking.")
@@ -49,8 +49,8 @@ def recall() -> None:
 
 
 @contextmanager
-def _procedure(session: Session) -> Iterator[RecallProcedure]:
-    from comity._api.client.recalls import RecallProcedure
+def _signing(session: Session) -> Iterator[RecallSigner]:
+    from comity._api.client.recalls import RecallSigner
 
     key = private_key(session.key)
     ledger = cache(lambda: command_ledger(session.client))
@@ -68,7 +68,7 @@ def _procedure(session: Session) -> Iterator[RecallProcedure]:
         )
 
     try:
-        yield RecallProcedure(session.client, session.participant, sign)
+        yield RecallSigner(session.client, sign)
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
 
@@ -82,33 +82,41 @@ def _confirm(review: Iterable[str], question: str, yes: bool) -> None:
         click.confirm(question, abort=True, err=True)
 
 
-def _review(reliance: Document, rows: Sequence[Document], hold: bool) -> Iterator[str]:
+def _review(reliance: Document, rows: Sequence[Document], hold: bool, side: str) -> Iterator[str]:
     yield from reliance_lines(rows)
+    yield NOT_FOLLOWED
     if reliance["incomplete"]:
         yield f"warning: {INCOMPLETE}"
     yield f"{len(rows)} of {len(reliance['crossings'])} crossings get a pending note, until they are settled"
     yield "a pending note closes no barrier, but it passes a trip's routine steps to officers"
+    under_way = [row for row in rows if row["under_way"]]
+    gone = [row["mrn"] for row in under_way if row["left_side"] == side]
     holding = "they will be held" if hold else "--hold would hold them"
-    yield f"trips under way: {sum(row['under_way'] for row in rows)}; {holding}"
+    yield f"trips under way that this side's lanes can stop: {len(under_way) - len(gone)}; {holding}"
+    if gone:
+        yield f"these have left already, so a hold stops only their next trip: {', '.join(gone)}"
+
+
+def _suspension_lines(starting: Document, suspend: bool) -> Iterator[str]:
+    if starting["suspension"] != "impossible" and suspend:
+        yield f"keys that will be suspended, until a registrar resumes them: {len(starting['active_keys'])}"
+    elif starting["active_keys"]:
+        remedy = "ask its registrar to" if starting["suspension"] == "impossible" else "--suspend would"
+        yield f"warning: the signer can go on signing; {remedy} suspend it"
 
 
 def _unreviewed_lines(status: Document) -> Iterator[str]:
     if mrns := status["unreviewed"]:
-        yield f"warning: crossings that have relied on the signer since the review: {len(mrns)}, such as {mrns[0]}"
-        remedy = f"add them first: comity recall resume {status['id']}" if status["open"] else "start a new recall"
-        yield f"they are not recalled, so {remedy}"
-
-
-def _hold_lines(status: Document) -> Iterator[str]:
-    under_way = [row for row in status["crossings"] if row["under_way"]]
-    is_unfinished = status["unsigned"] or any(row["pending"] for row in under_way)
-    if not status["open"] and under_way:
-        yield "its trucks may still be held: see `comity movement holds`"
-    elif is_unfinished and status["list"] and status["list"]["hold"]:
-        yield "its trucks are meant to be held: if `comity movement holds` lacks one, resume the recall with --hold"
+        yield f"warning: unreviewed crossings that rely on the signer: {len(mrns)}, such as {mrns[0]}"
+        if status["open"]:
+            yield f"the recall stays open until you add them: comity recall resume {status['id']}"
+            yield f"or leave them out: comity recall clear {status['id']} --all --leave-out"
+        else:
+            yield "they are not recalled, and would need a new recall"
 
 
 def _status_lines(status: Document) -> Iterator[str]:
+    resuming = f"comity recall resume {status['id']}"
     yield f"recall {status['id']}: {'open' if status['open'] else 'closed'}"
     yield f"{status['signer']}, recalled by {status['by']}: {status['reason']}"
     counts = Counter(row["state"] for row in status["crossings"])
@@ -116,11 +124,18 @@ def _status_lines(status: Document) -> Iterator[str]:
     if status["unsigned"] is None:
         yield "this gateway lacks the reviewed list, so it cannot tell whether every chosen crossing has its note"
     elif status["unsigned"]:
-        yield f"{len(status['unsigned'])} still lack their note: comity recall resume {status['id']}"
+        yield f"{len(status['unsigned'])} still lack their note: {resuming}"
+    if status["unheld"]:
+        yield f"{len(status['unheld'])} still lack their hold: {resuming}"
+    if status["unacknowledged"]:
+        yield f"new adverse results: {len(status['unacknowledged'])}; comity recall acknowledge {status['id']}"
     if status["incomplete"]:
         yield INCOMPLETE
+    if status["open"] and status["active_keys"]:
+        yield "warning: the signer is not suspended, and can go on signing"
     yield from _unreviewed_lines(status)
-    yield from _hold_lines(status)
+    if not status["open"] and any(row["under_way"] for row in status["crossings"]):
+        yield "its trucks may still be held: see `comity movement holds`"
 
 
 def _report(session: Session, status: Document) -> None:
@@ -135,6 +150,7 @@ def _report(session: Session, status: Document) -> None:
 @click.option("--kid", default="", metavar="HEX", help="Only this key, as `comity participant show` prints it.")
 @click.option("--reason", required=True, help="Why. It can never be erased: do not name a person.")
 @click.option("--all", "every", is_flag=True, help="Include the crossings that the other side has confirmed.")
+@click.option("--suspend", is_flag=True, help="First suspend the signer's keys, or that of --kid.")
 @_hold
 @_yes
 @with_session
@@ -147,6 +163,7 @@ def start(
     kid: str,
     reason: str,
     every: bool,
+    suspend: bool,
     hold: bool,
     yes: bool,
 ) -> None:
@@ -154,22 +171,24 @@ def start(
 
     Without an MRN, it takes every crossing that the other side's own reading does not confirm.
     """
-    from comity._api.client.recalls import choose_crossings, fetch_reliance, settled_rows
+    from comity._api.client.recalls import choose_crossings, fetch_reliance
 
     if every and mrns:
         raise click.UsageError("expected MRNs or --all, got both")
     days = chosen_days(first, last)
-    with _procedure(session) as procedure:
+    with _signing(session) as signing:
         reliance = fetch_reliance(session.client, signer, kid, days.from_ms, days.until_ms)
+        starting = signing.starting(reliance)
         rows = reliance["crossings"] if every else choose_crossings(reliance, mrns or None)
         if rows:
-            _confirm(_review(reliance, rows, hold), "Recall them?", yes)
+            review = [*_review(reliance, rows, hold, starting["side"]), *_suspension_lines(starting, suspend)]
+            _confirm(review, "Recall them?", yes)
         chosen = [row["mrn"] for row in rows]
-        status = procedure.start(reliance, reason, chosen, hold)
+        status = signing.start(reliance, reason, chosen, hold, suspend)
         _report(session, status)
         # This is no error, because repeating the command must stay safe.
-        if settled := settled_rows(status, chosen):
-            problem = f"crossings that this recall has settled already: {len(settled)}, such as {settled[0]['mrn']}"
+        if settled := [row["mrn"] for row in status["crossings"] if row["mrn"] in chosen and not row["pending"]]:
+            problem = f"crossings that this recall has settled already: {len(settled)}, such as {settled[0]}"
             click.echo(f"warning: {problem}; to recall them again, give another reason", err=True)
 
 
@@ -178,8 +197,8 @@ def start(
 @with_session
 def show(session: Session, recall_id: str) -> None:
     """Show which crossings are still open, and who settled the others."""
-    with _procedure(session) as procedure:
-        status = procedure.status(recall_id)
+    with _signing(session) as signing:
+        status = signing.status(recall_id)
     rows = [(row["mrn"], row["vehicle"], row["state"], row["settled_by"] or "") for row in status["crossings"]]
     session.show(status, [*_status_lines(status), *table(("MRN", "VEHICLE", "STATE", "SETTLED BY"), rows)])
 
@@ -193,30 +212,26 @@ def show(session: Session, recall_id: str) -> None:
 def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, yes: bool) -> None:
     """Finish an interrupted recall, and add crossings to it.
 
-    Without an MRN, it adds the unconfirmed crossings that have come to rely on the signer since the review.
+    Without an MRN, it adds the unconfirmed crossings that nobody has reviewed.
     If adding a crossing that was left out is interrupted, name its MRN again.
-    If the recall was started with --hold, it holds the trucks whose notes it signs.
+    If the recall was started with --hold, it holds the trucks under way that it has never held.
     """
-    from comity._api.client.recalls import check_unsettled, choose_crossings
+    from comity._api.client.recalls import fetch_reliance
 
-    with _procedure(session) as procedure:
-        status = procedure.status(recall_id)
-        check_unsettled(status, mrns)
-        reliance = procedure.reliance_of(status)
-        due = {row["mrn"] for row in choose_crossings(reliance, mrns or None)}
-        due.difference_update(row["mrn"] for row in status["crossings"])
-        due.difference_update(() if mrns else status["list"]["left_out"])
-        due.update(status["unsigned"])
-        rows = [row for row in reliance["crossings"] if row["mrn"] in due]
-        recalled = [row for row in status["crossings"] if hold and row["pending"] and row["under_way"]]
-        review = [*_review(reliance, rows, hold or status["list"]["hold"])] if due else []
-        review += [f"{row['mrn']} will be held, even if an officer has released it" for row in recalled]
+    with _signing(session) as signing:
+        status = signing.status(recall_id)
+        added = [*(mrns or status["unreviewed"] or ())]
+        held = [row["mrn"] for row in status["crossings"] if hold and row["pending"] and row["under_way"]]
+        review = [f"{mrn} will be held, even if an officer has released it" for mrn in held]
+        due = [*(status["unsigned"] or ()), *status["unheld"], *added]
+        if due or status["list"] is None:
+            signing.check(recall_id, "resume", due)
+            reliance = fetch_reliance(session.client, **status["scope"])
+            rows = [row for row in reliance["crossings"] if row["mrn"] in due]
+            review += _review(reliance, rows, hold or status["list"]["hold"], status["authority"])
         if review:
             _confirm(review, "Recall them?" if due else "Hold them?", yes)
-        if due:
-            status = procedure.resume(recall_id, [row["mrn"] for row in rows])
-        if hold:
-            procedure.hold_trucks(recall_id, [*recalled, *rows])
+            status = signing.resume(recall_id, [*added, *held], hold)
         _report(session, status)
 
 
@@ -225,22 +240,27 @@ def resume(session: Session, recall_id: str, mrns: Sequence[str], hold: bool, ye
 @click.argument("mrns", metavar="[MRN]...", nargs=-1)
 @click.option("--all", "every", is_flag=True, help="All crossings that are still open.")
 @click.option("--except", "kept", multiple=True, metavar="MRN", help="Leave this one open. May be repeated.")
+@click.option("--leave-out", is_flag=True, help="Close the recall although crossings are unreviewed.")
 @_yes
 @with_session
-def clear(session: Session, recall_id: str, mrns: Sequence[str], every: bool, kept: Sequence[str], yes: bool) -> None:
-    """Clear crossings. The last result closes the recall. No hold is lifted."""
+def clear(
+    session: Session, recall_id: str, mrns: Sequence[str], every: bool, kept: Sequence[str], leave_out: bool, yes: bool
+) -> None:
+    """Clear crossings. The last result closes the recall, unless crossings are unreviewed. No hold is lifted."""
     from comity._api.client.recalls import named_rows
 
     if every == bool(mrns):
         raise click.UsageError("expected either MRNs or --all")
-    with _procedure(session) as procedure:
-        status = procedure.status(recall_id)
+    with _signing(session) as signing:
+        status = signing.status(recall_id)
         rows = status["crossings"]
         named_rows(rows, [*mrns, *kept], "of this recall")
         named = mrns or [row["mrn"] for row in rows if row["pending"]]
         chosen = [mrn for mrn in named if mrn not in kept]
-        _confirm([*chosen, *_unreviewed_lines(status)], f"Clear {len(chosen)} crossings?", yes)
-        _report(session, procedure.settle(recall_id, chosen))
+        left_out = (status["unreviewed"] or []) if leave_out else []
+        warnings = [f"{mrn} is left out, without a review" for mrn in left_out] or _unreviewed_lines(status)
+        _confirm([*chosen, *warnings], f"Clear {len(chosen)} crossings?", yes)
+        _report(session, signing.settle(recall_id, chosen, leave_out=len(left_out)))
 
 
 @recall.command()
@@ -250,14 +270,14 @@ def clear(session: Session, recall_id: str, mrns: Sequence[str], every: bool, ke
 @with_session
 def adverse(session: Session, recall_id: str, mrn: str, reason: str) -> None:
     """Record an adverse result for one crossing, which is then not in order."""
-    with _procedure(session) as procedure:
-        _report(session, procedure.settle(recall_id, [mrn], reason))
+    with _signing(session) as signing:
+        _report(session, signing.settle(recall_id, [mrn], reason))
 
 
 @recall.command()
 @_recall_id
 @with_session
 def acknowledge(session: Session, recall_id: str) -> None:
-    """Take the other side's recall off your side's queue."""
-    with _procedure(session) as procedure:
-        _report(session, procedure.acknowledge(recall_id))
+    """Take the other side's recall, and its adverse results so far, off your side's queue."""
+    with _signing(session) as signing:
+        _report(session, signing.acknowledge(recall_id))

@@ -86,7 +86,7 @@ from comity._nodes.validator.indexes.slices import Slice, SlicedJob
 from comity._nodes.validator.machine.clock import Clock
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
-VERSION = 19
+VERSION = 20
 DEPENDENCY = PREFIX + b"d/"
 # Earlier releases use `w/`, and would fail on a key there that is not a listed record.
 WAITING = PREFIX + b"c/"

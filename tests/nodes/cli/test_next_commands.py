@@ -9,7 +9,8 @@ from comity._contracts.registry.withdrawn_signers import Withdrawal
 from comity._nodes.cli.next_commands import read_task, task_text
 
 RECALL = "5c" * 32
-RELEASED_CODES = [code for code in TASK_REASONS if code not in ("signature_withdrawn", "signature_in_doubt")]
+OTHER_CODES = ("signature_withdrawn", "signature_in_doubt", "recall_interrupted", "recall_adverse")
+RELEASED_CODES = [code for code in TASK_REASONS if code not in OTHER_CODES]
 
 
 def as_released(task):

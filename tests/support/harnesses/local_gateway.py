@@ -36,13 +36,13 @@ from tests.support.ledger.corridor import ORIGIN
 
 
 class LocalGateway:
-    def __init__(self, authority, portal, border=None):
+    def __init__(self, authority, portal, border=None, **settings):
         self.border = border or IndexedPost(8)
         self.officer, self.partner, self.terminal = (KZ, CN, GATE) if authority == "kz-kgd" else (CN, KZ, FAR)
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
         self._portal = portal
         self._entries = {}
-        self._start(GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints))
+        self._start(GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints, **settings))
 
     def _start(self, config):
         self.is_down = False
@@ -74,13 +74,13 @@ class LocalGateway:
         headers = {"authorization": f"Bearer {token}", "content-type": media_type, "idempotency-key": idempotency_key}
         return self._portal.call(lambda: self._http.request(method, f"/v1/{path}", headers=headers, **body))
 
-    def client(self):
-        """Return the SDK's client, whose requests are the officer's."""
+    def client(self, who=""):
+        """Return the SDK's client, whose requests are the officer's unless you name another caller."""
 
         def forward(request):
             key = request.headers.get("idempotency-key", "")
             answer = self.request(
-                request.method, str(request.url).partition("/v1/")[2], idempotency_key=key, content=request.content
+                request.method, str(request.url).partition("/v1/")[2], who, idempotency_key=key, content=request.content
             )
             headers = {"content-type": answer.headers["content-type"]}
             return httpx.Response(answer.status_code, headers=headers, stream=httpx.ByteStream(answer.content))
@@ -130,8 +130,9 @@ class LocalGateway:
 
 
 @contextmanager
-def local_gateway(authority="kz-kgd", border=None):
+def local_gateway(authority="kz-kgd", border=None, **settings):
     with start_blocking_portal() as portal:
-        post = LocalGateway(authority, portal, border)
+        post = LocalGateway(authority, portal, border, **settings)
         yield post
+        post.gateway.attaching.close()
         post.gateway.notices.close()

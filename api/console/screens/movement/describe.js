@@ -217,6 +217,7 @@ export function movementHeadline(
   said = [""],
 ) {
   const alerts = tasks.filter(({ events }) => events.includes("acknowledge")).map(() => t("movement.document_alert"));
+  if (tasks.some(({ code, mine }) => mine && code === "recall_adverse")) alerts.push(t("recall.adverse_task"));
   const proposed = record.proposed_rulings.filter(({ event }) => event === "rule");
   const rulings = proposed.map(({ authority }) => t("ruling.proposed", { name: authorityName(authority) }));
   const parts = [

@@ -28,7 +28,7 @@ import { TruckImports } from "../clearance/trucks.js";
 import { mayPass } from "../fleet/pass.js";
 import { CitationNotices } from "../journeys/movement.js";
 import { HoldDialog } from "../lanes/hold-dialog.js";
-import { RecallNotices, recalledTitle } from "../recalls/parts.js";
+import { adverseRecalls, RecallNotices, recallButton, recalledTitle } from "../recalls/parts.js";
 import { NOTE_FORMS } from "../records/notes.js";
 import { nextText } from "../records/parts.js";
 import { preloadRecord, profiles } from "../records/profiles.js";
@@ -137,7 +137,7 @@ function Body({ view, caller }) {
   const breach = (each) => html`<div>${breachText(each)}</div>`;
   return html`
     <${HoldNotice} view=${view} />
-    <${RecallNotices} record=${record} caller=${caller} />
+    <${RecallNotices} view=${view} caller=${caller} />
     <${DangerNotice} contents=${declarations.map(({ content }) => content)} />
     ${record.breaches.length > 0 && html`<${Notice} tone="danger" icon="shield-alert" title=${t("timeline.breaches")}>${record.breaches.map(breach)}<//>`}
     <${CitationNotices} view=${view} />
@@ -304,9 +304,10 @@ profiles.set("escort", {
   Actions,
   Advice: Alerts,
   OtherTask: ({ view }) =>
-    documentAlerts(view.tasks)
-      .slice(0, 1)
-      .map(({ about }) => acknowledgeButton(about)),
+    [
+      ...documentAlerts(view.tasks).map(({ about }) => acknowledgeButton(about)),
+      ...adverseRecalls(view.tasks).map(recallButton),
+    ].slice(0, 1),
   headline: movementHeadline,
   turn: (view) => holdTitle(view) ?? recalledTitle(view),
   useInstructions,

@@ -24,15 +24,14 @@ export const periodText = ({ from_ms, until_ms }) =>
 
 export const Incomplete = () => html`<${Notice} tone="warning">${t("recall.incomplete")}<//>`;
 
-/** The rows that are ticked, a column of checkboxes, and buttons that tick all or none. */
-export function useChoice(rows, isChosenAtFirst) {
-  const [ticks, setTicks] = useState(new Map());
+/** The rows that are ticked, a column of checkboxes, and buttons that tick all or none. The form keeps the ticks. */
+export function choiceOf(form, rows, isChosenAtFirst) {
   const offered = new Set(rows);
-  const isChosen = (row) => ticks.get(row.mrn) ?? isChosenAtFirst(row);
-  const tickAll = (value) => setTicks(new Map(rows.map(({ mrn }) => [mrn, value])));
+  const isChosen = (row) => form.get(`ticks.${row.mrn}`) ?? isChosenAtFirst(row);
+  const tickAll = (value) => form.set("ticks", Object.fromEntries(rows.map(({ mrn }) => [mrn, value])));
   const cell = (row) =>
     offered.has(row) &&
-    html`<input type="checkbox" aria-label=${row.mrn} checked=${isChosen(row)} onChange=${({ target }) => setTicks(new Map(ticks).set(row.mrn, target.checked))} />`;
+    html`<input type="checkbox" aria-label=${row.mrn} checked=${isChosen(row)} onChange=${({ target }) => form.set(`ticks.${row.mrn}`, target.checked)} />`;
   const buttons = html`
     <${Button} small data-all onClick=${() => tickAll(true)}>${t("recall.choose_all")}<//>
     <${Button} small data-none onClick=${() => tickAll(false)}>${t("recall.choose_none")}<//>
@@ -83,11 +82,19 @@ export function ParticipantNotes({ notes = [], tasks }) {
 export const recalledTitle = ({ record, tasks }) =>
   tasks.length === 0 && recallingNotes(record).length > 0 ? t("recall.open") : undefined;
 
-export function RecallNotices({ record, caller }) {
-  const link = ({ sha256 }) => html`<${Button} small href=${href("recall", sha256)}>${t("recall.show")}<//>`;
-  return recallingNotes(record).map(
-    (note) => html`<${Notice} tone="warning" action=${caller.seesAll && link(note)}>${t("recall.of_truck")}<//>`,
-  );
+export const adverseRecalls = (tasks) =>
+  tasks.filter(({ code, mine }) => mine && code === "recall_adverse").map(({ about }) => about);
+
+export const recallButton = (id) =>
+  html`<${Button} small data-recall href=${href("recall", id)}>${t("recall.show")}<//>`;
+
+export function RecallNotices({ view: { record, tasks }, caller }) {
+  const notice = (id, text) =>
+    html`<${Notice} tone="warning" action=${caller.seesAll && recallButton(id)}>${t(text)}<//>`;
+  return [
+    ...recallingNotes(record).map(({ sha256 }) => notice(sha256, "recall.of_truck")),
+    ...adverseRecalls(tasks).map((id) => notice(id, "recall.adverse_task")),
+  ];
 }
 
 export function RecalledTrips() {

@@ -11,7 +11,6 @@ import {
   Button,
   Card,
   Dialog,
-  ErrorNotice,
   Facts,
   Form,
   html,
@@ -24,38 +23,35 @@ import {
   useForm,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { BatchReview, crossingColumns, Incomplete, periodText, useChoice } from "./parts.js";
-import { acknowledge, loadRecall, loadUnreviewed, mayClose, resume, settle } from "./procedure.js";
+import { BatchReview, choiceOf, crossingColumns, Incomplete, periodText } from "./parts.js";
+import { closeIfDue, loadRecall, takeStep } from "./steps.js";
 
 const REFRESH_MS = 60_000;
 const TONES = { open: "warning", cleared: "success", adverse: "danger", settled: "neutral", void: "danger" };
-// By step: its name, what it does, and the function that signs it.
+// By step: its name, what it does, and the result that its notes give.
 const STEPS = {
-  clear: [
-    "recall.clear",
-    "recall.clear.about",
-    ({ id }, mrns, report) => settle(id, mrns, { result: "satisfactory" }, report),
-  ],
-  adverse: [
-    "recall.adverse",
-    "recall.adverse.about",
-    ({ id }, mrns, report, note) => settle(id, mrns, { result: "findings", note }, report),
-  ],
-  resume: ["recall.resume", "recall.effect", resume],
-  close: ["recall.close", "recall.close.about", ({ id }, _, report) => settle(id, [], {}, report)],
-  acknowledge: ["recall.acknowledge", "recall.acknowledge.about", acknowledge],
+  clear: ["recall.clear", "recall.clear.about", "satisfactory"],
+  adverse: ["recall.adverse", "recall.adverse.about", "findings"],
+  resume: ["recall.resume", "recall.effect"],
+  close: ["recall.close", "recall.close.about"],
+  acknowledge: ["recall.acknowledge", "recall.acknowledge.about"],
 };
 
-function StepReview({ recall, step: { name, rows, note }, onDone }) {
-  const [action, about, run] = STEPS[name];
+function StepReview({ recall: { id, list }, step: { name, rows, note }, onSigned, onBack }) {
+  const [action, about, result] = STEPS[name];
   const mrns = rows.map(({ mrn }) => mrn);
   const signAll = async (report) => {
-    await run(recall, mrns, report, note);
-    onDone();
+    if (name === "close") await closeIfDue(id, rows.length);
+    else await takeStep(id, { step: name }, mrns, report, { ...(result && { result }), ...(note && { note }) });
+    if (result) await closeIfDue(id);
+    onSigned();
   };
+  const leavesOut = name === "close" && rows.length > 0;
   return html`
-    <${BatchReview} action=${t(action)} rows=${rows} danger=${name === "adverse"} onSign=${signAll} onBack=${onDone}>
+    <${BatchReview} action=${t(action)} rows=${rows} danger=${name === "adverse" || leavesOut} onSign=${signAll} onBack=${onBack}>
       <p>${t(about)}</p>
+      ${name === "resume" && list.hold && html`<p>${t("recall.with_holds")}</p>`}
+      ${leavesOut && html`<${Notice} tone="warning">${t("recall.leaves_out", { n: decimal(rows.length) })}<//>`}
       <${Facts} items=${[[t("recall.found"), note]]} />
     <//>
   `;
@@ -76,13 +72,22 @@ function Findings({ row, onSubmit, onClose }) {
 function Crossings({ recall, caller, reload }) {
   const [step, setStep] = useState(/** @type {any} */ (null));
   const open = recall.crossings.filter(({ state }) => state === "open");
-  const { chosen, column, buttons } = useChoice(open, () => false);
+  const form = useForm({}, `escort.note/recall/${recall.id}`);
+  const { chosen, column, buttons } = choiceOf(form, open, () => false);
   const asksForFindings = step?.name === "adverse" && !step.note;
-  const finish = () => {
+  const back = () => {
     setStep(null);
     reload();
   };
-  if (step && !asksForFindings) return html`<${StepReview} recall=${recall} step=${step} onDone=${finish} />`;
+  const finish = () => {
+    if (step.name === "clear") {
+      form.fill("ticks", undefined);
+      form.discard();
+    }
+    back();
+  };
+  if (step && !asksForFindings)
+    return html`<${StepReview} recall=${recall} step=${step} onSigned=${finish} onBack=${back} />`;
   const isOwn = caller.isOfficer && caller.authority === recall.authority && caller.id !== recall.signer;
   const maySettle = isOwn && open.length > 0;
   const button = (name, rows, more = {}) =>
@@ -104,18 +109,26 @@ function Crossings({ recall, caller, reload }) {
       cell: (row) => row.state === "open" && button("adverse", [row]),
     },
   ];
-  const unsigned = (recall.unsigned ?? []).map((mrn) => ({ mrn, vehicle: "" }));
+  const rowsOf = (mrns) =>
+    [...new Set(mrns)].map((mrn) => recall.crossings.find((row) => row.mrn === mrn) ?? { mrn, vehicle: "" });
+  const unsigned = recall.unsigned ?? [];
+  const missing = rowsOf([...unsigned, ...recall.unheld]);
+  const missingText = [
+    unsigned.length > 0 && t("recall.unsigned", { n: decimal(unsigned.length) }),
+    recall.unheld.length > 0 && t("recall.unheld", { n: decimal(recall.unheld.length) }),
+  ];
   const actions = html`
     ${isOwn && recall.open && recall.list && html`<${Button} small data-add href=${href("add-to-recall", recall.id)}>${t("recall.add")}<//>`}
     ${maySettle && html`${buttons}${button("clear", chosen, { variant: "primary", disabled: !chosen.length })}`}
-    ${isOwn && mayClose(recall) && button("close", [])}
+    ${isOwn && recall.open && recall.all_settled && button("close", rowsOf(recall.unreviewed))}
   `;
-  const mustAcknowledge =
-    caller.isOfficer && caller.id !== recall.signer && !recall.informed.includes(caller.authority);
+  const adverse = rowsOf(recall.unacknowledged);
+  const isNews = adverse.length > 0 || !recall.informed.includes(caller.authority);
+  const mustAcknowledge = caller.isOfficer && caller.id !== recall.signer && isNews;
   const rows = [...open, ...recall.crossings.filter(({ state }) => state !== "open")];
   return html`
-    ${mustAcknowledge && html`<${Notice} action=${button("acknowledge", [])}>${t("recall.acknowledge.about")}<//>`}
-    ${unsigned.length > 0 && html`<${Notice} tone="warning" action=${isOwn && recall.open && button("resume", unsigned)}>${t("recall.unsigned", { n: decimal(unsigned.length) })}<//>`}
+    ${mustAcknowledge && html`<${Notice} action=${button("acknowledge", adverse)}>${t(adverse.length ? "recall.adverse_task" : "recall.acknowledge.about")}<//>`}
+    ${missing.length > 0 && html`<${Notice} tone="warning" action=${isOwn && recall.open && button("resume", missing)}>${missingText.filter(Boolean).join(" ")}<//>`}
     <${Card} id="recalled" flush title=${t("recall.still_open", { n: decimal(open.length), total: decimal(rows.length) })} actions=${actions}>
       <${Table} label=${t("recall.title")} csv="recall" columns=${columns} rows=${rows} pageSize=${25} rowKey=${(row) => row.mrn} />
     <//>
@@ -123,12 +136,10 @@ function Crossings({ recall, caller, reload }) {
   `;
 }
 
-function Unreviewed({ recall }) {
-  const key = `recall-unreviewed/${recall.id}/${recall.crossings.length}/${recall.open}`;
-  const { data, error } = useData(key, { load: () => loadUnreviewed(recall), every_ms: REFRESH_MS });
-  if (!data?.length) return html`<${ErrorNotice} error=${error} />`;
-  const action = html`<${Button} small href=${href("add-to-recall", recall.id)}>${t("recall.reliance")}<//>`;
-  return html`<${Notice} tone="warning" action=${action}>${t("recall.unreviewed", { n: decimal(data.length) })}<//>`;
+function Unreviewed({ recall: { id, open, unreviewed } }) {
+  const action = html`<${Button} small href=${href("add-to-recall", id)}>${t("recall.reliance")}<//>`;
+  const text = [t("recall.unreviewed", { n: decimal(unreviewed.length) }), open && t("recall.stays_open")];
+  return html`<${Notice} tone="warning" action=${action}>${text.filter(Boolean).join(" ")}<//>`;
 }
 
 export function Recall({ params: [id], caller }) {
@@ -149,8 +160,8 @@ export function Recall({ params: [id], caller }) {
     <${Page} title=${t(recall.open ? "recall.open" : "recall.closed")}>
       ${(recall.incomplete || recall.list?.incomplete) && html`<${Incomplete} />`}
       ${!recall.list && html`<${Notice} tone="warning">${t("recall.no_list")}<//>`}
-      ${recall.list && html`<${Unreviewed} recall=${recall} />`}
-      ${recall.open && recall.list?.hold && html`<${Notice}>${t("recall.with_holds")}<//>`}
+      ${recall.unreviewed?.length > 0 && html`<${Unreviewed} recall=${recall} />`}
+      ${recall.open && recall.active_keys.length > 0 && html`<${Notice} tone="warning">${t("recall.still_signs")}<//>`}
       ${!recall.open && recall.crossings.some((row) => row.under_way) && html`<${Notice} tone="warning">${t("recall.still_held")}<//>`}
       <${Card}><${Facts} columns items=${facts} /><//>
       <${Crossings} key=${id} recall=${recall} caller=${caller} reload=${result.reload} />

@@ -24,13 +24,20 @@ import {
   TextField,
   useForm,
 } from "../../ui/index.js";
+import { vehicleName } from "../../ui/map.js";
 import { PeriodPicker, periodOf, timesOf } from "../../ui/period.js";
 import { useRef, useState } from "../../vendor/hooks.js";
-import { BatchReview, crossingColumns, Incomplete, periodText, useChoice } from "./parts.js";
-import { holdTrucks, loadRecall, loadReliance, recallCrossings, sendNote, signOpening } from "./procedure.js";
+import { BatchReview, choiceOf, crossingColumns, Incomplete, periodText } from "./parts.js";
+import { loadRecall, loadReliance, openRecall, takeStep } from "./steps.js";
 
 const DEFAULT_DAYS = 7;
 const mrnsOf = (rows) => rows.map(({ mrn }) => mrn);
+const isUnconfirmed = (row) => row.other_side !== "same";
+const massColumn = (side) => ({
+  title: t(`recall.mass.${side}`),
+  type: "number",
+  value: (row) => row[`${side}_g`] && row[`${side}_g`] / 1000,
+});
 
 function groundsText({ grounds }) {
   const text = ({ through, subject, event }) =>
@@ -38,63 +45,67 @@ function groundsText({ grounds }) {
   return [...new Set(grounds.map(text))].join("; ");
 }
 
-function RecallReview({ list, rows, reason, recall, onBack }) {
-  const form = useForm({ hold: Boolean(recall?.list.hold) });
-  const opening = useRef(/** @type {any} */ (null));
-  const underWay = rows.filter((row) => row.under_way).length;
+function RecallReview({ list, rows, leftOut, reason, starting, recall, onSigned, onBack }) {
+  const form = useForm({ suspend: !recall && starting.suspension === "advised" });
+  const opening = useRef(null);
+  const underWay = rows.filter((row) => row.under_way);
+  const gone = underWay.filter((row) => row.left_side === starting.side);
   const signAll = async (onProgress) => {
-    if (!recall) {
-      opening.current ??= await signOpening({ ...list, hold: Boolean(form.get("hold")) }, reason);
-      await sendNote(opening.current);
-    }
-    const { id } = recall ?? opening.current;
-    // Holds are the more urgent, but one that fails must not stop the recall.
-    await holdTrucks(id, form.get("hold") ? rows : []).finally(() => recallCrossings(id, list.chosen, onProgress));
+    const hold = Boolean(form.get("hold"));
+    const id = recall?.id ?? (await openRecall({ ...list, hold }, reason, form.get("suspend"), opening));
+    await takeStep(id, { step: recall ? "resume" : "start", hold }, list.chosen, onProgress);
+    await onSigned();
     navigate(href("recall", id));
   };
-  // Once the recall is signed, going back to the list would lead to a second one.
-  const back = () => (opening.current ? navigate(href("participant", list.signer)) : onBack());
+  const holding = recall?.list.hold
+    ? html`<p>${t("recall.with_holds")}</p>`
+    : html`<${CheckboxField} form=${form} name="hold" label=${t("recall.hold")} />`;
   const facts = [
     [t("keys.who"), participantLabel(list.signer)],
     [t("keys.thumbprint"), list.kid && thumbprint(list.kid)],
     [t("period"), periodText(list)],
     [t("field.reason"), reason],
     [t("recall.chosen"), decimal(rows.length)],
-    [t("recall.left_out"), decimal(list.left_out.length)],
-    [t("recall.under_way"), decimal(underWay)],
+    [t("recall.left_out"), decimal(leftOut)],
+    [t("recall.under_way"), decimal(underWay.length - gone.length)],
+    [t("recall.gone"), gone.map((row) => vehicleName(row.vehicle) || row.mrn).join(", ")],
   ];
   return html`
-    <${BatchReview} danger action=${t("recall.do")} rows=${rows} onSign=${signAll} onBack=${back}>
+    <${BatchReview} danger action=${t("recall.do")} rows=${rows} onSign=${signAll} onBack=${onBack}>
       <${Facts} items=${facts} />
       ${list.incomplete && html`<${Incomplete} />`}
       <${Notice} tone="warning">${t("recall.effect")}<//>
-      ${underWay > 0 && html`<${CheckboxField} form=${form} name="hold" label=${t("recall.hold")} />`}
+      ${underWay.length > 0 && holding}
+      ${!recall && starting.suspension !== "impossible" && html`<${CheckboxField} form=${form} name="suspend" label=${t("recall.suspend")} hint=${t("recall.suspend.hint")} />`}
     <//>
   `;
 }
 
-function Choice({ scope, reliance: { crossings, incomplete }, recall, caller }) {
-  const form = useForm({});
+function Choice({ scope, reliance: { crossings, incomplete, starting }, recall, caller }) {
+  const form = useForm({}, `registry.note/${scope.signer}/${withQuery(recall?.id ?? "recall", scope)}`);
   // The review keeps its own rows, so that a refresh cannot change what is signed.
   const [reviewed, setReviewed] = useState(/** @type {any} */ (null));
   const recalled = new Set(mrnsOf(recall?.crossings ?? []));
   const leftOut = new Set(recall?.list.left_out);
   const rows = crossings.filter(({ mrn }) => !recalled.has(mrn));
-  const { chosen, column, buttons } = useChoice(rows, (row) => row.other_side !== "same" && !leftOut.has(row.mrn));
-  if (reviewed) return html`<${RecallReview} ...${reviewed} recall=${recall} onBack=${() => setReviewed(null)} />`;
+  const { chosen, column, buttons } = choiceOf(form, rows, (row) => isUnconfirmed(row) && !leftOut.has(row.mrn));
+  if (reviewed)
+    return html`<${RecallReview} ...${reviewed} starting=${starting} recall=${recall} onSigned=${() => form.discard()} onBack=${() => setReviewed(null)} />`;
   const isOwn = !recall || (recall.open && recall.authority === caller.authority);
   const mayRecall = caller.isOfficer && isOwn && rows.length > 0;
   const review = ({ reason }) => {
     if (!chosen.length) throw new FormError(t("recall.none_chosen"));
     const ticked = new Set(chosen);
-    const left_out = mrnsOf(rows.filter((row) => !ticked.has(row)));
+    const left_out = mrnsOf(rows.filter((row) => isUnconfirmed(row) && !ticked.has(row)));
     const list = { ...scope, chosen: mrnsOf(chosen), left_out, incomplete };
-    setReviewed({ list, rows: chosen, reason: recall?.reason ?? reason });
+    setReviewed({ list, rows: chosen, leftOut: rows.length - chosen.length, reason: recall?.reason ?? reason });
   };
   const columns = [
     mayRecall && column,
     ...crossingColumns(),
     { title: t("recall.grounds"), value: groundsText },
+    massColumn("departure"),
+    massColumn("destination"),
     { title: t("recall.other_side"), value: (row) => t(`recall.other_side.${row.other_side}`) },
   ];
   const decision = html`
@@ -111,6 +122,7 @@ function Choice({ scope, reliance: { crossings, incomplete }, recall, caller }) 
     <${Card} id="reliance" flush title=${t("unaided.crossings")} count=${rows.length} actions=${mayRecall && buttons}>
       <${Table} label=${t("recall.reliance")} csv=${incomplete ? "reliance-incomplete" : "reliance"} columns=${columns} rows=${rows}
         pageSize=${10} rowKey=${(row) => row.mrn} empty=${html`<${Empty} title=${t("recall.empty")} />`} />
+      <p class="card-note">${t("recall.not_followed")}</p>
     <//>
     ${mayRecall && decision}
   `;
@@ -128,11 +140,11 @@ export function Reliance({ params, query, caller }) {
   const period = periodOf(query, DEFAULT_DAYS);
   const kid = query.kid ?? "";
   const { keys = [], notes = [] } = useData(`v1/view/registry/${subjectPath(signer)}`).data?.record ?? {};
-  const openRecall = ({ statement, note }) =>
+  const recallNotice = ({ statement, note }) =>
     html`<${Notice} title=${t("recall.open")} action=${html`<${Button} small href=${href("recall", statement)}>${t("help.open")}<//>`}>${note}<//>`;
   return html`
     <${Page} title=${t("recall.reliance")} subtitle=${t("recall.reliance.about")} back=${{ href: href("participant", signer), label: participantLabel(signer) }}>
-      ${notes.filter((note) => note.role === "recall" && note.pending).map(openRecall)}
+      ${notes.filter((note) => note.role === "recall" && note.pending).map(recallNotice)}
       <div class="filters">
         <${PeriodPicker} period=${period} />
         <select name="kid" aria-label=${t("nav.keys")} value=${kid} onChange=${({ target }) => setQuery({ kid: target.value })}>
@@ -148,8 +160,7 @@ export function Reliance({ params, query, caller }) {
 export function AddToRecall({ params: [id], caller }) {
   const body = (recall) => {
     if (!recall.list) return html`<${Notice} tone="warning">${t("recall.no_list")}<//>`;
-    const { kid, from_ms, until_ms } = recall.list;
-    return html`<${Crossings} scope=${{ signer: recall.signer, kid, from_ms, until_ms }} recall=${recall} caller=${caller} />`;
+    return html`<${Crossings} scope=${recall.scope} recall=${recall} caller=${caller} />`;
   };
   return html`
     <${Page} title=${t("recall.add")} back=${{ href: href("recall", id), label: t("recall.title") }}>

@@ -28,7 +28,7 @@ import {
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
-import { ParticipantNotes } from "../recalls/parts.js";
+import { ParticipantNotes, recallButton } from "../recalls/parts.js";
 import { KindsField } from "../records/named-fields.js";
 import { KeyStatus, keyState, rolesOf } from "./keys.js";
 
@@ -46,7 +46,7 @@ const ELSEWHERE = ["rotate", "publish_envelope_key", "suspend", "resume", "revok
 export function ParticipantTask({ view: { subject, tasks } }) {
   const button = (task) =>
     task.about
-      ? html`<${Button} small data-recall href=${href("recall", task.about)}>${t("recall.show")}<//>`
+      ? recallButton(task.about)
       : html`<${Button} small data-action="registry.note" href=${href("sign", "registry.note", subject)}>${actionName("registry.note")}<//>`;
   return html`<div class="queue-actions">${tasks.filter(({ mine }) => mine).map(button)}</div>`;
 }
@@ -58,8 +58,9 @@ function StillCounts({ id, kid }) {
 
 /** A note on a participant is asked for after a recall, or when its scale differs from the others or is outvoted. */
 export function participantHeadline({ tasks }) {
-  const task = tasks.find(({ code }) => code);
+  const task = tasks.find(({ code }) => code === "recall_interrupted") ?? tasks.find(({ code }) => code);
   if (!task) return "";
+  if (task.code === "recall_interrupted") return t("recall.unsigned", { n: task.detail });
   if (task.about) return t("recall.task");
   return t(task.code === "scale_differs" ? "scale.differs" : "scale.outvoted");
 }

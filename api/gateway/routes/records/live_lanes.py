@@ -19,6 +19,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
+from comity._api.gateway.records.recalls import find_recall
 from comity._api.gateway.routes.callers import MovementViewer, OwnOfficer, OwnTerminal
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -34,7 +35,6 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.held_trucks import holds_on
 from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
-from comity._api.gateway.routes.records.recalls import describe_recall
 from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
 from comity._api.gateway.routes.records.yard_reports import take_yard_report
 from comity._api.gateway.routes.remote_state import evaluate
@@ -268,8 +268,8 @@ async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, 
     wanted = await read_model(request, models.HoldRequest, MAX_ORDER_BYTES)
     holds = gateway.lane_board.holds
     if wanted.held and (recall_id := wanted.recall or recall_in(wanted.reason)):
-        recall = await describe_recall(gateway, bytes.fromhex(recall_id))
-        await write_for_lanes(holds.place_for_recall, recall, record, caller.id)
+        recall = await find_recall(gateway, bytes.fromhex(recall_id))
+        await write_for_lanes(holds.place_for_recall, recall.facts, record, caller.id)
     elif wanted.held:
         await write_for_lanes(holds.place, secrets.token_hex(8), identifiers_of(record), caller.id, wanted.reason)
     else:

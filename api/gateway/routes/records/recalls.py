@@ -1,17 +1,19 @@
-"""Lists what relied on a signer, the crossings of a recall, and a firm's recalled trips."""
+"""Answers what relied on a signer, how a recall stands, and which of a firm's trips are recalled."""
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Path, Query
 from fastapi.responses import Response
 
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.recalls import RecalledTripPage, RecallPage, ReliancePage
 from comity._api.gateway.records.lists import listed_records, viewers_of
 from comity._api.gateway.records.periods import PeriodOrDaysDep
+from comity._api.gateway.records.recalls import RecallState, active_keys, find_recall, reviewed_list
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.gateway.records.summaries import found_by_key, visible_to
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
@@ -24,19 +26,19 @@ from comity._api.gateway.routes.common import (
     problems,
 )
 from comity._api.gateway.routes.paging import Limit, encode_cursor, list_response, page_size, position_of
+from comity._api.gateway.routes.records.work import AllowedActions
 from comity._api.gateway.upstream.set_aside import may_lack_records
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.record import decode_movement, movement_key
+from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.notes import notes_of
-from comity._contracts.kernel.recall_notes import RECALL, informed_sides, open_recalls, opens_recall
+from comity._contracts.kernel.recall_notes import open_recalls
 from comity._contracts.queries.lists import RECALLED, list_query
-from comity._contracts.queries.reliance import crossing_row, recalled_row
+from comity._contracts.queries.reliance import crossing_row
 from comity._contracts.registry.record import decode_participant, participant_key
-from comity._ledger.statement import parse_statement
 
 router = APIRouter(tags=["records"])
 
-PAGE_CROSSINGS = 200
+Step = Literal["start", "resume", "clear", "adverse", "close", "acknowledge"]
 Cursor = Annotated[str | None, Query(max_length=2048, description="`next` of the previous page.")]
 _PROBLEMS = problems(
     "bad_request", "bad_cursor", *AUTHENTICATION, "not_found", "validators_unreachable", "index_incomplete"
@@ -55,11 +57,6 @@ _RECALL = {
 }
 
 
-def _page(gateway: Gateway, rows: list[dict[str, Any]], following: bytes | None, filters: str) -> dict[str, Any]:
-    cursor = None if following is None else encode_cursor(following.hex(), filters, gateway.cursors)
-    return {"crossings": rows, "incomplete": may_lack_records(), "next": cursor}
-
-
 @router.get(
     "/v1/reliance",
     operation_id="listReliance",
@@ -67,7 +64,7 @@ def _page(gateway: Gateway, rows: list[dict[str, Any]], following: bytes | None,
     description=(
         "For customs and auditors. A page follows a part of the signer's statements, so it may be empty although more "
         "follow, and a crossing may be on several pages. Join its `grounds`. The other side saw the same only if each "
-        "of its rows says so."
+        "of its rows says so. It follows neither the holds that the signer has lifted nor whom it has enrolled."
     ),
     response_model=ReliancePage,
     responses={200: example(_PAGE), **_PROBLEMS},
@@ -79,42 +76,50 @@ async def list_reliance(
     signer: Annotated[str, Query(min_length=1, max_length=64, description="The participant's id.")],
     kid: Annotated[str, Query(max_length=64, description="Only the key whose hexadecimal id begins like this.")] = "",
     cursor: Cursor = None,
+    for_recall: Annotated[bool, Query(description="Add `starting` to the first page.")] = False,
 ) -> Response:
     query = RelianceQuery(signer, kid.lower(), *period)
     filters = "\n".join((gateway.config.origin, caller.id, repr(query)))
     after = bytes.fromhex(position_of(cursor, filters, gateway.cursors))
     rows, following = await reliance_page(gateway.pool, query, after, gateway.unreadable.skipping)
-    return json_response(_page(gateway, rows, following, filters), 200, NO_STORE)
+    following_cursor = None if following is None else encode_cursor(following.hex(), filters, gateway.cursors)
+    page = {"crossings": rows, "incomplete": may_lack_records(), "next": following_cursor}
+    if for_recall and not cursor:
+        page["starting"] = await _starting(gateway, caller, query)
+    return json_response(page, 200, NO_STORE)
 
 
-async def describe_recall(gateway: Gateway, recall: bytes) -> dict[str, Any]:
-    found = await gateway.pool.statement(recall)
-    statement = parse_statement(found.statement) if found.found else None
-    if statement is None or not opens_recall(statement.kind, statement.sub, statement.payload):
-        raise Problem("not_found", "there is no recall with this id")
-    stored = await gateway.pool.records({participant_key(statement.sub), participant_key(statement.iss)})
-    notes = notes_of(decode_participant(stored[participant_key(statement.sub)]).notes)
-    payload: Any = statement.payload
-    return {
-        "id": recall.hex(),
-        "signer": statement.sub,
-        "by": statement.iss,
-        "authority": decode_participant(stored[participant_key(statement.iss)]).authority,
-        "reason": payload.get("note", ""),
-        "list_sha256": payload["sha256"].hex(),
-        "open": any(note.statement == recall for note in open_recalls(notes, statement.sub)),
-        "note_pending": any(note.statement == recall and note.status == "pending" for note in notes),
-        "informed": sorted(informed_sides(notes, recall, statement.sub)),
-    }
+async def _starting(gateway: Gateway, caller: Principal, query: RelianceQuery) -> dict[str, Any]:
+    key = participant_key(query.signer)
+    signer = decode_participant((await gateway.pool.records([key]))[key])
+    kid = next(each.kid.hex() for each in signer.keys if each.kid.hex().startswith(query.kid)) if query.kid else ""
+    alike = {}
+    for note in open_recalls(notes_of(signer.notes), signer.id):
+        is_own = note.authority == caller.authority
+        reviewed = await reviewed_list(gateway, caller, note.statement, note.sha256) if is_own else None
+        if reviewed and (reviewed.kid, reviewed.from_ms, reviewed.until_ms) == (kid, query.from_ms, query.until_ms):
+            alike[note.text] = note.statement.hex()
+    keys = active_keys(signer, kid, int(gateway.access.now_s * 1000))
+    possible = (await AllowedActions.of(gateway, caller)).possible("registry", signer)
+    suspension = "impossible"
+    # With their own key suspended, an officer could not sign the recall.
+    if keys and signer.id != caller.id and any(each["kind"] == "registry.suspend" for each in possible):
+        suspension = "advised" if OFFICER in signer.roles else "possible"
+    return {"side": caller.authority, "kid": kid, "open_recalls": alike, "active_keys": keys, "suspension": suspension}
 
 
 @router.get(
     "/v1/recalls/{id}",
     operation_id="getRecall",
-    summary="A recall, its open crossings, and who settled the others",
-    description="For customs and auditors. A participant's recalls are among the notes of its record.",
+    summary="How a recall stands, and what a step has to sign",
+    description=(
+        "For customs and auditors. A participant's recalls are among the notes of its record. With `step`, the answer "
+        "has the notes and holds that are `due` for the crossings in `among`, or is `bad_request` if the caller may "
+        "not take that step. The gateway itself signs and places nothing. The fields from `list` to `all_settled` "
+        "need all crossings, so they are absent with `among`, and with any step but `close`."
+    ),
     response_model=RecallPage,
-    responses={200: example({**_RECALL, **_PAGE}), **_PROBLEMS},
+    responses={200: example({**_RECALL, **_PAGE, "next": None}), **_PROBLEMS},
 )
 async def get_recall(
     gateway: GatewayDep,
@@ -125,25 +130,17 @@ async def get_recall(
     among: Annotated[
         str, Query(pattern="^[0-9A-Z,]*$", max_length=2000, description="Only these MRNs, separated by commas.")
     ] = "",
-    cursor: Cursor = None,
+    cursor: Annotated[str | None, Query(max_length=2048, description="Unused: one page has all crossings.")] = None,
+    step: Annotated[Step | None, Query(description="What the caller is about to do.")] = None,
+    hold: Annotated[bool, Query(description="With `start` or `resume`: hold even the trucks that were freed.")] = False,
+    leave_out: Annotated[int, Query(ge=0, description="With `close`: how many crossings may stay unreviewed.")] = 0,
 ) -> Response:
-    recall = bytes.fromhex(recall_id)
-    described = await describe_recall(gateway, recall)
-    filters = "\n".join((gateway.config.origin, caller.id, recall_id))
-    following = None
-    if among:
-        keys = [movement_key(mrn) for mrn in among.split(",") if mrn]
-    else:
-        after = bytes.fromhex(position_of(cursor, filters, gateway.cursors))
-        reply = await gateway.pool.find(RECALL, recall_id, after, PAGE_CROSSINGS)
-        keys = [match.key for match in reply.found]
-        following = reply.found[-1].position if reply.more else None
-    stored = await gateway.pool.records(keys) if keys else {}
-    rows = gateway.unreadable.map(
-        stored, lambda raw: recalled_row(decode_movement(raw), recall, described["authority"], described["signer"])
-    )
-    page = _page(gateway, [row for row in rows.values() if row], following, filters)
-    return json_response(described | page, 200, NO_STORE)
+    if cursor:
+        raise Problem("bad_cursor")
+    state = RecallState(gateway, caller, await find_recall(gateway, bytes.fromhex(recall_id)))
+    mrns = [mrn for mrn in dict.fromkeys(among.split(",")) if mrn]
+    page = await state.due(step, mrns, hold, leave_out) if step else await state.read(mrns if among else None)
+    return json_response(page, 200, NO_STORE)
 
 
 @router.get(

@@ -7,8 +7,11 @@ from contextlib import nullcontext
 import pytest
 
 from comity._api.client import recalls
-from comity._api.client.recalls import RecallProcedure, fetch_reliance
+from comity._api.client.errors import UnexpectedAnswer
+from comity._api.client.recalls import RecallSigner, fetch_reliance
+from comity._api.documents.attachments.kinds import PHOTO, RECALL_LIST
 from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
+from comity._api.gateway.config import AttachmentLimits
 from comity._api.gateway.records import reliance
 from comity._contracts.declaration.citations import noted_citation
 from comity._contracts.escort.record import decode_movement, movement_key
@@ -43,40 +46,38 @@ from tests.support.harnesses.memory_post import (
     WHY,
     grams,
 )
+from tests.support.lanes.lane_status import JPEG
 
 COLLEAGUE = "kz-kgd/officer-2"
 PLATE = "KZ/778ABC18"
+RELEASED_RECALL_FIELDS = "id signer by authority reason list_sha256 open note_pending informed"
 
 
 class Desk:
-    """A client that reads from the gateway, keeps files itself, and hands statements straight to the ledger."""
+    """A client that reads from the gateway, and hands statements straight to the ledger."""
 
     def __init__(self, post):
         self.post = post
         self.border = post.border
-        self.files = {}
-        self.holds = {}
+        self.holds_fail = False
         self.payloads = []
         self.notes_until_outage = -1
         self.border.enrol(COLLEAGUE, "customs.officer")
 
-    def _query(self, path, query):
-        return self.post.ask(path.removeprefix("/v1/"), params={name: value for name, value in query.items() if value})
+    def _query(self, path, query, who=KZ):
+        return self.post.client(who)._query("/v1/" + path.removeprefix("/v1/"), query)
 
     def participant(self, name):
         return self.post.ask(f"participants/{name}")
 
-    def _set_truck_hold(self, mrn, held, reason):
-        if self.notes_until_outage == 0:
+    def _set_truck_hold(self, mrn, **wanted):
+        if self.notes_until_outage == 0 or self.holds_fail:
             raise ConnectionError
-        self.post.client()._set_truck_hold(mrn, held=held, reason=reason)
-        self.holds[mrn] = reason
+        self.post.client()._set_truck_hold(mrn, **wanted)
 
-    def put_attachment(self, _, data):
-        self.files[hashlib.sha256(data).hexdigest()] = data
-
-    def attachment(self, sha256, statement_id):
-        return self.files[sha256]
+    def put_attachment(self, media_type, data):
+        path = f"attachments/{hashlib.sha256(data).hexdigest()}"
+        assert self.post.request("PUT", path, media_type=media_type, content=data).is_success
 
     def submit(self, raw, wait):
         self.notes_until_outage -= 1
@@ -93,7 +94,7 @@ class Desk:
             claims = {"iss": who, "sub": subject, "iat_s": self.border.now_ms // 1000, "cti": secrets.token_bytes(16)}
             return sign_statement(key_of(who), kind=kind, payload=payload, **claims)
 
-        return RecallProcedure(self, who, sign)
+        return RecallSigner(OfficersClient(self, who), sign)
 
     def trip(self, state="discharged", **plan):
         return self.border.trip(self.border.declare(), state, **plan)
@@ -118,12 +119,25 @@ class Desk:
         return [row["subject"] for row in self.post.ask("work", who)["work"] if row["contract"] != "declaration"]
 
 
+class OfficersClient:
+    def __init__(self, desk, who):
+        self._desk = desk
+        self._who = who
+
+    def _query(self, path, query):
+        return self._desk._query(path, query, self._who)
+
+    def __getattr__(self, name):
+        return getattr(self._desk, name)
+
+
 @pytest.fixture
-def desk(request, monkeypatch):
+def desk(request, monkeypatch, tmp_path):
     monkeypatch.setattr(reliance, "PAGE_STATEMENTS", 3)
     monkeypatch.setattr(recalls, "BATCH_NOTES", 2)
     options = dict(getattr(request, "param", {}))
-    with local_gateway(border=IndexedPost(options.pop("version", NEWEST_ESCORT), **options)) as post:
+    border = IndexedPost(options.pop("version", NEWEST_ESCORT), **options)
+    with local_gateway(border=border, attachments=AttachmentLimits(tmp_path / "files")) as post:
         yield Desk(post)
 
 
@@ -195,9 +209,9 @@ def test_resuming_sets_the_intended_holds_and_they_lead_to_the_recall(desk):
     recall = desk.participant(GATE)["record"]["notes"][0]["statement"]
     desk.of(COLLEAGUE).resume(recall)
     assert desk.post.is_held(mrn)
-    assert desk.of().status(desk.holds[mrn].split()[-1])["id"] == recall
+    assert desk.post.ask("lanes/holds")["trucks"][0]["holds"][0]["recall"] == recall
     desk.post.set_hold(mrn, False)
-    assert "--hold" in " ".join(_status_lines(desk.of().resume(recall)))
+    assert desk.of().resume(recall)["unheld"] == []
     assert not desk.post.is_held(mrn)
     assert "may still be held" in " ".join(_status_lines(desk.of().settle(recall, [mrn])))
 
@@ -211,19 +225,16 @@ def test_the_reviewed_list_has_the_whole_id_of_a_key(desk):
 
 def test_a_recall_whose_list_names_an_unknown_key_stays_readable(desk):
     file = RecallList(GATE, "0" * 64, 0, 1, [], [], False).encode()
-    desk.put_attachment("", file)
+    desk.put_attachment(RECALL_LIST.media_type, file)
     desk.border.do("registry.note", CN, GATE, opening_note(GATE, "stolen", hashlib.sha256(file).digest()))
-    desk._query = desk.post.client()._query
     assert desk.of().acknowledge(desk.border.last_statement.id_hex)["unreviewed"] is None
 
 
-@pytest.mark.parametrize(
-    "file",
-    [b"\xff\xd8 a photo", RecallList(GATE, "0" * 70_000, 0, 1, [], [], False).encode()],
-    ids=["photo", "long_kid"],
-)
-def test_a_recall_whose_file_is_no_list_can_be_acknowledged(desk, file):
-    desk.put_attachment("", file)
+@pytest.mark.parametrize("is_stored", [True, False], ids=["photo", "absent"])
+def test_a_recall_whose_file_is_no_list_can_be_acknowledged(desk, is_stored):
+    file = JPEG
+    if is_stored:
+        desk.put_attachment(PHOTO.media_type, file)
     desk.border.do("registry.note", CN, GATE, opening_note(GATE, "stolen", hashlib.sha256(file).digest()))
     assert desk.of().acknowledge(desk.border.last_statement.id_hex)["list"] is None
     assert desk.queue() == []
@@ -246,11 +257,11 @@ def test_a_colleagues_simultaneous_clearance_does_not_swallow_an_adverse_result(
     recall = desk.recall([mrn])
     query = desk._query
 
-    def clear_first(path, values):
+    def clear_first(path, values, who):
         if "among" in values:
             desk._query = query
             desk.of(COLLEAGUE).settle(recall, [mrn])
-        return query(path, values)
+        return query(path, values, who)
 
     desk._query = clear_first
     with pytest.raises(Misuse, match="cleared already"):
@@ -505,7 +516,16 @@ def test_every_plate_of_a_truck_finds_its_trip(desk, plate):
 
 
 @pytest.mark.parametrize(
-    "data", [b"[]", b"{}", b"\xff", b"[" * 5000, RecallList(GATE, "", 0, 1, [7], [], False).encode()], ids=range(5)
+    "data",
+    [
+        b"[]",
+        b"{}",
+        b"\xff",
+        b"[" * 5000,
+        RecallList(GATE, "", 0, 1, [7], [], False).encode(),
+        RecallList(GATE, "0" * 70_000, 0, 1, [], [], False).encode(),
+    ],
+    ids=range(6),
 )
 def test_a_file_that_is_no_reviewed_list_is_refused(data):
     with pytest.raises(Malformed):
@@ -515,7 +535,7 @@ def test_a_file_that_is_no_reviewed_list_is_refused(data):
 @pytest.fixture
 def recall_command(desk, monkeypatch):
     session = Session(desk, KZ, None, as_json=False)
-    monkeypatch.setattr("comity._nodes.cli.statements.recalls._procedure", lambda _: nullcontext(desk.of()))
+    monkeypatch.setattr("comity._nodes.cli.statements.recalls._signing", lambda _: nullcontext(desk.of()))
     monkeypatch.setattr("comity._nodes.cli.session.open_session", lambda *_, **__: nullcontext(session))
     return lambda *words, **options: run_command("recall", *words, "--gateway", "http://gateway.invalid", **options)
 
@@ -537,3 +557,163 @@ def test_a_repeated_start_warns_of_the_crossings_that_stay_settled(desk, recall_
     (note,) = desk.participant(GATE)["record"]["notes"]
     desk.of().settle(note["statement"], [cleared])
     assert f"settled already: 1, such as {cleared}" in recall_command(*start, status=0).stderr
+
+
+def tasks_of(desk, who, subject):
+    rows = [row for row in desk.post.ask("work", who)["work"] if row["subject"] == subject]
+    return [task for row in rows for task in row["tasks"] if task["mine"]]
+
+
+def test_a_recall_stays_open_until_later_crossings_are_added_or_expressly_left_out(desk):
+    first = desk.trip()
+    midnight_ms = desk.border.now_ms + 3_600_000
+    recall = desk.of().start(fetch_reliance(desk, GATE, "", 0, midnight_ms), "it read low", None, False)["id"]
+    desk.border.wait(7200)
+    added = desk.trip()
+    status = desk.of().settle(recall, [first])
+    assert status["open"]
+    assert status["unreviewed"] == [added]
+    assert desk.queue() == [GATE]
+    desk.of().resume(recall, [added])
+    desk.trip()
+    desk.trip()
+    assert desk.of().settle(recall, [added], leave_out=1)["open"]
+    assert not desk.of().settle(recall, [], leave_out=2)["open"]
+    assert desk.queue() == []
+
+
+def test_a_crossing_that_the_other_side_no_longer_confirms_is_unreviewed(desk):
+    confirmed = desk.trip("arrived")
+    desk.border.do("read", FAR, confirmed, {"mass_g": grams(45), "tare_g": grams(15)})
+    chosen, _unticked = (desk.trip() for _ in range(2))
+    recall = desk.recall([chosen])
+    assert desk.of().status(recall)["unreviewed"] == []
+    desk.border.do("read", FAR, confirmed, {"mass_g": grams(48)})
+    assert desk.of().status(recall)["unreviewed"] == [confirmed]
+
+
+def test_the_signer_is_suspended_only_on_request_and_before_the_reason_is_recorded(desk):
+    desk.trip()
+    relying = fetch_reliance(desk, GATE, "", 0, None)
+    assert desk.of().start(relying, "it read low", None, False)["active_keys"] == [key_of(GATE).public.kid.hex()]
+    desk.payloads.clear()
+    assert desk.of().start(relying, "stolen", None, False, suspend=True)["active_keys"] == []
+    assert desk.payloads[0] == {"kid": key_of(GATE).public.kid, "reason": "stolen"}
+    size = desk.border.chain.size
+    desk.of().start(relying, "stolen", None, False, suspend=True)
+    assert desk.border.chain.size == size
+
+
+def test_suspension_is_advised_for_a_colleague_and_impossible_for_oneself_and_the_other_side(desk):
+    mrn = desk.trip()
+    expected = {GATE: "possible", COLLEAGUE: "advised", KZ: "impossible", FAR: "impossible"}
+    scopes = {signer: fetch_reliance(desk, signer, "", 0, None) for signer in expected}
+    assert {signer: desk.of().starting(scope)["suspension"] for signer, scope in scopes.items()} == expected
+    size = desk.border.chain.size
+    with pytest.raises(Misuse, match="cannot suspend"):
+        desk.of().start(scopes[FAR], "it read low", [mrn], False, suspend=True)
+    assert desk.border.chain.size == size
+
+
+def test_the_other_side_has_a_task_for_an_adverse_result_until_it_acknowledges_that(desk):
+    cleared, adverse = (desk.trip() for _ in range(2))
+    recall = desk.recall(None)
+    desk.of(CN).acknowledge(recall)
+    desk.of().settle(recall, [cleared])
+    assert desk.queue(CN) == []
+    assert not desk.of().settle(recall, [adverse], "two tonnes more")["open"]
+    desk.border.do("note", CN, adverse, {"kind": "laboratory", "sha256": bytes(32)})
+    assert [(task["code"], task["about"]) for task in tasks_of(desk, CN, adverse)] == [("recall_adverse", recall)]
+    assert desk.of(CN).status(recall)["unacknowledged"] == [adverse]
+    assert desk.queue() == []
+    desk.of(CN).acknowledge(recall)
+    assert desk.queue(CN) == []
+
+
+def test_the_queue_says_how_many_notes_an_interrupted_recall_lacks(desk):
+    mrns = [desk.trip() for _ in range(3)]
+    desk.notes_until_outage = 2
+    with pytest.raises(ConnectionError):
+        desk.recall(mrns)
+    (task,) = tasks_of(desk, KZ, GATE)
+    assert (task["code"], task["detail"]) == ("recall_interrupted", "2")
+    desk.of().resume(task["about"])
+    assert [task["code"] for task in tasks_of(desk, KZ, GATE)] == ["recall_open"]
+
+
+def test_a_hold_that_has_failed_is_missing_although_its_crossing_has_its_note(desk):
+    mrn = desk.trip("started")
+    desk.holds_fail = True
+    with pytest.raises(ConnectionError):
+        desk.of().start(fetch_reliance(desk, GATE, "", 0, None), "it read low", None, True)
+    desk.holds_fail = False
+    recall = desk.participant(GATE)["record"]["notes"][0]["statement"]
+    assert desk.of().status(recall)["unsigned"] == []
+    assert desk.of().status(recall)["unheld"] == [mrn]
+    assert desk.of(CN).status(recall)["unheld"] == []
+    desk.of().resume(recall)
+    assert desk.post.is_held(mrn)
+
+
+def test_the_list_has_the_masses_of_both_sides(desk):
+    mrn = desk.trip("offered")
+    desk.border.do("accept", FAR, mrn, desk.border.weighed(mrn, 49))
+    (row,) = fetch_reliance(desk, GATE, "", 0, None)["crossings"]
+    assert (row["departure_g"], row["destination_g"]) == (grams(30), grams(34))
+
+
+def test_the_review_names_the_trucks_that_have_left_and_what_the_list_omits(desk, recall_command):
+    desk.trip("started")
+    gone = desk.trip("handed_over")
+    start = ("start", GATE, "--from", "2020-01-01", "--reason", "it read low", "--all", "--hold")
+    review = recall_command(*start, status=2).stderr
+    assert "can stop: 1; they will be held" in review
+    assert f"stops only their next trip: {gone}\n" in review
+    assert "neither the holds that the signer has lifted" in review
+    assert "--suspend would" in review
+
+
+def test_the_command_suspends_and_leaves_out_only_with_its_options(desk, recall_command):
+    desk.trip()
+    recall = desk.recall(None)
+    later = desk.trip()
+    assert "--leave-out" in recall_command("clear", recall, "--all", "--yes", status=0).stdout
+    assert f"{later} is left out" in recall_command("clear", recall, "--all", "--leave-out", "--yes", status=0).stderr
+    assert not desk.of().status(recall)["open"]
+    recall_command("start", GATE, "--from", "2020-01-01", "--reason", "again", "--suspend", "--yes", status=0)
+    assert desk.participant(GATE)["record"]["keys"][0]["state"] == "suspended"
+
+
+def test_a_gateway_of_an_earlier_release_is_refused_before_anything_is_signed(desk):
+    mrn = desk.trip()
+    recall = desk.recall([mrn])
+    query = desk._query
+    released = {*RELEASED_RECALL_FIELDS.split(), "crossings", "incomplete", "next"}
+
+    def as_released(path, values, who=KZ):
+        known = {name: value for name, value in values.items() if name not in ("step", "hold", "for_recall")}
+        return {name: value for name, value in query(path, known, who).items() if name in released}
+
+    desk._query = as_released
+    desk.payloads.clear()
+    for step in (
+        lambda: desk.recall([mrn], AGRO),
+        lambda: desk.of().status(recall),
+        lambda: desk.of().resume(recall),
+        lambda: desk.of().settle(recall, [mrn]),
+        lambda: desk.of(CN).acknowledge(recall),
+    ):
+        with pytest.raises(Misuse, match=r"needs release 0\.13\.0"):
+            step()
+    assert desk.payloads == []
+
+
+def test_a_client_signs_no_note_on_a_crossing_that_it_has_not_asked_about(desk):
+    asked, other = (desk.trip() for _ in range(2))
+    recall = desk.recall(None)
+    query = desk._query
+    desk._query = lambda path, values, who: query(path, values | {"among": other}, who)
+    with pytest.raises(UnexpectedAnswer):
+        desk.of().settle(recall, [asked])
+    desk._query = query
+    assert set(desk.states(recall).values()) == {"open"}

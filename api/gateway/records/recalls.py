@@ -1,0 +1,302 @@
+"""Works out how a recall stands, and what each of its steps still has to sign.
+
+### How a recall stands
+
+The gateway works out a recall's state from the ledger, the reviewed list and its own holds. It stores nothing else, so
+any officer of the side can continue after an interruption. The console, the command and Python show that state, ask
+which notes and holds a step lacks, and sign those. They write [the notes](#recalls) themselves, and take no text
+from the gateway.
+
+| `GET /v1/recalls/{id}` | has the crossings that |
+| --- | --- |
+| `crossings` | have their note, each with its result |
+| `unsigned` | were chosen and lack their note. The queue says how many. |
+| `unheld` | are meant to be held, but that this gateway has never held. A lifted hold is not missing. |
+| `unreviewed` | rely on the signer and are not confirmed, but were neither recalled nor left out by an officer |
+| `unacknowledged` | have an adverse result that the caller's side has yet to acknowledge |
+
+A crossing becomes unreviewed if the signer goes on signing, or if the other side no longer confirms it. So while a
+recall is open, a period that had not ended when it was made has no end.
+
+The last result closes the recall, unless a crossing is unsigned or unreviewed, or a record is set aside. An officer can
+add the unreviewed ones, or expressly leave them out when closing it.
+
+The review offers to suspend the signer's keys, if the officer may. That is signed first, because a suspect can read the
+reason. The console preselects it if the signer is an officer. Only a registrar can resume a key.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from comity._api.documents.attachments.kinds import RECALL_LIST
+from comity._api.documents.attachments.recall_list import RecallList, parse_recall_list
+from comity._api.gateway.access.viewers import Principal
+from comity._api.gateway.core import Gateway
+from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.files.storage.threads import in_storage_thread
+from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
+from comity._api.gateway.upstream.set_aside import may_lack_records
+from comity._api.protocol.problems import Problem
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement, decode_movement, movement_key
+from comity._contracts.kernel.listing import Task
+from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.notes import notes_of
+from comity._contracts.kernel.recall_notes import (
+    RECALL,
+    informed_sides,
+    open_recalls,
+    opens_recall,
+    unacknowledged_results,
+)
+from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, is_under_way, merge_crossings, recalled_row
+from comity._contracts.registry.record import ACTIVE, Participant, decode_participant, participant_key
+from comity._ledger.statement import parse_statement
+
+PAGE_CROSSINGS = 200
+_FILE_IS_ABSENT = ("not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept")
+
+
+@dataclass(frozen=True)
+class Recall:
+    """What a recall's own notes say. `facts` are the first fields of its `RecallPage`."""
+
+    id: bytes
+    opened_ms: int
+    suspect: Participant
+    facts: dict[str, Any]
+
+
+async def find_recall(gateway: Gateway, recall: bytes) -> Recall:
+    found = await gateway.pool.statement(recall)
+    statement = parse_statement(found.statement) if found.found else None
+    if statement is None or not opens_recall(statement.kind, statement.sub, statement.payload):
+        raise Problem("not_found", "there is no recall with this id")
+    stored = await gateway.pool.records({participant_key(statement.sub), participant_key(statement.iss)})
+    suspect = decode_participant(stored[participant_key(statement.sub)])
+    notes = notes_of(suspect.notes)
+    payload: Any = statement.payload
+    facts = {
+        "id": recall.hex(),
+        "signer": statement.sub,
+        "by": statement.iss,
+        "authority": decode_participant(stored[participant_key(statement.iss)]).authority,
+        "reason": payload.get("note", ""),
+        "list_sha256": payload["sha256"].hex(),
+        "open": any(note.statement == recall for note in open_recalls(notes, statement.sub)),
+        "note_pending": any(note.statement == recall and note.status == "pending" for note in notes),
+        "informed": sorted(informed_sides(notes, recall, statement.sub)),
+    }
+    return Recall(recall, found.block_time_ms, suspect, facts)
+
+
+async def reviewed_list(gateway: Gateway, caller: Principal, recall: bytes, sha256: bytes | None) -> RecallList | None:
+    """Return None if the file is absent or no list, because the other side must still be able to acknowledge it."""
+    try:
+        entry = await gateway.attaching.entry(caller, sha256 or b"", recall)
+        return parse_recall_list(await gateway.attaching.read(entry)) if entry.kind is RECALL_LIST else None
+    except Problem as problem:
+        if problem.code not in _FILE_IS_ABSENT:
+            raise
+        return None
+
+
+def active_keys(signer: Participant, kid: str, now_ms: int) -> list[str]:
+    """Return the keys that begin with `kid` and can sign, now or later."""
+    keys = (key.kid.hex() for key in signer.keys if key.state == ACTIVE and not key.expired(now_ms))
+    return [each for each in keys if each.startswith(kid.lower())]
+
+
+async def _recalled_keys(gateway: Gateway, recall: bytes) -> list[str]:
+    keys: list[str] = []
+    after = b""
+    while True:
+        reply = await gateway.pool.find(RECALL, recall.hex(), after, PAGE_CROSSINGS)
+        keys += [match.key for match in reply.found]
+        if not reply.more:
+            return keys
+        after = reply.found[-1].position
+
+
+async def with_progress(gateway: Gateway, caller: Principal, task: Task, suspect: Any) -> Task:
+    """Give an open recall's task the number of missing notes. It reads no movement, because queues are polled."""
+    if task.code != "recall_open":
+        return task
+    note = next(note for note in notes_of(suspect.notes) if note.statement.hex() == task.about)
+    with suppress(Problem, StorageUnavailable):  # the queue must open without the files
+        if reviewed := await reviewed_list(gateway, caller, note.statement, note.sha256):
+            missing = {*map(movement_key, reviewed.chosen)}.difference(await _recalled_keys(gateway, note.statement))
+            if missing:
+                count = str(len(missing))
+                return Task.of(task.events, task.by, task.roles, "recall_interrupted", about=task.about, detail=count)
+    return task
+
+
+class RecallState:
+    """A recall as one caller sees it. `read` loads it. The methods raise Problem."""
+
+    def __init__(self, gateway: Gateway, caller: Principal, recall: Recall) -> None:
+        self._gateway = gateway
+        self._caller = caller
+        self._recall = recall
+        self._facts = recall.facts
+        self._reviewed: RecallList | None = None
+        self._trips: dict[str, Movement] = {}
+        self._rows: dict[str, dict[str, Any]] = {}
+
+    async def read(self, mrns: Sequence[str] | None) -> dict[str, Any]:
+        """Return its `RecallPage`. That of some crossings lacks what depends on all of them."""
+        gateway = self._gateway
+        recall = self._recall
+        sha256 = bytes.fromhex(self._facts["list_sha256"])
+        self._reviewed = await reviewed_list(gateway, self._caller, recall.id, sha256)
+        keys = [*map(movement_key, mrns or ())]
+        if mrns is None:
+            # The index follows the log with a delay, so the chosen ones are read too.
+            chosen = map(movement_key, self._reviewed.chosen if self._reviewed else ())
+            keys = [*dict.fromkeys((*await _recalled_keys(gateway, recall.id), *chosen))]
+        for first in range(0, len(keys), PAGE_CROSSINGS):
+            stored = await gateway.pool.records(keys[first : first + PAGE_CROSSINGS])
+            gateway.unreadable.map(stored, self._add_trip)
+        page = self._facts | {"crossings": [*self._rows.values()], "next": None}
+        if mrns is None:
+            page |= await self._summary()
+        return page | {"incomplete": may_lack_records()}
+
+    def _add_trip(self, raw: bytes) -> None:
+        trip = decode_movement(raw)
+        row = recalled_row(trip, self._recall.id, self._facts["authority"], self._facts["signer"])
+        self._trips[trip.plan.mrn] = trip
+        if row:
+            self._rows[trip.plan.mrn] = row
+
+    async def _summary(self) -> dict[str, Any]:
+        reviewed = self._reviewed
+        now_ms = int(self._gateway.access.now_s * 1000)
+        summary: dict[str, Any] = dict.fromkeys(("list", "scope", "unsigned", "unreviewed"))
+        summary["active_keys"] = active_keys(self._recall.suspect, reviewed.kid if reviewed else "", now_ms)
+        summary["unacknowledged"] = self._unacknowledged()
+        summary["unheld"] = await self._unheld() if self._facts["open"] and self._sees_holds() else []
+        if reviewed:
+            summary["list"] = reviewed._asdict()
+            summary["scope"] = self._scope(reviewed)._asdict()
+            summary["unsigned"] = self._without_note([*dict.fromkeys((*reviewed.chosen, *self._rows))])
+            summary["unreviewed"] = await self._unreviewed(reviewed)
+        is_settled = summary["unsigned"] == [] and not any(row["pending"] for row in self._rows.values())
+        return summary | {"all_settled": is_settled and not may_lack_records()}
+
+    def _state(self, mrn: str) -> str:
+        return str(self._rows[mrn]["state"]) if mrn in self._rows else ""
+
+    def _without_note(self, mrns: Sequence[str]) -> list[str]:
+        return [mrn for mrn in mrns if self._state(mrn) in ("", VOID)]
+
+    def _is_settled(self, mrn: str) -> bool:
+        return self._state(mrn) not in ("", VOID, "open")
+
+    def _scope(self, reviewed: RecallList) -> RelianceQuery:
+        goes_on = self._facts["open"] and reviewed.until_ms > self._recall.opened_ms
+        until_ms = END_OF_TIME_MS if goes_on else reviewed.until_ms
+        return RelianceQuery(self._facts["signer"], reviewed.kid.lower(), reviewed.from_ms, until_ms)
+
+    async def _relying(self, reviewed: RecallList) -> list[dict[str, Any]]:
+        gateway = self._gateway
+        rows = []
+        after: bytes | None = b""
+        while after is not None:
+            page, after = await reliance_page(gateway.pool, self._scope(reviewed), after, gateway.unreadable.skipping)
+            rows += page
+        return merge_crossings(rows)
+
+    async def _unreviewed(self, reviewed: RecallList) -> list[str] | None:
+        try:
+            relying = await self._relying(reviewed)
+        except Problem as problem:
+            # A handwritten list may name no real key. Its recall must stay readable.
+            if problem.code != "bad_request":
+                raise
+            return None
+        known = {*reviewed.chosen, *reviewed.left_out, *self._rows}
+        return [row["mrn"] for row in relying if row["other_side"] != SAME and row["mrn"] not in known]
+
+    def _unacknowledged(self) -> list[str]:
+        notes = {mrn: timeline_of(self._trips[mrn]).notes for mrn in self._rows}
+        side = self._caller.authority
+        return [mrn for mrn in notes if self._recall.id in unacknowledged_results(notes[mrn], mrn, side)]
+
+    def _sees_holds(self) -> bool:
+        is_own_side = self._caller.authority == self._facts["authority"] == self._gateway.config.authority
+        return is_own_side and OFFICER in self._caller.roles
+
+    def _to_hold(self) -> list[str]:
+        return [mrn for mrn, trip in self._trips.items() if is_under_way(trip) and not self._is_settled(mrn)]
+
+    async def _unheld(self) -> list[str]:
+        if not (self._reviewed and self._reviewed.hold):
+            return []
+        held: set[str] = set()
+        if self._sees_holds():
+            holds = self._gateway.lane_board.holds
+            held = await in_storage_thread(holds.ever_held_for, self._facts["id"], self._recall.opened_ms / 1000)
+        return [mrn for mrn in self._to_hold() if mrn not in held]
+
+    async def due(self, step: str, mrns: Sequence[str], hold: bool, leave_out: int) -> dict[str, Any]:
+        """Return the `RecallPage` with what a step lacks for these crossings, or refuse the step."""
+        page = await self.read(None if step == "close" else mrns)
+        self._check_officer(step)
+        holds: list[str] = []
+        notes: list[tuple[str, str | None]] = []
+        if step in ("start", "resume"):
+            await self._check_recallable(step, mrns)
+            notes = [(mrn, None) for mrn in self._without_note(mrns)]
+            if hold:
+                holds = self._to_hold()
+            elif step == "resume":
+                holds = await self._unheld()
+        elif step in ("clear", "adverse"):
+            self._check_result("cleared" if step == "clear" else step, mrns)
+            notes = [(mrn, pending) for mrn in mrns for pending in self._rows[mrn]["pending"]]
+        elif step == "acknowledge":
+            notes = [(mrn, None) for mrn in self._unacknowledged()]
+            if self._caller.authority not in page["informed"]:
+                notes.append(("", None))
+        elif page["open"] and page["all_settled"] and len(page["unreviewed"] or ()) <= leave_out:
+            notes = [("", page["id"] if page["note_pending"] else None)]
+        return page | {"due": {"holds": holds, "notes": [{"mrn": mrn, "settles": each} for mrn, each in notes]}}
+
+    def _check_officer(self, step: str) -> None:
+        authority = self._facts["authority"]
+        if step != "acknowledge" and self._caller.authority != authority:
+            raise Problem("bad_request", f"only an officer of {authority} can continue or settle its recall")
+        if step not in ("start", "resume") and self._caller.id == self._facts["signer"]:
+            raise Problem("bad_request", "this recall is about your own statements: a colleague must do this")
+
+    async def _check_recallable(self, step: str, mrns: Sequence[str]) -> None:
+        reviewed = self._reviewed
+        if not self._facts["open"]:
+            raise Problem("bad_request", "this recall is closed: start a new one")
+        if reviewed is None:
+            raise Problem("bad_request", "this gateway lacks the recall's list: use the gateway at which it was made")
+        added = set(mrns).difference(reviewed.chosen, self._rows)
+        if added and (unknown := added.difference(row["mrn"] for row in await self._relying(reviewed))):
+            expected = f"a crossing that relied on {self._facts['signer']} in the period"
+            raise Problem("bad_request", f"expected {expected}, got {min(unknown)!r:.40}")
+        # Repeating a start must stay safe, so only adding a settled crossing is an error.
+        if step == "resume" and (mrn := next(filter(self._is_settled, mrns), None)):
+            remedy = "start a recall with another reason for it"
+            raise Problem("bad_request", f"{mrn} is {self._state(mrn)} already: {remedy}")
+
+    def _check_result(self, wanted_state: str, mrns: Sequence[str]) -> None:
+        for mrn in mrns:
+            state = self._state(mrn)
+            if not state:
+                raise Problem("bad_request", f"expected a crossing of this recall, got {mrn!r:.40}")
+            if state == VOID:
+                raise Problem("bad_request", f"{mrn} was settled by the suspect: resume the recall first")
+            if state not in ("open", wanted_state):
+                remedy = "add or retract a note on that movement instead"
+                raise Problem("bad_request", f"{mrn} is {state} already: {remedy}")
