@@ -78,6 +78,10 @@ def test_no_load_of_an_alarm_crosses_and_every_truck_can_be_freed():
     assert alarm_failures(range(12)) == {}
 
 
+def test_a_lanes_own_stop_is_no_disagreement_with_the_holds():
+    assert alarm_failures([920012]) == {}
+
+
 @pytest.mark.parametrize("bug", ALARM_BUGS)
 def test_a_planted_bug_lets_the_load_of_an_alarm_cross(bug):
     story = AlarmStory(0, **ALARM_STORIES[bug])
