@@ -32,7 +32,7 @@ def recall_at_two_gateways(processes, urls, second_url):
         second.client._set_truck_hold(mrns[0], held=False, reason="Weighed again")
         (lift,) = first.client._truck_holds({"lifted_days": 1})["lifted"]
         assert lift["reason"] == "Weighed again"
-        assert lift["holds"][0]["reason"] == f"recall {recall}"
+        assert lift["holds"][0]["recall"] == recall
 
 
 async def test_a_recall_is_started_at_one_gateway_and_settled_at_another(tmp_path, shared):
