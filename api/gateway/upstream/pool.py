@@ -300,7 +300,7 @@ class ValidatorPool:
                         detail = details
                     continue
                 if found is Freshness.CURRENT:
-                    self._shown_final = max(self._shown_final, _shown_as_final(reply))
+                    self._shown_final = max(self._shown_final, _shown_as_final(request, reply))
                     return reply
                 behind = ever_behind = True
             attempt += 1
@@ -565,11 +565,11 @@ class ValidatorPool:
         return reply.data if reply.found else None
 
 
-def _shown_as_final(reply: object) -> int:
+def _shown_as_final(request: Any, reply: object) -> int:
     """Return the minimum final size that this response implies."""
     if isinstance(reply, wire.StatementInfo) and reply.found and reply.final:
         return reply.index + 1
-    if isinstance(reply, wire.EntriesReply) and reply.entries:  # only final entries were requested
+    if isinstance(reply, wire.EntriesReply) and reply.entries and request.final_only:
         return reply.entries[-1].index + 1
     return 0
 

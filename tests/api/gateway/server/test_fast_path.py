@@ -103,6 +103,16 @@ async def test_both_paths_give_identical_responses(running: ServedGateway, monke
     assert {status for status, _, _ in answered[0]} == {200, 304, 400, 401, 404, 409}
 
 
+async def test_reading_entries_that_are_not_final_makes_no_validator_seem_behind(running: ServedGateway, clock) -> None:
+    await grow(running, 1)
+    running.ledger.finalise_at_once = False
+    last = signed_statement()
+    running.ledger.append(last.raw)
+    assert (await running.gateway.pool.committed_entries(0, 100)).next > running.ledger.final_size
+    asking = running.http.get(f"/v1/statements/{last.id_hex}/proof", headers=running.auth("kz-kgd/officer"))
+    assert (await clock.advance_until(asking)).status_code == 409
+
+
 async def test_fast_path_requests_are_measured_under_their_operation(running: ServedGateway) -> None:
     await grow(running, 1)
     await running.http.get("/log/checkpoint")

@@ -18,8 +18,9 @@ from comity._api.gateway.routes.records import work
 from comity._api.protocol.problems import type_of
 from comity._contracts.declaration.record import Goods, Recognition
 from comity._contracts.declaration.v1.contract import DECLARATION
-from comity._contracts.escort.record import IncidentReport
+from comity._contracts.escort.record import DISPUTED, HELD, IncidentReport
 from comity._contracts.execute import contract_key
+from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
 from comity._ledger.cbor import encode
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.support.clock import Clock
@@ -206,7 +207,8 @@ async def test_due_movements_are_found_without_reading_all_that_have_a_deadline(
     listed = running.gateway.pool.listed
 
     async def counted(*args: Any, **how: Any) -> Any:
-        asked.append(how["limit"])
+        if args != list_query(MOVEMENTS, viewer=ALL, state=(HELD, DISPUTED)):  # the gateway lists these as it starts
+            asked.append(how["limit"])
         return await listed(*args, **how)
 
     running.gateway.pool.listed = counted  # type: ignore[method-assign]
