@@ -119,6 +119,8 @@ class Rules:
     yards_are_not_customs: bool = False
     # No signer uses up the room of another in a bounded list, and no finding is dropped without a trace (`room`).
     signers_share_room: bool = False
+    # Another document does not take the place of one with customs' adverse note (`settlement`).
+    noted_documents_stay: bool = False
 
     # Plans and amendments.
 
@@ -273,6 +275,7 @@ VERSION_11 = replace(
     version=11,
     yards_are_not_customs=True,
     signers_share_room=True,
+    noted_documents_stay=True,
     changed_tare_counts_once=True,
     every_note_ends_silence=True,
     refusals_stay_with_goods=True,

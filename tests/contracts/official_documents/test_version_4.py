@@ -61,6 +61,23 @@ def test_only_the_side_that_stopped_a_certificate_presents_another(post, target,
     assert post.offer_and_accept(mrn)
 
 
+@pytest.mark.parametrize(("note", "expected"), [({"result": "findings"}, "no"), ({"pending": True}, "not_yet")])
+def test_a_spare_certificate_erases_no_laboratory_note(post, note, expected):
+    cited, spare, _, mrn = waiting_truck(post)
+    post.do("document.note", CN, cited, {"kind": "laboratory", **note})
+    post.do("document.present", AGRO, spare, {"mrn": mrn})
+    post.on(mrn, "discharged")
+    assert verdict(post, mrn) == expected
+
+
+def test_a_spare_takes_the_place_of_a_certificate_with_a_satisfactory_note(post):
+    cited, spare, _, mrn = waiting_truck(post)
+    post.do("document.note", CN, cited, {"kind": "laboratory", "result": "satisfactory"})
+    post.do("document.present", AGRO, spare, {"mrn": mrn})
+    post.on(mrn, "discharged")
+    assert (verdict(post, mrn), document(post, cited).used) == ("yes", 0)
+
+
 def test_a_replacement_that_the_partner_has_not_recognised_opens_no_way_for_a_spare(post):
     cited, spare, ucr, _ = waiting_truck(post)
     post.do("document.withdraw_recognition", CN, cited, HEALTH)

@@ -132,6 +132,13 @@ def _stopped_document_stays(found):
     return found.kind == "document.present" and is_rejected and any(each.standing() != "in_force" for each in documents)
 
 
+def _noted_document_stays(found):
+    """Only the write-offs differ: the new version leaves a noted document as it was."""
+    released = (key for key in found.old.records.keys() - found.new.records.keys() if key.startswith("document/"))
+    has_notes = any(read_record("document", found.state[key])[1].notes for key in released)
+    return has_notes and found.old.outcomes == found.new.outcomes
+
+
 def _document_has_many_notes(found):
     raw = found.kind == "document.note" and found.state.get(f"document/{found.statement.sub}")
     return bool(raw) and len(read_record("document", raw)[1].notes) == 63
@@ -192,6 +199,7 @@ CHANGES = (
     Change("A yard's finding stands for nobody else's", _yards_finding_is_its_own),
     Change("No firm fills a record for the others", _list_is_full),
     Change("only the side that stopped it presents another", _stopped_document_stays),
+    Change("A truck keeps a document that has customs' adverse note", _noted_document_stays),
     Change("Harmless notes no longer fill a document", _document_has_many_notes),
     Change("A withdrawn signer does not count for snow", _weather_signer_is_withdrawn),
     Change("A refusal stays with its goods", _refusal_stays),

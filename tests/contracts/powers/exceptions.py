@@ -57,7 +57,8 @@ EXEMPTIONS = (
     Exemption(
         "an exporter, or its customs",
         "can put the goods under another recognised document or declaration before the start. A spare certificate that "
-        "was presented before the stop also counts, unless the truck's own is reserved for it.",
+        "was presented before the stop also counts, unless the truck's own is reserved for it. So does one that an "
+        "amendment cites, once both sides have accepted that. Neither removes a note from the truck's verdict.",
         (2, 3),
         lambda found: (
             found.scene.name == "sealed: certificate refused"
