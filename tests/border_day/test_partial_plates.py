@@ -51,10 +51,13 @@ async def test_the_trailer_decides_between_namesakes(lane):
 @pytest.mark.parametrize("trailer", [[], [NAMESAKE["trailer"]]])
 async def test_a_held_or_unplanned_truck_does_not_pass_as_its_namesake(lane, is_planned, trailer):
     mrn = trip(lane.ledger, "started", **OWN)
+    readings = lane.ledger.view(mrn)["readings"]
     if is_planned:
         lane.ledger.do("incident", KZ, trip(lane.ledger, "started", **NAMESAKE), {"code": "customs_hold"})
     assert not await drives_in(lane, mrn, plate=[NAMESAKE["vehicle"]], trailer=trailer, seals=[])
-    assert lane.link.said == []
+    # Its trailer identifies the held truck, whose own trip then gets the reading.
+    assert lane.link.said == (["read"] if is_planned and trailer else [])
+    assert lane.ledger.view(mrn)["readings"] == readings
 
 
 async def test_an_officer_decides_between_namesakes_that_have_nothing_else(lane):

@@ -48,7 +48,7 @@ async def test_the_plate_of_the_truck_behind_opens_nothing_for_a_held_one(tmp_pa
     held, other, lane = empty(p, PLATE), empty(p, behind), LaneOnContracts(p, tmp_path, EXIT)
     p.do("incident", KZ, held, {"code": "customs_hold"})
     assert not await drives_in(lane, held, 15)
-    for why in ("ambiguous", "incomplete" if behind == NEAR else "ambiguous"):
+    for why in ("ambiguous", "incomplete" if (behind, version) == (NEAR, 6) else "ambiguous"):
         lane.see(plate=[behind])
         assert not await opens(lane)
         assert (lane.alert.why, p.view(other)["readings"]) == (why, [])

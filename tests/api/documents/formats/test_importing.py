@@ -91,7 +91,10 @@ def test_every_sample_declaration_imports_or_lacks_something():
             assert "items" in [problem.field for problem in result.problems]
             continue
         assert {problem.field.removesuffix("[0]") for problem in result.problems} == lacking.keys(), path
-        assert content_of(path.read_bytes(), overrides=lacking)
+        completed = imported(path.read_bytes(), overrides=lacking)
+        # The test values of one sample give an item 100 kg, and the whole load 39 kg.
+        impossible = ["items[2].quantities[0]"] if path.name == "wrapped-export.xml" else []
+        assert [problem.field for problem in completed.problems] == impossible
 
 
 @pytest.mark.reference_data

@@ -33,7 +33,8 @@ VALUES = {
     "CommodityCode": lambda rng: f"{rng.randint(1, 76):02}{rng.randrange(10**8):08}"[: rng.choice((6, 8, 9, 10))],
     "CAValueAmount": lambda rng: number(rng, 2),
     "StatisticValueAmount": lambda rng: number(rng, 2),
-    "GoodsMeasure": lambda rng: number(rng, 6),
+    # Some of these are tonnes, and the items together must fit the gross mass.
+    "GoodsMeasure": lambda rng: str(Decimal(rng.randint(1, 10**7)).scaleb(-6)),
     "UnifiedNetMassMeasure": lambda rng: str(Decimal(rng.randint(1, 33_000_000)).scaleb(-3)),
     "UnifiedTransportModeCode": lambda rng: rng.choice(("20", "30", "31", "90", "55")),
     "CargoQuantity": lambda rng: str(rng.randint(0, 999)),
