@@ -42,7 +42,7 @@ EXEMPTIONS = (
         "a yard without a place of its own",
         "counts as the yard of every trip at its post while one of its steps is due, and can report on any trip "
         "for which it signed then. "
-        "[Name the yards in the plan](../reference/terminals.md#what-a-yard-may-send).",
+        "[Give every yard a place](../reference/terminals.md#what-a-yard-may-send).",
         (1,),
         lambda found: found.sender.sort == "placeless",
     ),
