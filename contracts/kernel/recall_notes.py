@@ -20,7 +20,8 @@ So has an ended trip whose note cites no open recall of its side, as when somebo
 side's queue shows up to 100 of those at a time.
 
 An adverse result gives the other side a task on that crossing, even after the recall has closed. The task ends when
-that side acknowledges the recall again, or adds any note without a file to the movement.
+that side acknowledges the recall again, which adds a note to the movement. The ledger takes that note from any of its
+customs, even from the suspect.
 
 A suspect officer [cannot settle its crossings](docs/reference/corrections.md#settling-a-pending-note) while its own
 record has the recall's note. But it can write on that record, and push the note out with 64 pending ones, so suspend
@@ -114,12 +115,12 @@ def informed_sides(notes: Sequence[Note], recall: bytes, suspect: str) -> set[st
 
 
 def unacknowledged_results(notes: Sequence[Note], mrn: str, side: str) -> list[bytes]:
-    """Return the other side's recalls whose adverse result on a movement this side has not answered with a note."""
+    """Return the other side's recalls whose adverse result on a movement this side has not acknowledged."""
     recall_of = {note.statement: note.sha256 for note in notes if is_recalling(note, mrn) and note.sha256}
     recalls: list[bytes] = []
     for note in notes:
         if note.authority == side:
-            recalls = [recall for recall in recalls if note.sha256 not in (None, recall)]
+            recalls = [recall for recall in recalls if note.sha256 != recall]
         elif note.result == "findings" and note.status != RETRACTED and note.settles and note.settles in recall_of:
             recalls.append(recall_of[note.settles])
     return [*dict.fromkeys(recalls)]

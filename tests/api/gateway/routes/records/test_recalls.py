@@ -623,6 +623,7 @@ def test_the_other_side_has_a_task_for_an_adverse_result_until_it_acknowledges_t
     assert desk.queue(CN) == []
     assert not desk.of().settle(recall, [adverse], "two tonnes more")["open"]
     desk.border.do("note", CN, adverse, {"kind": "laboratory", "sha256": bytes(32)})
+    desk.border.do("note", CN, adverse, {"kind": "remark", "note": "This is about something else."})
     assert [(task["code"], task["about"]) for task in tasks_of(desk, CN, adverse)] == [("recall_adverse", recall)]
     assert desk.of(CN).status(recall)["unacknowledged"] == [adverse]
     assert desk.queue() == []
