@@ -3,6 +3,8 @@
 **Nobody swaps a stopped document.** While a truck is on its way to the border with a document that one side has
 suspended, withdrawn or not recognised, only that side's customs present another of its kind for it. The issuer can
 still replace the document, or issue one for these goods, because the partner must then recognise that.
+But while trucks are under way with it, a document with a pending result or uncleared findings cannot be replaced.
+Once it is replaced, those trucks follow only the replacement, so note any later result there.
 
 **Signers share the room** for the documents of a declaration or movement, [as in any
 record](docs/reference/terminals.md#room-in-a-record). One firm can present 64.
@@ -35,6 +37,7 @@ from comity._contracts.official_documents.indexes import (
     presented,
     presenters_key,
 )
+from comity._contracts.official_documents.open_notes import has_open_note
 from comity._contracts.official_documents.record import (
     EXPIRED,
     NONE,
@@ -42,6 +45,7 @@ from comity._contracts.official_documents.record import (
     SUSPENDED,
     WITHDRAWN,
     OfficialDocument,
+    load_document,
 )
 from comity._contracts.official_documents.write_offs import existing_document, movement_documents
 from comity._contracts.registry.firms import exceeds_share, is_firm
@@ -99,6 +103,16 @@ def no_stopped_document_is_displaced(ctx: Context) -> Outcome | None:
     return None
 
 
+@refuses(Outcome.DOCUMENT_NOT_REPLACEABLE)
+def no_open_note_is_left_behind(ctx: Context) -> Outcome | None:
+    """A document that it replaces has no trucks under way, or else no pending result and no uncleared findings."""
+    old = load_document(ctx.working, ctx.payload["replaces"]) if "replaces" in ctx.payload else None
+    if old is None or not old.under_way or not has_open_note(old):
+        return None
+    ctx.detail = "replaces: customs must first settle their pending note on it, or clear their findings"
+    return Outcome.DOCUMENT_NOT_REPLACEABLE
+
+
 def _index_keys(ctx: Context) -> list[str]:
     keys = {"ucr": declaration_index_key, "mrn": movement_index_key}
     return [key(ctx.payload[name]) for name, key in keys.items() if name in ctx.payload]
@@ -146,7 +160,7 @@ def note(ctx: Context) -> OfficialDocument:
 
 
 _GUARDS = {
-    "issue": (sender_keeps_to_its_share,),
+    "issue": (no_open_note_is_left_behind, sender_keeps_to_its_share),
     "present": (no_stopped_document_is_displaced, sender_keeps_to_its_share),
 }
 

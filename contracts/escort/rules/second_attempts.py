@@ -15,7 +15,9 @@ from comity._contracts.escort.timeline import (
     CLOSED,
     ENDED,
     FREE,
+    JOURNEY,
     MISSING,
+    PHASE_OF,
     PLANNED,
     RETURNED,
     RETURNING,
@@ -65,9 +67,11 @@ def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, trips: di
 
 
 def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
-    """A truck that is sent back counts at once, because the other side may record its return late."""
+    """A truck that is sent back counts at once, because the other side may record its return late, or never."""
+    phases = (PHASE_OF.get(step.state) for step in reversed(timeline.steps) if not step.void)
+    last_phase_under_way = next((phase for phase in (timeline.phase, *phases) if phase in JOURNEY), None)
     has_ended_at_home = timeline.phase in (ENDED, CLOSED) and timeline.custody[-1].authority == draft.plan.departure
-    is_going_home = timeline.phase == RETURNING or has_ended_at_home
+    is_going_home = last_phase_under_way == RETURNING or has_ended_at_home
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)
 
 

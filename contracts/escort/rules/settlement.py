@@ -13,8 +13,9 @@ If goods come back, their mass is credited to the document again. These stay use
 - the documents of goods that are refused or come back with the reason `health`, until an officer of either side sends
   `free_documents`.
 
-A truck that has started keeps a document on which customs have noted findings or a pending result, even if another now
-covers its goods. Both are then written off, and its verdict follows both.
+A truck that has started keeps a document with a pending result, or with findings that customs have not cleared, even if
+another now covers its goods. Both are then written off, and its verdict follows both. So if the issuer has withdrawn
+the first, it must also replace that once the note is resolved.
 
 A declarant cannot reuse a spent document by amending the declaration. What has crossed or was destroyed stays written
 off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the
@@ -53,7 +54,6 @@ from comity._contracts.escort.rules.invariants import excesses
 from comity._contracts.escort.rules.items import book_items, by_item, has_named_goods
 from comity._contracts.escort.rules.order import lots_abroad, movements_key
 from comity._contracts.escort.timeline import BREACHED, JOURNEY, PLANNED, UNDER_WAY, Timeline
-from comity._contracts.kernel.notes import RETRACTED, notes_of
 from comity._contracts.kernel.plain_record import load_plain
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.allocation import (
@@ -65,7 +65,8 @@ from comity._contracts.official_documents.allocation import (
 )
 from comity._contracts.official_documents.coverage import documents_matter
 from comity._contracts.official_documents.ids import kind_in
-from comity._contracts.official_documents.record import OfficialDocument, load_document, with_replacements
+from comity._contracts.official_documents.open_notes import has_open_note
+from comity._contracts.official_documents.record import OfficialDocument, load_document
 
 # The movements of one declaration whose write-offs follow a new version of it. Earlier ones keep theirs.
 MAX_MOVEMENTS_FOLLOWED = 1_000
@@ -176,15 +177,10 @@ def _displaced_despite_notes(
 ) -> Allocation:
     """Return the write-offs that a truck keeps, because its verdict would otherwise lose customs' adverse note."""
     displaced = {share.document for share in earlier} - {share.document for share in allocation}
-    noted = {name for name in sorted(displaced) if _has_adverse_note(draft, name)}
+    documents = filter(None, (load_document(draft.working, name) for name in sorted(displaced)))
+    noted = {document.subject for document in documents if has_open_note(document)}
     aboard = {"", *masses_g}  # a permit's share names no declaration
     return {share: amount for share, amount in earlier.items() if share.document in noted and share.ucr in aboard}
-
-
-def _has_adverse_note(draft: MovementDraft, name: str) -> bool:
-    chain = filter(None, with_replacements(draft.working, name, None).values())
-    notes = (note for document in chain for note in notes_of(document.notes) if note.status != RETRACTED)
-    return any(note.result == "findings" or note.status == "pending" for note in notes)
 
 
 def _spent(draft: MovementDraft, earlier: Allocation, masses_g: Mapping[str, int]) -> Allocation:

@@ -80,6 +80,19 @@ def test_discharging_the_trip_that_came_home_does_not_clear_the_next_truck(resul
     assert (verdict(lot.post, truck(lot, "discharged")), is_asked(lot)) == ("not_yet", True)
 
 
+@pytest.mark.parametrize(("side", "result"), [(CN, "aborted"), (KZ, "abandoned")])
+def test_a_truck_whose_return_is_never_recorded_leaves_its_goods_in_doubt(side, result):
+    lot = lot_of(3)
+    refused = truck(lot, "handed_over")
+    refuse(lot, refused)
+    lot.post.do("send_back", CN, refused, {"reason_code": "health"})
+    if result == "aborted":
+        lot.post.do("incident", CN, refused, {"code": "customs_hold"})
+    lot.post.wait(100 * 86_400)
+    lot.post.do("end", side, refused, {"result": result, **WHY})
+    assert (verdict(lot.post, truck(lot, "discharged")), is_asked(lot)) == ("not_yet", True)
+
+
 def test_only_the_trucks_that_start_after_the_return_are_in_doubt():
     lot = lot_of(4)
     refused, earlier, sealed = truck(lot, "started"), truck(lot, "started"), truck(lot, "sealed")

@@ -70,8 +70,22 @@ def test_a_spare_certificate_erases_no_laboratory_note(post, note, expected):
     assert verdict(post, mrn) == expected
 
 
-def test_a_spare_takes_the_place_of_a_certificate_with_a_satisfactory_note(post):
+@pytest.mark.parametrize("note", [{"result": "findings"}, {"pending": True}])
+def test_a_certificate_under_way_is_replaced_only_once_its_note_is_resolved(post, note):
+    cited, *_ = waiting_truck(post)
+    post.do("document.note", CN, cited, {"kind": "laboratory", **note})
+    settles = {"settles": post.last_statement.id} if "pending" in note else {}
+    fields = {"number": "3", "partner": "cn-gacc", "holders": [AGRO], "mass_g": 30 * T, "replaces": cited}
+    replacement = ("document.issue", PLANTS, document_id("phytosanitary", "KZ", "3"), fields)
+    post.do("document.note", KZ, cited, {"kind": "laboratory", "result": "satisfactory"})
+    assert post.say(*replacement) == "document_not_replaceable"
+    post.do("document.note", CN, cited, {"kind": "laboratory", "result": "satisfactory", **settles})
+    assert post.say(*replacement) == "accepted"
+
+
+def test_a_spare_takes_the_place_of_a_certificate_whose_findings_are_cleared(post):
     cited, spare, _, mrn = waiting_truck(post)
+    post.do("document.note", CN, cited, {"kind": "laboratory", "result": "findings"})
     post.do("document.note", CN, cited, {"kind": "laboratory", "result": "satisfactory"})
     post.do("document.present", AGRO, spare, {"mrn": mrn})
     post.on(mrn, "discharged")

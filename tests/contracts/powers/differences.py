@@ -133,7 +133,9 @@ def _stopped_document_stays(found):
 
 
 def _noted_document_stays(found):
-    """Only the write-offs differ: the new version leaves a noted document as it was."""
+    """The new versions leave a noted document as it was."""
+    if found.new.outcomes == [Outcome.DOCUMENT_NOT_REPLACEABLE]:
+        return bool(read_record("document", found.state[f"document/{found.statement.payload['replaces']}"])[1].notes)
     released = (key for key in found.old.records.keys() - found.new.records.keys() if key.startswith("document/"))
     has_notes = any(read_record("document", found.state[key])[1].notes for key in released)
     return has_notes and found.old.outcomes == found.new.outcomes
