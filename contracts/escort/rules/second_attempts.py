@@ -10,14 +10,13 @@ from comity._contracts.declaration.given_up_trips import given_up_trips, store_g
 from comity._contracts.declaration.import_decisions import Concern, decisions_on, possibly_refuses, trip_tag
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
+from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import (
     ABOARD,
     CLOSED,
     ENDED,
     FREE,
-    JOURNEY,
     MISSING,
-    PHASE_OF,
     PLANNED,
     RETURNED,
     RETURNING,
@@ -27,6 +26,7 @@ from comity._contracts.escort.timeline import (
 )
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
+_STEPS_ABROAD = (StepKind.HANDED_OVER, StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
 
 
 def follow_goods(draft: MovementDraft) -> None:
@@ -68,10 +68,11 @@ def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, trips: di
 
 def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     """A truck that is sent back counts at once, because the other side may record its return late, or never."""
-    phases = (PHASE_OF.get(step.state) for step in reversed(timeline.steps) if not step.void)
-    last_phase_under_way = next((phase for phase in (timeline.phase, *phases) if phase in JOURNEY), None)
-    has_ended_at_home = timeline.phase in (ENDED, CLOSED) and timeline.custody[-1].authority == draft.plan.departure
-    is_going_home = last_phase_under_way == RETURNING or has_ended_at_home
+    is_going_home = timeline.phase == RETURNING
+    if timeline.phase in (ENDED, CLOSED):
+        steps_abroad = [step.what for step in timeline.steps if step.what in _STEPS_ABROAD and not step.void]
+        is_at_home = timeline.custody[-1].authority == draft.plan.departure
+        is_going_home = is_at_home or steps_abroad[-1:] == [StepKind.SENT_BACK]
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)
 
 

@@ -15,7 +15,8 @@ If goods come back, their mass is credited to the document again. These stay use
 
 A truck that has started keeps a document with a pending result, or with findings that customs have not cleared, even if
 another now covers its goods. Both are then written off, and its verdict follows both. So if the issuer has withdrawn
-the first, it must also replace that once the note is resolved.
+the first, it must also replace that once the note is resolved. If a trip ends at home while one of its documents has
+such a note, or is not in force, that end cannot be undone. Plan a new trip instead.
 
 A declarant cannot reuse a spent document by amending the declaration. What has crossed or was destroyed stays written
 off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the

@@ -80,11 +80,14 @@ def test_discharging_the_trip_that_came_home_does_not_clear_the_next_truck(resul
     assert (verdict(lot.post, truck(lot, "discharged")), is_asked(lot)) == ("not_yet", True)
 
 
+@pytest.mark.parametrize("is_held", [False, True])
 @pytest.mark.parametrize(("side", "result"), [(CN, "aborted"), (KZ, "abandoned")])
-def test_a_truck_whose_return_is_never_recorded_leaves_its_goods_in_doubt(side, result):
+def test_a_truck_whose_return_is_never_recorded_leaves_its_goods_in_doubt(side, result, is_held):
     lot = lot_of(3)
     refused = truck(lot, "handed_over")
     refuse(lot, refused)
+    if is_held:
+        lot.post.do("incident", CN, refused, {"code": "customs_hold"})
     lot.post.do("send_back", CN, refused, {"reason_code": "health"})
     if result == "aborted":
         lot.post.do("incident", CN, refused, {"code": "customs_hold"})

@@ -160,12 +160,12 @@ def _refusal_stays(found):
 
 
 def _start_stands(found):
-    is_of_start = found.kind == "escort.undo" and found.timeline.milestone == "started"
-    return (
-        is_of_start
-        and found.new.outcomes == [Outcome.DECISION_STANDS]
-        and bool(movement_documents(WorkingSet(found.state), found.statement.sub))
-    )
+    if found.movement is None or not movement_documents(WorkingSet(found.state), found.statement.sub):
+        return False
+    if found.kind == "escort.undo":
+        return found.timeline.milestone == "started" and found.new.outcomes == [Outcome.DECISION_STANDS]
+    old, new = (load_movement(WorkingSet(side.records), found.statement.sub) for side in (found.old, found.new))
+    return bool(old and new) and new == replace(old, timeline=replace(old.timeline, undo=None))
 
 
 def _tare_counts_once(found):
@@ -206,7 +206,7 @@ CHANGES = (
     Change("A withdrawn signer does not count for snow", _weather_signer_is_withdrawn),
     Change("A refusal stays with its goods", _refusal_stays),
     Change("whose goods list may hide an unapproved producer", _list_names_producers),
-    Change("no start is undone under a stopped document", _start_stands),
+    Change("no start or end is undone under a stopped document", _start_stands),
     Change("An amended tare is not deducted twice", _tare_counts_once),
     Change("A note keeps a trip from counting as abandoned", _note_ends_silence),
 )
