@@ -16,6 +16,7 @@ import time
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from email.utils import mktime_tz, parsedate_tz
+from http import HTTPStatus
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode
 
@@ -220,10 +221,12 @@ def _problem_in(reply: Reply) -> ProblemError:
             document = None
         if isinstance(document, dict):  # its own status member is optional and advisory (RFC 9457, section 3.1.2)
             return error_of(document | {"status": reply.status}, retry_after_s)
+    needs_login = reply.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED
+    hint = "the proxy in http_proxy needs a valid login" if needs_login else "from a proxy before the gateway?"
     return error_of(
         {
             "type": NON_GATEWAY_PROBLEM_TYPE,
-            "title": f"http status {reply.status} (from a proxy before the gateway?)",
+            "title": f"http status {reply.status} ({hint})",
             "status": reply.status,
         },
         retry_after_s,

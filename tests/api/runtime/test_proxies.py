@@ -11,6 +11,7 @@ import urllib.request
 from collections.abc import Iterator
 from types import SimpleNamespace
 
+import httpx
 import pytest
 from uvicorn.middleware.proxy_headers import _TrustedHosts
 
@@ -195,3 +196,9 @@ def test_an_unusable_proxy_is_named_only_where_it_applies(proxied, monkeypatch):
     assert "secret" not in str(error.value)
     monkeypatch.setenv("no_proxy", "x.invalid")
     Client(url).close()
+
+
+def test_a_proxys_demand_for_a_login_is_named() -> None:
+    proxy = httpx.MockTransport(lambda _: httpx.Response(407))
+    with Client("http://gateway.x.invalid", transport=proxy) as client, pytest.raises(Exception, match="valid login"):
+        client.status()
