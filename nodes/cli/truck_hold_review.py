@@ -152,6 +152,14 @@ def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
     return _narrowed(trucks, (hold for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]))
 
 
+def liftable_here(trucks: Sequence[Row], view: Row) -> list[Row]:
+    """A script cannot choose, and may only repeat a `resume`. So it leaves the holds of a trip's unsettled recalls."""
+    notes = () if _is_interactive() else view["record"].get("notes") or ()
+    unsettled = {note["sha256"] for note in notes if note.get("role") == "recalled_crossing" and note["pending"]}
+    holds = (hold for truck in trucks for hold in truck["holds"])
+    return _narrowed(trucks, (hold for hold in holds if hold.get("recall") not in unsettled))
+
+
 def _chosen(holds: list[Row]) -> list[Row]:
     """If several decisions hold a truck, ask a person which to lift. A script lifts them all, as it always has."""
     decisions = _decisions(holds)

@@ -18,6 +18,7 @@ from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS, MAX_REA
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.kernel.note_roles import lifting_note
+from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
 from comity._nodes.cli import truck_hold_review
 from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds
@@ -289,6 +290,24 @@ def test_a_lift_at_a_lane_stays_a_task_although_nobody_reads_the_list_for_severa
     for _ in range(3):
         trip(site.ledger, "discharged", vehicle=STRANGER)
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
+
+
+def test_a_script_lifts_a_recalls_hold_only_once_its_crossing_is_settled(site):
+    mrn = trip(site.ledger, "started")
+    site.ledger.do("registry.note", KZ, GATE, opening_note(GATE, "It read low", bytes(32)))
+    recall = site.ledger.last_statement.id_hex
+    site.ledger.do("note", KZ, mrn, recalling_note(recall, mrn))
+    pending = site.ledger.last_statement.id
+    for placed in ({"recall": recall}, {"reason": "Dog search"}):
+        site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, **placed})
+
+    for options in (["--dry-run"], [], []):
+        assert "stays held for a recall" in movement(site, "resume", mrn, *options, status=1).stderr
+    assert [hold["kind"] for hold in listed(site)["trucks"][0]["holds"]] == ["recall"]
+
+    site.ledger.do("note", KZ, mrn, citing_note(recall, settles=pending, result="satisfactory"))
+    movement(site, "resume", mrn)
+    assert listed(site)["trucks"] == []
 
 
 def test_a_person_chooses_which_holds_to_lift(site, mrn, monkeypatch):

@@ -15,6 +15,9 @@ this side lifts it. Lifting one hold leaves the others.
 The order `release` lifts the holds whose ids it names. `{"held": false}` lifts all the holds on a trip, of any kind. A
 program may leave out the reason, and the list of lifts then says so.
 
+If the ledger does not show the trip as held, `comity movement resume` gives such an order. At a terminal it asks which
+holds to lift. In a script it lifts them all, even an alarm's, except that of a recall whose crossing is unsettled.
+
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
 memory, and forgets them when it stops.
 

@@ -20,13 +20,16 @@ from comity._nodes.cli.truck_hold_review import (
     ALARM_VERDICTS,
     confirm_unlisted,
     fetch_truck_holds,
+    held_text,
     lift_after_review,
+    liftable_here,
     placements_text,
     reviewed_reason,
     trucks_freed_with,
 )
 
 _POLL_S = 0.5
+_STILL_RECALLED = "stays held for a recall: settle its crossing first, or lift that hold at a terminal"
 
 
 def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[str, Any]) -> bool:
@@ -58,7 +61,7 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
         if is_hold:
             _place(session, mrn, reason_in(payload))
         else:
-            _lift(session, mrn, reason_in(payload))
+            _lift(session, mrn, reason_in(payload), view)
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
     except Unavailable:
@@ -117,14 +120,18 @@ def _place(session: Session, mrn: str, reason: str) -> None:
         session.client._set_truck_hold(mrn, held=True)  # a gateway before 0.12.0 takes no reason
 
 
-def _lift(session: Session, mrn: str, reason: str) -> None:
+def _lift(session: Session, mrn: str, reason: str, view: Mapping[str, Any]) -> None:
     listed = fetch_truck_holds(session.client)
     if listed is None:
         confirm_unlisted(mrn)
         session.client._set_truck_hold(mrn, held=False)
         return
-    if trucks := trucks_freed_with(listed["trucks"], mrn):
-        lift_after_review(session, trucks, reason)
+    trucks = trucks_freed_with(listed["trucks"], mrn)
+    liftable = liftable_here(trucks, view)
+    if liftable:
+        lift_after_review(session, liftable, reason)
+    if liftable != trucks:
+        raise click.ClickException(f"{mrn} {_STILL_RECALLED}")
     if session.client._view("escort", mrn, 0).get("hold"):
         raise click.ClickException(f"{mrn} still has another hold: see `comity movement holds`")
 
@@ -151,6 +158,11 @@ def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, A
     """Say that this side's hold would be lifted. Return False if the caller could not lift it."""
     if "lanes" not in view["hold"]:  # a gateway shows them only to its own officers
         return False
+    trucks = trucks_freed_with((fetch_truck_holds(session.client) or {}).get("trucks", ()), mrn)
+    for truck in trucks:
+        click.echo(held_text(truck), err=True)
+    if liftable_here(trucks, view) != trucks:
+        raise click.ClickException(f"{mrn} {_STILL_RECALLED}")
     state = view["record"]["state"]
     text = f"{mrn}: would no longer be held at this side's lanes; on the ledger it stays {state}"
     result = {"dry_run": True, "subject": mrn, "kind": kind, "result": "accepted", "state": state, "held": False}
