@@ -147,6 +147,7 @@ class RecallState:
         self._reviewed: RecallList | None = None
         self._trips: dict[str, Movement] = {}
         self._rows: dict[str, dict[str, Any]] = {}
+        self._unacknowledged: set[str] = set()
 
     async def read(self, mrns: Sequence[str] | None) -> dict[str, Any]:
         """Return its `RecallPage`. That of some crossings lacks what depends on all of them."""
@@ -170,16 +171,19 @@ class RecallState:
     def _add_trip(self, raw: bytes) -> None:
         trip = decode_movement(raw)
         row = recalled_row(trip, self._recall.id, self._facts["authority"], self._facts["signer"])
-        self._trips[trip.plan.mrn] = trip
+        mrn = trip.plan.mrn
+        if row and self._recall.id in unacknowledged_results(timeline_of(trip).notes, mrn, self._caller.authority):
+            self._unacknowledged.add(mrn)
+        self._trips[mrn] = trip
         if row:
-            self._rows[trip.plan.mrn] = row
+            self._rows[mrn] = row
 
     async def _summary(self) -> dict[str, Any]:
         reviewed = self._reviewed
         now_ms = int(self._gateway.access.now_s * 1000)
         summary: dict[str, Any] = dict.fromkeys(("list", "scope", "unsigned", "unreviewed"))
         summary["active_keys"] = active_keys(self._recall.suspect, reviewed.kid if reviewed else "", now_ms)
-        summary["unacknowledged"] = self._unacknowledged()
+        summary["unacknowledged"] = sorted(self._unacknowledged)
         summary["unheld"] = await self._unheld() if self._facts["open"] and self._sees_holds() else []
         if reviewed:
             summary["list"] = reviewed._asdict()
@@ -223,11 +227,6 @@ class RecallState:
         known = {*reviewed.chosen, *reviewed.left_out, *self._rows}
         return [row["mrn"] for row in relying if row["other_side"] != SAME and row["mrn"] not in known]
 
-    def _unacknowledged(self) -> list[str]:
-        notes = {mrn: timeline_of(self._trips[mrn]).notes for mrn in self._rows}
-        side = self._caller.authority
-        return [mrn for mrn in notes if self._recall.id in unacknowledged_results(notes[mrn], mrn, side)]
-
     def _sees_holds(self) -> bool:
         is_own_side = self._caller.authority == self._facts["authority"] == self._gateway.config.authority
         return is_own_side and OFFICER in self._caller.roles
@@ -261,7 +260,7 @@ class RecallState:
             self._check_result("cleared" if step == "clear" else step, mrns)
             notes = [(mrn, pending) for mrn in mrns for pending in self._rows[mrn]["pending"]]
         elif step == "acknowledge":
-            notes = [(mrn, None) for mrn in self._unacknowledged()]
+            notes = [(mrn, None) for mrn in sorted(self._unacknowledged)]
             if self._caller.authority not in page["informed"]:
                 notes.append(("", None))
         elif page["open"] and page["all_settled"] and len(page["unreviewed"] or ()) <= leave_out:
