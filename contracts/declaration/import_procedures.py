@@ -21,7 +21,8 @@ counts, so record the first entry into the warehouse.
 
 A cancelled refusal keeps no mass that could be deducted. Instead, a `storage` stops counting once goods of its export
 are refused, unless both name their trucks and share none. So warehoused goods that may have been refused count as
-imported only once they are released.
+imported only once they are released. They still count as stored while a lot's cancellation names no trucks, and if the
+export has a `back_to_storage`, whose later releases may repeat earlier ones.
 
 The record stores the mark in place of the first item's `extension`, and a mark that is sent there counts too.
 **An import without a procedure or a mark is a release.** It ends no refusal, and after one

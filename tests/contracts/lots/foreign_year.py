@@ -39,6 +39,7 @@ class Load:
     mrn: str
     place: str = "arrived"
     is_imported: bool = False
+    was_released: bool = False
     refusals: set[str] = field(default_factory=set)  # the numbers of the imports that refuse it
 
 
@@ -122,6 +123,7 @@ class ForeignYear:
                 load.refusals.add(declared.number)
             else:
                 load.is_imported = True
+                load.was_released |= load.place == "released"
 
     def refuse_import(self):
         declared = self.declare()
@@ -208,9 +210,17 @@ class ForeignYear:
             if not load.refusals and load.ucr not in in_doubt and answer != "yes":
                 yield f"{answer} without a refusal"
         for ucr in dict.fromkeys(load.ucr for load in self.loads):
-            imported_g = LOAD_G * sum(load.is_imported for load in self.loads if load.ucr == ucr)
-            if trade_share(self.post.declaration(ucr), "imported_g") != imported_g:
+            least, most = self.countable_loads(ucr)
+            if not LOAD_G * least <= trade_share(self.post.declaration(ucr), "imported_g") <= LOAD_G * most:
                 yield "a tonne does not count once"
+
+    def countable_loads(self, ucr):
+        """No load counts twice. If its export has a refusal, a stored one may count only once it is released."""
+        loads = [load for load in self.loads if load.ucr == ucr]
+        released = sum(load.was_released for load in loads)
+        imported = sum(load.is_imported for load in loads)
+        has_refusal = any(load.refusals for load in loads)
+        return (released if has_refusal else imported), imported
 
 
 def play_foreign_programs(seed, version=6):
