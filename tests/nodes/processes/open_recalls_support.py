@@ -1,5 +1,6 @@
 """Two recalls that hold trucks: one from before an upgrade, and one from while only Kazakhstan has upgraded."""
 
+from tests.support.commands import run_command
 from tests.support.harnesses.memory_post import CN, KZ, grams
 from tests.support.releases.readers import READER, released_reader
 
@@ -48,5 +49,6 @@ class OpenRecalls:
             with self._post._connect(KZ) as connection:
                 assert connection.recall(recall)["open"]
                 assert not connection.settle_recall(recall, [mrn])["open"]
+            run_command("movement", "resume", mrn, "--reason-code", "checked", *self._post.options_of(KZ), status=0)
             self._post.on(mrn, "discharged")
             assert self._post.verdict(mrn) == "yes"

@@ -181,6 +181,8 @@ class AccessStory(Generic[B]):
             ("accept", FAR_GATE, read),
             ("arrive", FAR_GATE, {}),
             ("unload", "cn-gacc/officer", {"as_declared": True, **read}),
+            # Until it is weighed out, the exit scales' access depends on the time.
+            ("read", FAR_GATE, {"tare_g": 15_000_000, "passage": {"step": "weigh_out", "ticket": 1}}),
         )
         self.say(*((f"escort.{event}", who, MRN, payload) for event, who, payload in moves))
         empty = c.plan(declarations=[], containers=[], empty=True, partner="cn-gacc", truck=WAITING_TRUCK)
