@@ -7,6 +7,7 @@ from pathlib import Path
 
 from comity._api.gateway.access.viewers import Principal, Viewers, former_devices
 from comity._contracts.escort.record import Movement
+from tests.support.access import outsiders
 from tests.support.access import story as s
 from tests.support.access.questions import Question, calls, questions
 from tests.support.access.table import OWN_SIDE, found_in, leave
@@ -20,6 +21,7 @@ OWN = f"/v1/participants/{SOLD}"
 
 async def test_a_new_key_gives_no_access_to_journeys_that_ended_before_it_became_valid(tmp_path: Path) -> None:
     story = s.in_memory()
+    outsiders.extend(story)
     old, new = tales.key_of(SOLD), tales.key_of(f"{SOLD}, of who has bought it")
     payload = {"key": new.public.cose_key, "replaces": old.public.kid, "overlap_s": 30 * 86_400}
     story.say(("registry.rotate", "kz-kgd/registrar", SOLD, payload))

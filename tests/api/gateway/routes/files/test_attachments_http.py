@@ -28,6 +28,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.note import Note, format_note
+from tests.api.gateway.routes.log.log_http_support import grow
 from tests.support.contracts import large
 from tests.support.gateway.attachments_http import (
     BATCH,
@@ -314,6 +315,8 @@ async def test_the_keys_are_shown_to_all_with_the_statement_that_published_each(
     empty = EnvelopeKeysDocument.model_validate((await running.http.get("/v1/envelope-keys")).json())
     assert {(a.authority, len(a.keys)) for a in empty.authorities} == {("cn-gacc", 0), ("kz-kgd", 0)}
     publish_keys(running)
+    assert code(await running.http.get("/v1/envelope-keys")) == (503, "state_not_final")
+    await grow(running, 1)
     shown = EnvelopeKeysDocument.model_validate((await running.http.get("/v1/envelope-keys")).json())
     assert {a.authority: a.keys[-1].public for a in shown.authorities} == {n: k.hex() for n, k in KEYS.items()}
 

@@ -128,15 +128,21 @@ async def test_entries_are_for_those_who_see_all_and_never_cached_for_others(run
     assert response.headers["cache-control"].startswith("private")
 
 
+def calls_about_the_log(running):
+    """The gateway's holds read entries and records in the background."""
+    calls = (call for validator in running.validators for call in validator.calls)
+    return [call for call in calls if call.startswith(("GetTile", "Follow"))]
+
+
 async def test_revalidating_a_checkpoint_or_tile_needs_no_validator(running: ServedGateway) -> None:
     await grow(running, 130)
     for path in ("/log/checkpoint", "/log/tile/0/000", "/log/tile/0/000.p/5"):
         tag = (await running.http.get(path)).headers["etag"]
-        before = sum(len(validator.calls) for validator in running.validators)
+        before = calls_about_the_log(running)
         for known in (tag, f"W/{tag}", f'"other", {tag}', "*"):
             again = await running.http.get(path, headers={"If-None-Match": known})
             assert (again.status_code, again.content, again.headers["etag"]) == (304, b"", tag)
-        assert sum(len(validator.calls) for validator in running.validators) == before
+        assert calls_about_the_log(running) == before
         assert (await running.http.get(path, headers={"If-None-Match": '"other"'})).status_code == 200
     tag = (await running.http.get("/log/checkpoint")).headers["etag"]
     await grow(running, 1)
