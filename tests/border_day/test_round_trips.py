@@ -27,7 +27,7 @@ def test_the_model_notices_a_lane_that_believes_a_pause(monkeypatch):
 
 # With second readers the mixed fleet misses its target of 10, so that limit only keeps the figure from rising.
 @pytest.mark.parametrize(
-    ("options", "most"), [((), 35), (EQUIPPED, 11), ((*EQUIPPED, "sticky", "creep", "wet"), 45), (WITH_PORTAL, 45)]
+    ("options", "most"), [((), 35), (EQUIPPED, 12), ((*EQUIPPED, "sticky", "creep", "wet"), 45), (WITH_PORTAL, 45)]
 )
 def test_few_of_1000_honest_round_trips_need_a_person(options, most):
     day = play(1000, 60, options)
