@@ -165,7 +165,8 @@ def _start_stands(found):
     if found.kind == "escort.undo":
         return found.timeline.milestone == "started" and found.new.outcomes == [Outcome.DECISION_STANDS]
     old, new = (load_movement(WorkingSet(side.records), found.statement.sub) for side in (found.old, found.new))
-    return bool(old and new) and new == replace(old, timeline=replace(old.timeline, undo=None))
+    could_be_undone = bool(old and new) and old.timeline.undo is not None
+    return could_be_undone and new == replace(old, course=replace(old.timeline, undo=None))
 
 
 def _tare_counts_once(found):
