@@ -86,9 +86,11 @@ const narrowed = (trucks, ids) =>
 
 const idsOf = (trucks) => [...new Set(trucks.flatMap((truck) => truck.holds.map(({ id }) => id)))];
 
+/** A lane's last report may lack the newest holds on its trip. */
 async function trucksToFree({ holds, movement }) {
   const { trucks } = await get(HOLDS_PATH);
-  return narrowed(trucks, holds ?? idsOf(trucks.filter((truck) => movement && truck.movement === movement)));
+  const onTrip = idsOf(trucks.filter((truck) => movement && truck.movement === movement));
+  return narrowed(trucks, [...(holds ?? []), ...onTrip]);
 }
 
 /** The list is read once, so that a hold which is placed during the review stays. */
