@@ -337,7 +337,10 @@ def test_both_sides_see_imports_and_amendments_and_generated_forms_take_ordinary
     expect(page.locator("#decision .changes")).to_contain_text("5,200.00 USD")
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
-    assert record_of(corridor, "declarations", ucr)["imports"][0]["figures"]["goods"][0]["value"] == usd(520_000)
+    figures = record_of(corridor, "declarations", ucr)["imports"][0]["figures"]
+    assert figures["goods"][0]["mass_g"] == 24_500_000
+    assert "value" not in figures["goods"][0]
+    assert "goods/0/value" in [each["name"] for each in figures["commitments"]]
     go(page, address("search", number))
     expect(page.locator("tbody")).to_contain_text(ucr)
 

@@ -208,7 +208,9 @@ class Story:
             for each in list(refusal.loads):
                 if each in freed or each.ucr != refusal.ucr or not each.trips_to_name():
                     refusal.loads.remove(each)
-                    each.was_freed = True
+                    # A first list that leaves out a truck lifts nothing that the record has shown against it.
+                    named = self.stored(refusal).movements
+                    each.was_freed |= named is not None or not refusal.loads
             self.name(refusal, [each.trips_to_name()[-1] for each in refusal.loads])
 
     def free(self, load):
