@@ -22,7 +22,7 @@ def cheats_are_stopped(reader):
     reader.run(f"MRN=$({plan} --tare 8200kg --json | jq -r .subject)\ncomity movement start $MRN -c kz-officer\n")
     yard = "--gateway $GATEWAY --as kz/elevator/scale-1 --key yard.key --ledger $TRUST"
     refusal = reader.run(f"! comity movement offer $MRN --no-seals --mass 8200kg {yard}\n")
-    assert "for weigh_in, load, seal" in refusal
+    assert "A yard tells an officer" in refusal
 
 
 def test_a_carrier_an_officer_and_an_agency_follow_their_guides(tmp_path, full_size):
