@@ -18,7 +18,7 @@ from comity._nodes.shell_commands import command
 
 # The last release that changed the lists, and the `VERSION` of `state_lists` that it brought. A test compares the two.
 LISTS_RELEASE = "0.13.0"
-LISTS_VERSION = 19
+LISTS_VERSION = 20
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
 _REBUILD_S_PER_ENTRY = 0.000183
 _UNASSIGNED_IMPORTS = (

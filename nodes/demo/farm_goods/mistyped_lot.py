@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from comity._ledger.errors import Misuse
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.schema import PayloadError
 from comity._nodes.demo.farm_goods.corridor import Corridor
 from comity._nodes.demo.farm_goods.freight import CN, FIRST_CARRIER, GRAIN_TRADER, WHEAT, WHEAT_LOAD_G
 from comity._nodes.demo.steps import CheckFailed, require
@@ -18,8 +19,8 @@ async def mistype_quantities(corridor: Corridor) -> None:
         wheat = {**_ITEM, "description": "wheat", "mass_g": WHEAT_LOAD_G}
         try:
             await corridor.lodge(GRAIN_TRADER, _UCR, FIRST_CARRIER, wheat)
-        except Misuse as error:
-            require("within the gross mass" in str(error), f"{_UCR} was refused for another reason: {error}")
+        except PayloadError as error:
+            require(error.outcome is Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, f"{_UCR} was refused otherwise: {error}")
         else:
             raise CheckFailed(f"{_UCR} was lodged with a mistyped quantity")
         declared = {"number": corridor.national_number(CN, is_import=True), "figures": {"goods": [_ITEM]}}
