@@ -37,13 +37,8 @@ from comity._contracts.official_documents.indexes import (
     presented,
     presenters_key,
 )
-from comity._contracts.official_documents.open_notes import has_open_note
+from comity._contracts.official_documents.objections import has_open_note, stopping_sides
 from comity._contracts.official_documents.record import (
-    EXPIRED,
-    NONE,
-    RECOGNISED,
-    SUSPENDED,
-    WITHDRAWN,
     OfficialDocument,
     load_document,
 )
@@ -51,18 +46,6 @@ from comity._contracts.official_documents.write_offs import existing_document, m
 from comity._contracts.registry.firms import exceeds_share, is_firm
 
 MAX_SHARED_PRESENTED = 256
-
-
-def _stopping_sides(record: OfficialDocument) -> set[str]:
-    """Return the sides whose decision keeps trucks from using a document. An expiry is no decision, and hides none."""
-    sides = set()
-    last_standing = next((standing for _, standing in reversed(record.history) if standing != EXPIRED), "")
-    if last_standing in (SUSPENDED, WITHDRAWN):
-        sides.add(record.authority)
-    is_undecided_replacement = record.recognition == NONE and record.replaces and not record.recognised_until_ms
-    if record.recognition not in (NONE, RECOGNISED) or is_undecided_replacement:
-        sides.add(record.partner)
-    return sides
 
 
 def _trucks_concerned(ctx: Context) -> list[str]:
@@ -94,7 +77,7 @@ def no_stopped_document_is_displaced(ctx: Context) -> Outcome | None:
     """
     own_side = {ctx.issuer.authority} if is_from_customs(ctx) else set()
     for mrn, document in _displaced_documents(ctx):
-        sides = _stopping_sides(document)
+        sides = stopping_sides(document)
         movement = load_movement(ctx.working, mrn) if sides - own_side else None
         if movement is not None and timeline_of(movement).phase in (DEPARTING, OFFERED):
             remedy = "its issuer must replace it" if len(sides) > 1 else f"only {min(sides)} names another"

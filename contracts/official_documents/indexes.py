@@ -5,6 +5,7 @@
 | `documents/issued` | present once any document has been issued |
 | `documents/for/declaration/<ucr>`, `documents/for/movement/<mrn>` | those issued or presented for it |
 | `documents/by/declaration/<ucr>`, `documents/by/movement/<mrn>` | who added each of those, since `document` 4 |
+| `documents/former/<mrn>/<ucr>` | those that its goods had when they left the trip at home, since `escort` 11 |
 | `documents/held/<kind>/<participant>` | the documents that apply to everything that their holder does |
 """
 

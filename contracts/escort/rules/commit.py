@@ -30,7 +30,7 @@ from comity._contracts.escort.rules.seals import seals_in_force
 from comity._contracts.escort.rules.second_attempts import follow_goods
 from comity._contracts.escort.rules.second_source import update_second_sources
 from comity._contracts.escort.rules.settlement import balances_may_have_changed, judge_goods_abroad, settle
-from comity._contracts.escort.rules.wrong_declarations import doubtful_documents, forget_dropped_lots
+from comity._contracts.escort.rules.wrong_declarations import forget_dropped_lots
 from comity._contracts.escort.timeline import (
     CLOSED,
     CONFIRMED,
@@ -39,7 +39,6 @@ from comity._contracts.escort.timeline import (
     FINDING,
     GRAMS,
     HELD,
-    JOURNEY,
     LATE,
     MAX_STEPS_KEPT,
     RETURNED,
@@ -81,8 +80,6 @@ def commit(draft: MovementDraft) -> Movement:
         judge_goods_abroad(draft)
     if draft.before.phase == CLOSED and rules.answers_after_closing:  # a later finding is answered, not undone
         draft.undoable = False
-    if rules.noted_documents_stay and _ends_at_home(draft) and any(doubtful_documents(draft)):
-        draft.undoable = False  # the trip would otherwise come back with a spare document
     if rules.clears_lanes:
         update_clearances(draft)
     _record_progress(draft)
@@ -107,10 +104,6 @@ def commit(draft: MovementDraft) -> Movement:
     if not rules.balances_follow_account:
         version_4.update_write_offs(draft, after)
     return after
-
-
-def _ends_at_home(draft: MovementDraft) -> bool:
-    return draft.before.phase in JOURNEY and draft.timeline.phase not in JOURNEY and not draft.has_crossed
 
 
 def _returns_goods_for_health(draft: MovementDraft) -> bool:

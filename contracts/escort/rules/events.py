@@ -54,10 +54,10 @@ from comity._contracts.escort.rules.result_checks import (
     goods_may_start,
     invariants_hold,
     no_breach_follows,
+    no_objection_is_left_behind,
     nothing_stands_against_dropped_goods,
     record_follows_what_is_confirmed,
     refused_goods_stay_together,
-    stopped_document_keeps_the_start,
     vehicle_can_explain_it,
     what_crossed_stands,
     yard_keeps_customs_shares,
@@ -137,7 +137,12 @@ def _no_breach_follows(rules: Rules) -> ResultCheck:
 
 
 def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
-    return *_named_in_terms(rules), guards.new_seals_fit(rules), *_result_is_sound(rules)
+    return (
+        *_named_in_terms(rules),
+        guards.new_seals_fit(rules),
+        *_result_is_sound(rules),
+        *only_if(rules.noted_documents_stay, no_objection_is_left_behind),
+    )
 
 
 def _goods_are_aboard(rules: Rules) -> tuple[Guard, ...]:
@@ -421,7 +426,7 @@ def _stops(rules: Rules) -> Iterator[Event]:
             reason_is_given,
             guards.decision_can_be_undone,
             invariants_hold,
-            *only_if(rules.refusals_stay_with_goods, stopped_document_keeps_the_start),
+            *only_if(rules.noted_documents_stay, no_objection_is_left_behind),
         ),
         change=stops.undo,
         to=_OPEN,

@@ -13,6 +13,7 @@ from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.crossing import obstacles
 from comity._contracts.escort.rules.draft import MovementDraft, Violation
 from comity._contracts.escort.rules.findings import is_same_matter
+from comity._contracts.escort.rules.former_documents import documents_of_returning_goods
 from comity._contracts.escort.rules.invariants import OUTCOMES, violations
 from comity._contracts.escort.rules.items import shifted_item
 from comity._contracts.escort.rules.mass import imbalance
@@ -22,10 +23,12 @@ from comity._contracts.escort.rules.second_attempts import partly_unloaded_refus
 from comity._contracts.escort.rules.terminals import is_load_fixed
 from comity._contracts.escort.rules.vehicle_mass import claimed_change_g
 from comity._contracts.escort.rules.verdicts import is_contradicted
-from comity._contracts.escort.rules.wrong_declarations import doubtful_documents, dropped_objection
+from comity._contracts.escort.rules.wrong_declarations import dropped_objection
 from comity._contracts.escort.timeline import CONFIRMED, ENDED, OF_VEHICLE, PLANNED
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.official_documents.objections import is_objected_to
+from comity._contracts.official_documents.write_offs import movement_documents
 
 BREACH_OUTCOMES = (*OUTCOMES, *REFUSALS, Outcome.WEIGHING_MISSING)
 _Check = Callable[[Context, MovementDraft], Outcome | None]
@@ -170,13 +173,18 @@ def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome |
     return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
-# Rule 6: before its start, a truck could be given a spare document.
+# Rule 6: goods that are off the road, or start again, could be given a spare document.
 @checks_result(Outcome.DECISION_STANDS)
-def stopped_document_keeps_the_start(ctx: Context, draft: MovementDraft) -> Outcome | None:
-    """A start is not undone while a document of the truck is not in force, or has findings or an awaited result."""
-    if draft.timeline.phase != PLANNED or not any(doubtful_documents(draft)):
+def no_objection_is_left_behind(ctx: Context, draft: MovementDraft) -> Outcome | None:
+    """No start is undone, and no goods return to a trip, while a document that they had on it is suspended, withdrawn
+    or not recognised, or has a pending result or uncleared findings.
+    """
+    documents = documents_of_returning_goods(draft)
+    if draft.timeline.phase == PLANNED != draft.before.phase:
+        documents = [use.document for use in movement_documents(draft.working, draft.plan.mrn)]
+    if not any(is_objected_to(draft.working, each) for each in documents):
         return None
-    ctx.detail = "one of its documents is not in force, or has findings or an awaited result; end the trip instead"
+    ctx.detail = "a document of these goods is stopped, or has findings or an awaited result; they need a new trip"
     return Outcome.DECISION_STANDS
 
 

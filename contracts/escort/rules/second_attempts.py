@@ -26,7 +26,8 @@ from comity._contracts.escort.timeline import (
 )
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
-_STEPS_ABROAD = (StepKind.HANDED_OVER, StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
+# The handover is not among them, because a ruling that only corrects its time adds that step again.
+_STEPS_ABROAD = (StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
 
 
 def follow_goods(draft: MovementDraft) -> None:

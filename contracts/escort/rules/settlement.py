@@ -14,9 +14,12 @@ If goods come back, their mass is credited to the document again. These stay use
   `free_documents`.
 
 A truck that has started keeps a document with a pending result, or with findings that customs have not cleared, even if
-another now covers its goods. Both are then written off, and its verdict follows both. So if the issuer has withdrawn
-the first, it must also replace that once the note is resolved. If a trip ends at home while one of its documents has
-such a note, or is not in force, that end cannot be undone. Plan a new trip instead.
+another now covers its goods. Both are then written off, and its verdict follows both. The first write-off does not
+shrink with the load. If the issuer has withdrawn that document, it must also replace it once the note is resolved.
+
+Goods may leave a started trip before they have crossed, as when they are taken off or the trip ends. While a document
+that they had on it has such a note, or is suspended, withdrawn or not recognised, only a joint ruling puts them back.
+An undo or an amendment is rejected, but they can go on a new trip.
 
 A declarant cannot reuse a spent document by amending the declaration. What has crossed or was destroyed stays written
 off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the
@@ -51,6 +54,7 @@ from comity._contracts.escort.rules.crossing import missing_documents, uncovered
 from comity._contracts.escort.rules.documents import Match, keeps_documents, matches, spent_at_home
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import record_breaches
+from comity._contracts.escort.rules.former_documents import remember_documents
 from comity._contracts.escort.rules.invariants import excesses
 from comity._contracts.escort.rules.items import book_items, by_item, has_named_goods
 from comity._contracts.escort.rules.order import lots_abroad, movements_key
@@ -66,7 +70,7 @@ from comity._contracts.official_documents.allocation import (
 )
 from comity._contracts.official_documents.coverage import documents_matter
 from comity._contracts.official_documents.ids import kind_in
-from comity._contracts.official_documents.open_notes import has_open_note
+from comity._contracts.official_documents.objections import has_open_note
 from comity._contracts.official_documents.record import OfficialDocument, load_document
 
 # The movements of one declaration whose write-offs follow a new version of it. Earlier ones keep theirs.
@@ -165,6 +169,7 @@ def write_off(draft: MovementDraft) -> None:
             allocation[share] = max(amount, allocation.get(share, 0))
     if draft.rules.noted_documents_stay:
         allocation |= _displaced_despite_notes(draft, earlier, allocation, masses_g)
+        remember_documents(draft, earlier)
     allocation = at_least(allocation, _spent(draft, earlier, masses_g))
     if not under_way and crossed_ms is None:  # the trip was never made
         allocation = {share: amount for share, amount in allocation.items() if share.ucr}

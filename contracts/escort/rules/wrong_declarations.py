@@ -104,16 +104,12 @@ def _objections(draft: MovementDraft, ucr: str) -> Iterator[str]:
             yield f"its import {declared.number} may refuse the goods"
     if own_imports and _figures_differ(record, own_imports):
         yield "its imports declare other goods, or more"
-    if any(doubtful_documents(draft, ucr)):
-        yield "one of its documents is not in force, or has findings or an awaited result"
-
-
-def doubtful_documents(draft: MovementDraft, ucr: str | None = None) -> Iterator[str]:
-    """Yield the documents of a truck, or of one of its declarations, that may count against it."""
-    for use in movement_documents(draft.working, draft.plan.mrn):
-        document = current_document(draft.working, use.document) if ucr in (None, use.ucr) else None
-        if document is not None and (document.standing() != IN_FORCE or _may_be_adverse(notes_of(document.notes))):
-            yield use.document
+    for use in movement_documents(draft.working, mrn):
+        document = current_document(draft.working, use.document) if use.ucr == ucr else None
+        if document is None:
+            continue
+        if document.standing() != IN_FORCE or _may_be_adverse(notes_of(document.notes)):
+            yield "one of its documents is not in force, or has findings or an awaited result"
 
 
 def _may_be_adverse(notes: Sequence[Note]) -> bool:

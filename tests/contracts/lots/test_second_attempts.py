@@ -216,3 +216,15 @@ def test_routine_steps_wait_for_a_cancellation_without_trucks_and_not_for_an_exa
     lot.declare(1, event)
 
     assert bool(routine_obstacle(lot.post, truck(lot, "sealed"))) == waits
+
+
+def test_a_ruling_that_dates_the_handover_does_not_clear_a_load_that_was_sent_back():
+    lot = lot_of(3)
+    refused = truck(lot, "handed_over")
+    refuse(lot, refused)
+    handed_over_ms = lot.post.now_ms
+    lot.post.wait(60)
+    lot.post.do("send_back", CN, refused, {"reason_code": "health"})
+    lot.post.wait(3600)
+    assert lot.post.try_to_rule(refused, "lost", handed_over_ms=handed_over_ms) == "aborted"
+    assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"

@@ -8,7 +8,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
 from tests.support.contracts.documents import PLANTS, ROADS
-from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, HOUR, KZ, KZ_SYSTEM, STEPPE, WHY, MemoryPost, T
+from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, HOUR, KZ, KZ_SYSTEM, STEPPE, MemoryPost, T
 
 HEALTH = {"reason_code": "health"}
 FOREIGN = "document_not_for_this_consignment"
@@ -81,18 +81,6 @@ def test_a_certificate_under_way_is_replaced_only_once_its_note_is_resolved(post
     assert post.say(*replacement) == "document_not_replaceable"
     post.do("document.note", CN, cited, {"kind": "laboratory", "result": "satisfactory", **settles})
     assert post.say(*replacement) == "accepted"
-
-
-@pytest.mark.parametrize(
-    "stop", [None, ("note", {"kind": "laboratory", "result": "findings"}), ("withdraw_recognition", HEALTH)]
-)
-def test_the_end_of_a_trip_is_undone_only_if_nothing_counts_against_its_certificate(post, stop):
-    cited, _, _, mrn = waiting_truck(post)
-    if stop:
-        post.do(f"document.{stop[0]}", CN, cited, stop[1])
-    post.do("end", KZ, mrn, {"result": "returned", **WHY})
-    post.say("undo", KZ, mrn, {"statement": post.last_statement.id, **WHY})
-    assert post.movement(mrn).state == ("returned" if stop else "at_border")
 
 
 def test_a_spare_takes_the_place_of_a_certificate_whose_findings_are_cleared(post):

@@ -16,7 +16,6 @@ from comity._contracts.escort.record import load_movement
 from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.official_documents.write_offs import movement_documents
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.record import load_participant
 from comity._ledger import cbor
@@ -29,8 +28,8 @@ from tests.support.harnesses.memory_post import present
 
 SUCCESSORS = {"escort": (10, 11), "document": (3, 4), "weather": (1, 2)}
 _YARDS_EVENTS = ("load", "seal", "reach_border", "arrive", "read", "consent")
-# Where a document's deadline stands, who has presented it, and which trips were given up. Lots have a model for those.
-_BOOKKEEPING = ("contract/", "due", "documents/by/", "given_up_trips/")
+# Where a document's deadline stands, who has presented or had it, and which trips were given up. Those have models.
+_BOOKKEEPING = ("contract/", "due", "documents/by/", "documents/former/", "given_up_trips/")
 
 
 class Side(NamedTuple):
@@ -159,14 +158,10 @@ def _refusal_stays(found):
     return any(possibly_refuses(declared) for export in exports for declared in export.all_imports)
 
 
-def _start_stands(found):
-    if found.movement is None or not movement_documents(WorkingSet(found.state), found.statement.sub):
-        return False
-    if found.kind == "escort.undo":
-        return found.timeline.milestone == "started" and found.new.outcomes == [Outcome.DECISION_STANDS]
-    old, new = (load_movement(WorkingSet(side.records), found.statement.sub) for side in (found.old, found.new))
-    could_be_undone = bool(old and new) and old.timeline.undo is not None
-    return could_be_undone and new == replace(old, course=replace(old.timeline, undo=None))
+def _objection_stays(found):
+    is_rejected = found.movement and found.new.outcomes == [Outcome.DECISION_STANDS]
+    documents = (read_record("document", raw)[1] for key, raw in found.state.items() if key.startswith("document/"))
+    return bool(is_rejected) and any(each.notes or each.standing() != "in_force" for each in documents)
 
 
 def _tare_counts_once(found):
@@ -207,7 +202,7 @@ CHANGES = (
     Change("A withdrawn signer does not count for snow", _weather_signer_is_withdrawn),
     Change("A refusal stays with its goods", _refusal_stays),
     Change("whose goods list may hide an unapproved producer", _list_names_producers),
-    Change("no start or end is undone under a stopped document", _start_stands),
+    Change("Goods that leave a trip under such a stop or note do not return to it", _objection_stays),
     Change("An amended tare is not deducted twice", _tare_counts_once),
     Change("A note keeps a trip from counting as abandoned", _note_ends_silence),
 )
