@@ -24,8 +24,10 @@ DIGESTS = {
     4: "c538deed463199d4",
     5: "db0872b21a83c740",
     6: "33ebea3ae62d775e",
+    7: "33ebea3ae62d775e",
 }
 # Version 4 differs from 3 only where a record is set aside, which an earlier release would not report.
+# Version 7 differs from 6 only in records that these logs lack.
 EMPTY = {rows.LAST, rows.TRUSTED_KEYS, rows.SET_ASIDE, rows.UNMEASURED}
 # The other tables are marshalled, which can give different bytes for equal values.
 RAW = (rows.STATE, rows.PASSAGE, rows.TALLY, rows.FIRST_ENTRY, rows.TERMS, rows.MENTIONS, rows.FRAGMENTS)
