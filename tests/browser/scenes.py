@@ -11,10 +11,12 @@ from urllib.parse import quote
 
 from comity._api.client.http import Client, TokenSigner
 from comity._api.documents.attachments.documents import Document, seal_document
+from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope, parse_envelope
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE
-from comity._api.documents.attachments.sealing import seal_content
+from comity._api.documents.attachments.sealing import seal_content, unseal_figures
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.official_documents.ids import document_id
+from comity._ledger.statement import parse_statement
 from comity._nodes.demo.traffic import Trip
 from tests.support.contracts.samples import import_figures, lodging, usd, wheat
 from tests.support.harnesses.demo_network import CN, KZ, RunningDemo
@@ -141,3 +143,14 @@ def propose_longer_passes(corridor: RunningDemo) -> str:
     change = {"parameter": {"name": "pass_minutes", "from": 30, "to": 45}}
     say(corridor, f"{CN}/registrar", "governance.propose", proposal, {"title": "Passes", "changes": [change]})
     return proposal
+
+
+def opened_figures(corridor, export):
+    """Return the figures of an export's import, opened with China's key. The ledger must have no value in the open."""
+    (declared,) = export["imports"]
+    assert "USD" not in str(declared)
+    key = EnvelopePrivateKey.from_pem(next(corridor.folder.rglob(f"authorities/{CN}/envelope.key")).read_bytes())
+    with client_of(corridor, f"{CN}/system", CN) as client:
+        signed = parse_statement(client.statement(declared["figures_statement"]).raw).payload["figures"]
+        envelope = parse_envelope(client.attachment(signed["envelope_sha256"].hex()))
+    return unseal_figures(signed, open_envelope(envelope, key))

@@ -12,6 +12,7 @@ import pypdfium2
 import pytest
 from playwright.sync_api import expect
 
+from comity._api.documents.attachments.sealing import seal_content
 from comity._nodes.demo.middle_corridor import story
 from tests.support.browser.console import (
     Computers,
@@ -40,6 +41,7 @@ COMMANDS = {
     "verify apples.journey --policy policy/kz-az.trust": "needs the trust file of comity.example/cn-kz",
 }
 SAMPLE = ROOT / "docs" / "examples" / "transit-r048.xml"
+SEALED_ON_THE_FIRST_LEG = ("Yili Fruit", "Baku Foods", "1650000", "fresh apples")
 LOSS = re.compile(r"gross mass: 19,000\skg arrived, and 12,000\skg go on")
 
 
@@ -89,6 +91,10 @@ class People:
             expect(page.locator("[name='content.consignor']")).to_have_value("Yili Fruit")
             ucr = page.input_value("[name=subject]")
             sign(page)
+            reading = west.client(west.officer).declaration(ucr)
+            published = str(asyncio.run_coroutine_threadsafe(reading, self.loop).result())
+            assert "080810" in published
+            assert [each for each in SEALED_ON_THE_FIRST_LEG if each in published] == []
             return ucr
 
     def answer(self, west, ucr, mrn):
@@ -163,6 +169,11 @@ def steps(monkeypatch, people):
         taken.append("answered")
         return found
 
+    def seal(ucr, content, fields, keys):
+        descriptions = ["goods/0/description"] if ucr.endswith("-2") else []
+        return seal_content(ucr, content, [*fields, *descriptions], keys)
+
+    monkeypatch.setattr(story, "seal_content", seal)
     monkeypatch.setattr(story, "_enter", cross)
     monkeypatch.setattr(story, "_declare_onward", declare)
     monkeypatch.setattr(story, "_check_queues", check)

@@ -337,10 +337,8 @@ def test_both_sides_see_imports_and_amendments_and_generated_forms_take_ordinary
     expect(page.locator("#decision .changes")).to_contain_text("5,200.00 USD")
     page.click("[data-sign]")
     expect(page.locator(".progress")).to_have_attribute("data-state", "final")
-    figures = record_of(corridor, "declarations", ucr)["imports"][0]["figures"]
-    assert figures["goods"][0]["mass_g"] == 24_500_000
-    assert "value" not in figures["goods"][0]
-    assert "goods/0/value" in [each["name"] for each in figures["commitments"]]
+    (item,) = scenes.opened_figures(corridor, record_of(corridor, "declarations", ucr))["goods"]
+    assert (item["mass_g"], item["value"]) == (24_500_000, usd(520_000))
     go(page, address("search", number))
     expect(page.locator("tbody")).to_contain_text(ucr)
 

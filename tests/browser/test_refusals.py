@@ -3,13 +3,11 @@
 import pytest
 from playwright.sync_api import expect
 
-from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope, parse_envelope
 from comity._api.documents.attachments.kinds import ENVELOPE
-from comity._api.documents.attachments.sealing import unseal_figures
 from comity._api.documents.inbound.figures import seal_figures
 from comity._api.messages.formatting import translate
 from comity._contracts.catalogue import contract_of
-from comity._ledger.statement import parse_statement
+from tests.browser import scenes
 from tests.browser.lots_support import certified_verdicts, crossed_lot, import_number
 from tests.browser.scenes import address, client_of, record_of, say
 from tests.support.browser.console import PHONE, accessibility_faults, confirm, downloaded, give_reason, go, overflows
@@ -209,7 +207,7 @@ def test_sealed_values_follow_their_items_and_a_typed_value_is_sealed_too(comput
     expect(page.locator("#decision .changes")).to_contain_text("4,321")
     confirm(page)
     typed = {"amount": 4321_00, "currency": "USD"}
-    assert opened_figures(lot) == {
+    assert scenes.opened_figures(lot.corridor, lot.record()) == {
         "goods": [goods[1], goods[2] | {"value": typed}],
         "value": total | {"amount": 5324_00},
     }
@@ -227,7 +225,7 @@ def test_the_value_of_a_new_import_is_sealed(computers, corridor):
     page.click("[data-review]")
     expect(page.locator(".review")).to_contain_text("4,321")
     confirm(page)
-    assert opened_figures(lot)["value"] == {"amount": 4321_00, "currency": "USD"}
+    assert scenes.opened_figures(lot.corridor, lot.record())["value"] == {"amount": 4321_00, "currency": "USD"}
 
 
 def unfold(page):
@@ -238,17 +236,6 @@ def type_value(page, name, dollars):
     unfold(page)
     page.fill(f"[name='{name}.currency']", "USD")
     page.fill(f"[name='{name}.amount']", dollars)
-
-
-def opened_figures(lot):
-    """Return the figures of a lot's import, opened with China's key. The ledger must have no value in the open."""
-    (declared,) = lot.record()["imports"]
-    assert "USD" not in str(declared)
-    key = EnvelopePrivateKey.from_pem(next(lot.corridor.folder.rglob(f"authorities/{CN}/envelope.key")).read_bytes())
-    with client_of(lot.corridor, f"{CN}/system", CN) as client:
-        signed = parse_statement(client.statement(declared["figures_statement"]).raw).payload["figures"]
-        envelope = parse_envelope(client.attachment(signed["envelope_sha256"].hex()))
-    return unseal_figures(signed, open_envelope(envelope, key))
 
 
 def test_an_officer_says_what_an_unknown_procedure_means(computers, corridor):
