@@ -115,15 +115,20 @@ class RecallSigner:
         self._take(recall, "resume", [*(status["unsigned"] or ()), *status["unheld"], *_listed(add)], hold=hold)
         return self.status(recall)
 
-    def settle(self, recall: str, mrns: Collection[str], findings: str | None = None, leave_out: int = 0) -> Document:
+    def settle(
+        self, recall: str, mrns: Collection[str], findings: str | None = None, leave_out: Collection[str] = ()
+    ) -> Document:
         """Clear crossings, or record the `findings` of one. Close the recall if the gateway says that it is due."""
+        left_out = set(_listed(leave_out))
         if findings is None:
             self._take(recall, "clear", mrns, result="satisfactory")
         elif len(_listed(mrns)) == 1 and findings.strip():
             self._take(recall, "adverse", mrns, result="findings", note=findings)
         else:
             raise Misuse("an adverse result needs exactly one crossing, and what was found")
-        status = self._ask(recall, "due", step="close", leave_out=leave_out)
+        status = self._ask(recall, "due", step="close", leave_out=len(left_out))
+        if not left_out.issuperset(status["unreviewed"] or ()):  # the gateway has only compared their number
+            status["due"]["notes"] = []
         is_closing = bool(status["due"]["notes"])
         self._raise_first(recall, self._send(recall, status, "close", (), {}))
         del status["due"]

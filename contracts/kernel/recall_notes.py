@@ -23,13 +23,16 @@ An adverse result gives the other side a task on that crossing, even after the r
 that side acknowledges the recall again, which adds a note to the movement. The ledger takes that note from any of its
 customs, even from the suspect.
 
+A note that an officer writes by hand in one of these forms counts as such. `comity recall` cannot end its task, because
+the reviewed list or the recall is missing. Write the answering note of the table by hand too.
+
 A suspect officer [cannot settle its crossings](docs/reference/corrections.md#settling-a-pending-note) while its own
 record has the recall's note. But it can write on that record, and push the note out with 64 pending ones, so suspend
 its key first. Certificates and the audit show a suspect's accepted notes as signed, but the recall does not count them:
 
 - A crossing that the suspect has settled is `void`. Resuming the recall gives it a new pending note.
 - If the suspect closes the recall, it stays open until a colleague signs the closing note, without `settles`.
-- The suspect cannot acknowledge it for its side.
+- The suspect cannot acknowledge the recall itself for its side.
 
 A recall is no secret from its suspect, so keep an investigation's details out of the reason. The console shows a
 participant's notes only to customs and auditors, but a proof has the whole record. Through the API, a participant with

@@ -202,3 +202,8 @@ def recalled_row(movement: Movement, recall: bytes, authority: str, suspect: str
     if result.by == suspect:
         state = VOID
     return row | {"state": state, "settled_by": result.by, "settled_ms": result.recorded_ms}
+
+
+def is_settled_row(row: Mapping[str, Any] | None) -> bool:
+    """Return whether a crossing has its recall's note, and a result from somebody other than the suspect."""
+    return row is not None and row["state"] not in ("open", VOID)

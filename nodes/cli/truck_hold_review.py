@@ -10,6 +10,7 @@ import click
 
 from comity._api.protocol.lanes import MAX_REASON_CHARS
 from comity._contracts.kernel.note_roles import lifting_note
+from comity._contracts.queries.reliance import is_settled_row
 from comity._nodes.cli.text import local_time, printable_line
 
 if TYPE_CHECKING:
@@ -152,11 +153,23 @@ def trucks_freed_with(trucks: Sequence[Row], mrn: str) -> list[Row]:
     return _narrowed(trucks, (hold for truck in trucks if truck["movement"] == mrn for hold in truck["holds"]))
 
 
-def liftable_here(trucks: Sequence[Row], view: Row) -> list[Row]:
+def _is_recalled(client: Client, recall: str, mrn: str) -> bool:
+    """A hold is placed before its crossing's note, so an open recall counts even without that note."""
+    from comity._api.client.errors import NotFound
+
+    try:
+        page = client._query(f"/v1/recalls/{recall}", {"among": mrn})
+    except NotFound:  # under 0.12.0, any reason could cite a recall
+        return False
+    row = next(iter(page["crossings"]), None)
+    return bool(page["open"] or row) and not is_settled_row(row)
+
+
+def liftable_here(client: Client, trucks: Sequence[Row], mrn: str) -> list[Row]:
     """A script cannot choose, and may only repeat a `resume`. So it leaves the holds of a trip's unsettled recalls."""
-    notes = () if _is_interactive() else view["record"].get("notes") or ()
-    unsettled = {note["sha256"] for note in notes if note.get("role") == "recalled_crossing" and note["pending"]}
-    holds = (hold for truck in trucks for hold in truck["holds"])
+    holds = [hold for truck in trucks for hold in truck["holds"]]
+    recalls = () if _is_interactive() else {hold["recall"] for hold in holds if hold.get("recall")}
+    unsettled = {recall for recall in recalls if _is_recalled(client, recall, mrn)}
     return _narrowed(trucks, (hold for hold in holds if hold.get("recall") not in unsettled))
 
 

@@ -296,13 +296,14 @@ def test_a_script_lifts_a_recalls_hold_only_once_its_crossing_is_settled(site):
     mrn = trip(site.ledger, "started")
     site.ledger.do("registry.note", KZ, GATE, opening_note(GATE, "It read low", bytes(32)))
     recall = site.ledger.last_statement.id_hex
-    site.ledger.do("note", KZ, mrn, recalling_note(recall, mrn))
-    pending = site.ledger.last_statement.id
     for placed in ({"recall": recall}, {"reason": "Dog search"}):
         site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, **placed})
 
-    for options in (["--dry-run"], [], []):
-        assert "stays held for a recall" in movement(site, "resume", mrn, *options, status=1).stderr
+    assert "other holds would be lifted: Dog search" in movement(site, "resume", mrn, "--dry-run", status=1).stderr
+    assert "other holds are lifted: Dog search" in movement(site, "resume", mrn, status=1).stderr
+    site.ledger.do("note", KZ, mrn, recalling_note(recall, mrn))
+    pending = site.ledger.last_statement.id
+    assert "stays held for a recall" in movement(site, "resume", mrn, status=1).stderr
     assert [hold["kind"] for hold in listed(site)["trucks"][0]["holds"]] == ["recall"]
 
     site.ledger.do("note", KZ, mrn, citing_note(recall, settles=pending, result="satisfactory"))

@@ -269,6 +269,7 @@ def test_the_review_of_a_resumption_lists_the_holds_that_it_lifts_and_those_that
     offline.locator("[name='reason#code']").select_option("checked")
     offline.click("[data-review]")
     expect(offline.locator("#lifted")).to_contain_text("Tip-off")
+    expect(offline.locator("#lifted")).to_contain_text(post.border.movement(mrn).vehicle.partition("/")[2])
     expect(offline.locator("#lifted")).not_to_contain_text("It read low")
     expect(offline.locator(".review #held")).to_contain_text("It read low")
 

@@ -665,11 +665,11 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         return await self._recalling(lambda signer: signer.resume(recall_id, add))
 
     async def settle_recall(
-        self, recall_id: str, mrns: Sequence[str], *, findings: str | None = None, leave_out: int = 0
+        self, recall_id: str, mrns: Sequence[str], *, findings: str | None = None, leave_out: Sequence[str] = ()
     ) -> dict[str, Any]:
         """Clear crossings, or record the `findings` of exactly one. The last result closes the recall.
 
-        It stays open while crossings are `unreviewed`. To leave those out, pass their number as `leave_out`.
+        It stays open while crossings are `unreviewed`. To leave those out, pass their MRNs as `leave_out`.
         """
         return await self._recalling(lambda signer: signer.settle(recall_id, mrns, findings, leave_out))
 

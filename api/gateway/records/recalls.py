@@ -53,7 +53,15 @@ from comity._contracts.kernel.recall_notes import (
     opens_recall,
     unacknowledged_results,
 )
-from comity._contracts.queries.reliance import END_OF_TIME_MS, SAME, VOID, is_under_way, merge_crossings, recalled_row
+from comity._contracts.queries.reliance import (
+    END_OF_TIME_MS,
+    SAME,
+    VOID,
+    is_settled_row,
+    is_under_way,
+    merge_crossings,
+    recalled_row,
+)
 from comity._contracts.registry.record import ACTIVE, Participant, decode_participant, participant_key
 from comity._ledger.statement import parse_statement
 
@@ -200,7 +208,7 @@ class RecallState:
         return [mrn for mrn in mrns if self._state(mrn) in ("", VOID)]
 
     def _is_settled(self, mrn: str) -> bool:
-        return self._state(mrn) not in ("", VOID, "open")
+        return is_settled_row(self._rows.get(mrn))
 
     def _scope(self, reviewed: RecallList) -> RelianceQuery:
         goes_on = self._facts["open"] and reviewed.until_ms > self._recall.opened_ms

@@ -260,7 +260,7 @@ def clear(
         left_out = (status["unreviewed"] or []) if leave_out else []
         warnings = [f"{mrn} is left out, without a review" for mrn in left_out] or _unreviewed_lines(status)
         _confirm([*chosen, *warnings], f"Clear {len(chosen)} crossings?", yes)
-        _report(session, signing.settle(recall_id, chosen, leave_out=len(left_out)))
+        _report(session, signing.settle(recall_id, chosen, leave_out=left_out))
 
 
 @recall.command()

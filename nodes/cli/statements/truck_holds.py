@@ -18,6 +18,7 @@ from comity._nodes.cli.session import Session
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
     ALARM_VERDICTS,
+    Row,
     confirm_unlisted,
     fetch_truck_holds,
     held_text,
@@ -61,7 +62,7 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
         if is_hold:
             _place(session, mrn, reason_in(payload))
         else:
-            _lift(session, mrn, reason_in(payload), view)
+            _lift(session, mrn, reason_in(payload))
     except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
         return False
     except Unavailable:
@@ -120,18 +121,23 @@ def _place(session: Session, mrn: str, reason: str) -> None:
         session.client._set_truck_hold(mrn, held=True)  # a gateway before 0.12.0 takes no reason
 
 
-def _lift(session: Session, mrn: str, reason: str, view: Mapping[str, Any]) -> None:
+def _require_all_lifted(mrn: str, trucks: list[Row], lifted: list[Row], verb: str) -> None:
+    if lifted != trucks:
+        others = f". Its other holds {verb} lifted: {'; '.join(map(placements_text, lifted))}" if lifted else ""
+        raise click.ClickException(printable_line(f"{mrn} {_STILL_RECALLED}{others}"))
+
+
+def _lift(session: Session, mrn: str, reason: str) -> None:
     listed = fetch_truck_holds(session.client)
     if listed is None:
         confirm_unlisted(mrn)
         session.client._set_truck_hold(mrn, held=False)
         return
     trucks = trucks_freed_with(listed["trucks"], mrn)
-    liftable = liftable_here(trucks, view)
+    liftable = liftable_here(session.client, trucks, mrn)
     if liftable:
         lift_after_review(session, liftable, reason)
-    if liftable != trucks:
-        raise click.ClickException(f"{mrn} {_STILL_RECALLED}")
+    _require_all_lifted(mrn, trucks, liftable, "are")
     if session.client._view("escort", mrn, 0).get("hold"):
         raise click.ClickException(f"{mrn} still has another hold: see `comity movement holds`")
 
@@ -161,8 +167,7 @@ def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, A
     trucks = trucks_freed_with((fetch_truck_holds(session.client) or {}).get("trucks", ()), mrn)
     for truck in trucks:
         click.echo(held_text(truck), err=True)
-    if liftable_here(trucks, view) != trucks:
-        raise click.ClickException(f"{mrn} {_STILL_RECALLED}")
+    _require_all_lifted(mrn, trucks, liftable_here(session.client, trucks, mrn), "would be")
     state = view["record"]["state"]
     text = f"{mrn}: would no longer be held at this side's lanes; on the ledger it stays {state}"
     result = {"dry_run": True, "subject": mrn, "kind": kind, "result": "accepted", "state": state, "held": False}

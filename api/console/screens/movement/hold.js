@@ -8,7 +8,7 @@ import { href } from "../../core/router.js";
 import { authorityName } from "../../core/terms.js";
 import { Button, html, Notice } from "../../ui/index.js";
 import { askToLift, askWhyHeld } from "../lanes/hold-dialog.js";
-import { MAX_REASON_CHARS, Placements } from "../lanes/hold-text.js";
+import { MAX_REASON_CHARS, namesText, Placements } from "../lanes/hold-text.js";
 import { instructionText, SILENT_AFTER_MS } from "../lanes/live.js";
 import { shortFormLinks } from "../records/profiles.js";
 
@@ -86,7 +86,7 @@ export function HoldNotice({ view: { hold, lane_stops = [] }, view, event = "" }
   if (!hold) return stops;
   const lifted = (hold.holds ?? []).filter(({ lifted_by }) => lifted_by.includes(event));
   const kept = hold.holds?.filter((each) => !lifted.includes(each));
-  const lifting = html`<div id="lifted"><${Notice} tone="warning" title=${t("hold.lifted_by_signing")}><${Placements} row=${{ holds: lifted }} /><//></div>`;
+  const lifting = html`<div id="lifted"><${Notice} tone="warning" title=${t("hold.lifted_by_signing")}><p>${namesText({ holds: lifted })}</p><${Placements} row=${{ holds: lifted }} /><//></div>`;
   const staying = html`
     <div id="held">
       <${Notice} tone="danger" title=${lifted.length ? t("hold.stays") : holdTitle(view)}>

@@ -41,7 +41,7 @@ function StepReview({ recall: { id, list }, step: { name, rows, note }, onSigned
   const [action, about, result] = STEPS[name];
   const mrns = rows.map(({ mrn }) => mrn);
   const signAll = async (report) => {
-    if (name === "close") await closeIfDue(id, rows.length);
+    if (name === "close") await closeIfDue(id, mrns);
     else await takeStep(id, { step: name }, mrns, report, { ...(result && { result }), ...(note && { note }) });
     if (result) await closeIfDue(id);
     onSigned();

@@ -67,8 +67,10 @@ const loadDue = (id, values) =>
     throw new GatewayError("recall_changed", t(values.step === "adverse" ? "recall.too_late" : "recall.changed"));
   });
 
-async function signDue(id, values, fields) {
-  const { signer, due } = await loadDue(id, values);
+async function signDue(id, values, fields, isAgreed = (_page) => true) {
+  const page = await loadDue(id, values);
+  if (!isAgreed(page)) throw new GatewayError("recall_changed", t("recall.changed"));
+  const { signer, due } = page;
   const isRecalling = ["start", "resume"].includes(values.step);
   const statementOf = ({ mrn, settles }) => {
     const payload = { kind: "reference", sha256: fromHex(id), ...fields };
@@ -101,5 +103,9 @@ export async function takeStep(id, values, mrns, onProgress, fields = {}) {
   throwIfAny(failures);
 }
 
-/** Close the recall, if the gateway says that this is due. */
-export const closeIfDue = async (id, leave_out = 0) => throwIfAny(await signDue(id, { step: "close", leave_out }, {}));
+/** Close the recall, if the gateway says that this is due. It compares only the number of those that are left out. */
+export async function closeIfDue(id, leftOut = /** @type {string[]} */ ([])) {
+  const isAgreed = ({ due, unreviewed }) =>
+    !due.notes.length || (unreviewed ?? []).every((mrn) => leftOut.includes(mrn));
+  throwIfAny(await signDue(id, { step: "close", leave_out: leftOut.length }, {}, isAgreed));
+}

@@ -575,10 +575,10 @@ def test_a_recall_stays_open_until_later_crossings_are_added_or_expressly_left_o
     assert status["unreviewed"] == [added]
     assert desk.queue() == [GATE]
     desk.of().resume(recall, [added])
-    desk.trip()
-    desk.trip()
-    assert desk.of().settle(recall, [added], leave_out=1)["open"]
-    assert not desk.of().settle(recall, [], leave_out=2)["open"]
+    later = [desk.trip(), desk.trip()]
+    assert desk.of().settle(recall, [added], leave_out=later[:1])["open"]
+    assert desk.of().settle(recall, [], leave_out=[added, later[0]])["open"]
+    assert not desk.of().settle(recall, [], leave_out=later)["open"]
     assert desk.queue() == []
 
 
