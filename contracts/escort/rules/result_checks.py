@@ -176,9 +176,11 @@ def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome |
 # Rule 6: goods that are off the road, or start again, could be given a spare document.
 @checks_result(Outcome.DECISION_STANDS)
 def no_objection_is_left_behind(ctx: Context, draft: MovementDraft) -> Outcome | None:
-    """No start is undone, and no goods return to a trip, while a document that they had on it is suspended, withdrawn
-    or not recognised, or has a pending result or uncleared findings.
+    """Before the crossing, no start is undone and no goods return to a trip while a document that they had on it is
+    suspended, withdrawn or not recognised, or has a pending result or uncleared findings.
     """
+    if draft.has_crossed:
+        return None
     documents = documents_of_returning_goods(draft)
     if draft.timeline.phase == PLANNED != draft.before.phase:
         documents = [use.document for use in movement_documents(draft.working, draft.plan.mrn)]

@@ -26,8 +26,7 @@ from comity._contracts.escort.timeline import (
 )
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
-# The handover is not among them, because a ruling that only corrects its time adds that step again.
-_STEPS_ABROAD = (StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
+_STEPS_ABROAD = (StepKind.HANDED_OVER, StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
 
 
 def follow_goods(draft: MovementDraft) -> None:
@@ -71,7 +70,8 @@ def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     """A truck that is sent back counts at once, because the other side may record its return late, or never."""
     is_going_home = timeline.phase == RETURNING
     if timeline.phase in (ENDED, CLOSED):
-        steps_abroad = [step.what for step in timeline.steps if step.what in _STEPS_ABROAD and not step.void]
+        steps = sorted(timeline.steps, key=lambda step: step.happened_ms)  # a ruling appends steps of earlier times
+        steps_abroad = [step.what for step in steps if step.what in _STEPS_ABROAD and not step.void]
         is_at_home = timeline.custody[-1].authority == draft.plan.departure
         is_going_home = is_at_home or steps_abroad[-1:] == [StepKind.SENT_BACK]
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)

@@ -218,13 +218,32 @@ def test_routine_steps_wait_for_a_cancellation_without_trucks_and_not_for_an_exa
     assert bool(routine_obstacle(lot.post, truck(lot, "sealed"))) == waits
 
 
-def test_a_ruling_that_dates_the_handover_does_not_clear_a_load_that_was_sent_back():
+@pytest.mark.parametrize("field", ["handed_over_ms", "arrived_ms"])
+def test_a_ruling_that_dates_an_earlier_step_does_not_clear_a_load_that_was_sent_back(field):
     lot = lot_of(3)
     refused = truck(lot, "handed_over")
+    times = {"handed_over_ms": lot.post.now_ms}
+    lot.post.wait(60)
+    lot.post.on(refused, "arrived")
+    times["arrived_ms"] = lot.post.now_ms
     refuse(lot, refused)
-    handed_over_ms = lot.post.now_ms
     lot.post.wait(60)
     lot.post.do("send_back", CN, refused, {"reason_code": "health"})
     lot.post.wait(3600)
-    assert lot.post.try_to_rule(refused, "lost", handed_over_ms=handed_over_ms) == "aborted"
+    assert lot.post.try_to_rule(refused, "lost", **{field: times[field]}) == "aborted"
     assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"
+
+
+def test_a_trip_that_was_sent_back_and_crosses_again_is_not_given_up():
+    lot = lot_of(3)
+    post = lot.post
+    mrn = truck(lot, "handed_over")
+    post.do("send_back", CN, mrn, {"reason_code": "checked"})
+    post.do("take_back", KZ, mrn, post.weighed(mrn, 45))
+    post.wait(600)
+    post.try_to_rule(mrn, "departing")
+    post.wait(600)
+    post.say("reach_border", GATE, mrn)
+    assert post.offer_and_accept(mrn)
+    post.do("release_loaded", CN, mrn, post.weighed(mrn, 45))
+    assert given_up_trips(WorkingSet(post.state), lot.ucr) == {}

@@ -168,3 +168,13 @@ def test_a_withdrawn_permit_keeps_the_whole_trip_ended():
     post.do("document.withdraw_recognition", CN, permit, {"reason_code": "health"})
 
     assert post.say("undo", KZ, mrn, undo) == "decision_stands"
+
+
+def test_china_sends_back_goods_that_a_ruling_has_found_abroad():
+    truck = Truck()
+    post = truck.post
+    truck.end()
+    post.do("document.withdraw_recognition", CN, truck.document, {"reason_code": "health"})
+    post.wait(60)
+    post.try_to_rule(truck.mrn, "delivered", handed_over_ms=post.now_ms - 1000)
+    assert post.say("send_back", CN, truck.mrn, {"reason_code": "health"}) == "sent_back"

@@ -16,7 +16,7 @@ export const MAX_REASON_CHARS = 300;
 export const nameText = (name) => (name.includes("/") ? vehicleName(name) : name);
 export const givenReason = (reason) => (reason ? reasonText(reason) : t("holds.no_reason"));
 
-export function namesText({ names, holds, movement, vehicle }) {
+export function namesText(/** @type {any} */ { names, holds, movement, vehicle }) {
   const all = new Set(names ?? [vehicle, ...holds.flatMap((hold) => hold.names)]);
   const shown = [...all].filter((name) => name && name !== movement);
   return shown.map(nameText).join(" · ") || movement || t("lanes.unread");
