@@ -168,6 +168,8 @@ def test_the_queue_asks_whose_goods_were_destroyed(computers, corridor):
     expect(page.locator("#decision")).not_to_contain_text("RFSL")
     confirm(page)
     assert lot.record()["imports"][0]["figures"] == before | {"goods": [before["goods"][0] | {"mass_g": 3_000_000}]}
+    # A form that is begun on the cached record would rightly be sent back.
+    expect(page.locator("#imports")).to_contain_text("3,000")
 
     go(page, address("decide", "declaration"))
     page.locator("#work tr", has_text=lot.ucr).locator("[data-action='declaration.cancel_import']").click()
