@@ -5,6 +5,7 @@ import os
 import httpx
 import pytest
 
+from comity._api.bridge.lane.core.holds import HELD_BY
 from tests.nodes.setup.installation.namespaces_support import Machine, run_isolated
 from tests.nodes.setup.installation.post_support import blocks, found_by, two_sides
 from tests.support.waiting import wait_until
@@ -75,7 +76,7 @@ def restore_a_site(folder):
     decide(russia, "hold")
     new.run(confirm)
     new.run(open_lanes)
-    assert_stopped(road, new, yard, "ru-fts/officer")
+    assert_stopped(road, new, yard, f"{HELD_BY}ru-fts")  # a yard learns only the side
     back_up(new)
     decide(russia, "resume")
     road.drive_up(yard, PLATE)
