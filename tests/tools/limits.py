@@ -73,12 +73,14 @@ SUBJECTS: dict[str, str] = {
     "EPCIS or WCO export of one subject": "api.documents.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.enrolments api.gateway.routes.network.enrolments",
     "live lanes": "api.protocol.lanes api.gateway.trucks.lane_board api.gateway.routes.records.live_lanes",
+    "holds of one side": "api.gateway.trucks.truck_holds",
+    "declared weather": "contracts.weather.record",
     "a lane's report of a stop": "contracts.escort.lane_steps",
     "reports of gates": "api.gateway.trucks.gate_alerts api.gateway.routes.records.gates",
     "photo and telemetry": "api.documents.attachments.kinds contracts.escort.telemetry:MAX_TELEMETRY_BYTES",
     "attached document": "api.documents.attachments.documents",
     "recall": "api.documents.attachments.recall_list",
-    "envelope": "api.documents.attachments.envelope",
+    "envelope": "api.documents.attachments.envelope api.documents.attachments.sealing",
     "attachments in transfer": "api.gateway.files.service api.gateway.files.upload_parts",
     "erasures and legal holds": "api.documents.attachments.erasure api.documents.attachments.holds"
     " api.documents.attachments.off_ledger"
