@@ -522,8 +522,8 @@ ADVICE: dict[Outcome, Advice] = {
         "what you have seen.",
     ),
     O.REASON_MISSING: Advice(
-        "An officer reports on behalf of a truck or a gate, but does not say for which one, or why.",
-        "Add `in_place_of` and `reason`. A truck or a gate that reports for itself leaves both out.",
+        "This decision needs a reason. An officer who reports for a truck or a gate must also say for which one.",
+        "Add `reason` or `reason_code`. If you report for a truck or a gate, add `in_place_of` too.",
     ),
     O.OFFICER_NEEDED: Advice(
         "A system or a terminal cannot decide this, such as ending a late movement or settling an officer's note.",

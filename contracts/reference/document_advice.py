@@ -30,8 +30,10 @@ DOCUMENT_ADVICE: dict[Outcome, tuple[str, str]] = {
         "`detail` names the kind. The declarant or carrier adds one with `comity document present`.",
     ),
     Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE: (
-        "A required document is suspended, withdrawn, refused, not yet valid or not yet recognised.",
-        "`detail` names it. The truck waits until it is in force or another is presented, or it returns.",
+        "A required document is suspended, withdrawn, refused, not yet valid or not yet recognised. For an undo or an "
+        "amendment, it may instead have findings or a pending result.",
+        "`detail` names it. The truck waits until it is in force or another is presented, or it returns. Goods that "
+        "have left their trip wait until customs resolve that, or go on a new trip.",
     ),
     Outcome.MOVEMENT_DOCUMENT_EXPIRED: (
         "The last day of a required document has passed.",

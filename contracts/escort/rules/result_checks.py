@@ -174,7 +174,7 @@ def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome |
 
 
 # Rule 6: goods that are off the road, or start again, could be given a spare document.
-@checks_result(Outcome.DECISION_STANDS)
+@checks_result(Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE)
 def no_objection_is_left_behind(ctx: Context, draft: MovementDraft) -> Outcome | None:
     """Before the crossing, no start is undone and no goods return to a trip while a document that they had on it is
     suspended, withdrawn or not recognised, or has a pending result or uncleared findings.
@@ -184,10 +184,12 @@ def no_objection_is_left_behind(ctx: Context, draft: MovementDraft) -> Outcome |
     documents = documents_of_returning_goods(draft)
     if draft.timeline.phase == PLANNED != draft.before.phase:
         documents = [use.document for use in movement_documents(draft.working, draft.plan.mrn)]
-    if not any(is_objected_to(draft.working, each) for each in documents):
+    document = next((each for each in documents if is_objected_to(draft.working, each)), None)
+    if document is None:
         return None
-    ctx.detail = "a document of these goods is stopped, or has findings or an awaited result; they need a new trip"
-    return Outcome.DECISION_STANDS
+    remedy = "try again once customs have resolved that, or put these goods on a new trip"
+    ctx.detail = f"{document} is stopped, or has findings or an awaited result; {remedy}"
+    return Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE
 
 
 # "Room in a record": a flood must not push out or shut out what others have seen.

@@ -19,8 +19,8 @@ shrink with the load. If the issuer has withdrawn that document, it must also re
 
 Goods may leave a started trip before they have crossed, as when they are taken off or the trip ends. While a document
 that they had on it has such a note, or is suspended, withdrawn or not recognised, only a joint ruling puts them back.
-An undo or an amendment is rejected, even with a spare that the objecting side has named. They can go on a new trip.
-This does not cover goods that left before `escort` 11, or an officer who only restates the masses or codes aboard.
+An undo or an amendment is rejected until that is resolved, whoever has presented a spare since they left. They can go
+on a new trip. This does not cover goods that left before `escort` 11, or an officer who restates `shares` or `removed`.
 
 A declarant cannot reuse a spent document by amending the declaration. What has crossed or was destroyed stays written
 off, even if the new version has less, other goods or another document. Only a joint ruling on the movement computes the

@@ -11,6 +11,7 @@ from tests.support.contracts.documents import PLANTS, ROADS
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, GATE, KZ, STEPPE, WHY, MemoryPost, T
 
 FINDINGS = ("document.note", {"kind": "laboratory", "result": "findings"})
+REJECTED = "movement_document_not_in_force"
 OBJECTIONS = {
     "findings": FINDINGS,
     "pending": ("document.note", {"kind": "laboratory", "pending": True}),
@@ -143,7 +144,8 @@ def test_an_objection_keeps_only_its_own_goods_off_the_trip():
     truck.take_all_off()
     truck.post.do(FINDINGS[0], CN, truck.document, FINDINGS[1])
 
-    assert truck.put_back() == "decision_stands"
+    assert truck.put_back() == REJECTED
+    assert truck.document in truck.post.detail
     assert truck.amend(declarations=[truck.machines], mass_g=16 * T) == "started"
 
 
@@ -152,7 +154,7 @@ def test_a_joint_ruling_corrects_a_mistaken_destruction_despite_an_objection():
     truck.post.do(FINDINGS[0], CN, truck.document, FINDINGS[1])
     truck.destroy()
 
-    assert truck.undo() == "decision_stands"
+    assert truck.undo() == REJECTED
     assert truck.post.try_to_rule(truck.mrn, "returned") == "returned"
     assert truck.post.used(truck.document) == 0
 
@@ -167,7 +169,7 @@ def test_a_withdrawn_permit_keeps_the_whole_trip_ended():
 
     post.do("document.withdraw_recognition", CN, permit, {"reason_code": "health"})
 
-    assert post.say("undo", KZ, mrn, undo) == "decision_stands"
+    assert post.say("undo", KZ, mrn, undo) == REJECTED
 
 
 def test_china_sends_back_goods_that_a_ruling_has_found_abroad():

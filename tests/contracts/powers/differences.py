@@ -159,9 +159,10 @@ def _refusal_stays(found):
 
 
 def _objection_stays(found):
-    is_rejected = found.movement and found.new.outcomes == [Outcome.DECISION_STANDS]
+    may_bring_back = found.kind in ("escort.undo", "escort.amend", "escort.resume")
+    is_rejected = may_bring_back and found.new.outcomes == [Outcome.MOVEMENT_DOCUMENT_NOT_IN_FORCE]
     documents = (read_record("document", raw)[1] for key, raw in found.state.items() if key.startswith("document/"))
-    return bool(is_rejected) and any(each.notes or each.standing() != "in_force" for each in documents)
+    return is_rejected and any(each.notes or each.standing() != "in_force" for each in documents)
 
 
 def _tare_counts_once(found):
