@@ -134,7 +134,8 @@ def _status_lines(status: Document) -> Iterator[str]:
     if status["open"] and status["active_keys"]:
         yield "warning: the signer is not suspended, and can go on signing"
     yield from _unreviewed_lines(status)
-    if not status["open"] and any(row["under_way"] for row in status["crossings"]):
+    may_have_holds = (status["list"] or {}).get("hold") or any(row["under_way"] for row in status["crossings"])
+    if not status["open"] and may_have_holds:
         yield "its trucks may still be held: see `comity movement holds`"
 
 
@@ -257,6 +258,8 @@ def clear(
         named_rows(rows, [*mrns, *kept], "of this recall")
         named = mrns or [row["mrn"] for row in rows if row["pending"]]
         chosen = [mrn for mrn in named if mrn not in kept]
+        if leave_out and any(row["pending"] and row["mrn"] not in chosen for row in rows):
+            raise click.UsageError("--leave-out only closes a recall, and other crossings are still open")
         left_out = (status["unreviewed"] or []) if leave_out else []
         warnings = [f"{mrn} is left out, without a review" for mrn in left_out] or _unreviewed_lines(status)
         _confirm([*chosen, *warnings], f"Clear {len(chosen)} crossings?", yes)

@@ -149,7 +149,8 @@ def _review_resuming(session: Session, mrn: str, side_hold: Mapping[str, Any], p
         holds = [hold | {"lifted_by": [] if hold["alarm"] else ["resume"]} for each in trucks for hold in each["holds"]]
     lifted = [hold for hold in holds if "resume" in hold["lifted_by"]]
     if kept := [hold for hold in holds if hold not in lifted]:
-        advice = "to lift that too, run this command again"
+        is_recalled = any(hold.get("recall") for hold in kept)
+        advice = f"to lift that too, {'settle its crossing and ' if is_recalled else ''}run this command again"
         click.echo(printable_line(f"warning: this hold stays: {placements_text({'holds': kept})}; {advice}"), err=True)
     if lifted and not is_dry_run():
         lines = [f"signing lifts this hold on {mrn}: {placements_text({'holds': lifted})}"]

@@ -675,9 +675,11 @@ def test_the_review_names_the_trucks_that_have_left_and_what_the_list_omits(desk
 
 
 def test_the_command_suspends_and_leaves_out_only_with_its_options(desk, recall_command):
+    first = desk.trip()
     desk.trip()
     recall = desk.recall(None)
     later = desk.trip()
+    assert "still open" in recall_command("clear", recall, first, "--leave-out", "--yes", status=2).stderr
     assert "--leave-out" in recall_command("clear", recall, "--all", "--yes", status=0).stdout
     assert f"{later} is left out" in recall_command("clear", recall, "--all", "--leave-out", "--yes", status=0).stderr
     assert not desk.of().status(recall)["open"]
