@@ -70,7 +70,8 @@ def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     """A truck that is sent back counts at once, because the other side may record its return late, or never."""
     is_going_home = timeline.phase == RETURNING
     if timeline.phase in (ENDED, CLOSED):
-        steps = sorted(timeline.steps, key=lambda step: step.happened_ms)  # a ruling appends steps of earlier times
+        # A ruling appends steps of earlier times.
+        steps = sorted(timeline.steps, key=lambda step: (step.happened_ms, step.what == StepKind.SENT_BACK))
         steps_abroad = [step.what for step in steps if step.what in _STEPS_ABROAD and not step.void]
         is_at_home = timeline.custody[-1].authority == draft.plan.departure
         is_going_home = is_at_home or steps_abroad[-1:] == [StepKind.SENT_BACK]

@@ -218,8 +218,9 @@ def test_routine_steps_wait_for_a_cancellation_without_trucks_and_not_for_an_exa
     assert bool(routine_obstacle(lot.post, truck(lot, "sealed"))) == waits
 
 
+@pytest.mark.parametrize("is_dated_with_the_return", [False, True])
 @pytest.mark.parametrize("field", ["handed_over_ms", "arrived_ms"])
-def test_a_ruling_that_dates_an_earlier_step_does_not_clear_a_load_that_was_sent_back(field):
+def test_a_ruling_that_dates_a_step_does_not_clear_a_load_that_was_sent_back(field, is_dated_with_the_return):
     lot = lot_of(3)
     refused = truck(lot, "handed_over")
     times = {"handed_over_ms": lot.post.now_ms}
@@ -229,6 +230,8 @@ def test_a_ruling_that_dates_an_earlier_step_does_not_clear_a_load_that_was_sent
     refuse(lot, refused)
     lot.post.wait(60)
     lot.post.do("send_back", CN, refused, {"reason_code": "health"})
+    if is_dated_with_the_return:
+        times[field] = lot.post.movement(refused).timeline.steps[-1].happened_ms
     lot.post.wait(3600)
     assert lot.post.try_to_rule(refused, "lost", **{field: times[field]}) == "aborted"
     assert verdict(lot.post, truck(lot, "discharged")) == "not_yet"
