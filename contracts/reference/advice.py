@@ -523,7 +523,8 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.REASON_MISSING: Advice(
         "This decision needs a reason. An officer who reports for a truck or a gate must also say for which one.",
-        "Add `reason` or `reason_code`. If you report for a truck or a gate, add `in_place_of` too.",
+        "Give a decision its `reason` or `reason_code`. To report for a truck or a gate, add `in_place_of` and "
+        "`reason`. A truck or a gate that reports for itself leaves both out.",
     ),
     O.OFFICER_NEEDED: Advice(
         "A system or a terminal cannot decide this, such as ending a late movement or settling an officer's note.",

@@ -258,7 +258,8 @@ def clear(
         named_rows(rows, [*mrns, *kept], "of this recall")
         named = mrns or [row["mrn"] for row in rows if row["pending"]]
         chosen = [mrn for mrn in named if mrn not in kept]
-        if leave_out and any(row["pending"] and row["mrn"] not in chosen for row in rows):
+        stays_open = status["unsigned"] or any(row["pending"] and row["mrn"] not in chosen for row in rows)
+        if leave_out and stays_open:
             raise click.UsageError("--leave-out only closes a recall, and other crossings are still open")
         left_out = (status["unreviewed"] or []) if leave_out else []
         warnings = [f"{mrn} is left out, without a review" for mrn in left_out] or _unreviewed_lines(status)
