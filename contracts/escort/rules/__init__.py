@@ -75,6 +75,7 @@ enough to follow an ordinary crossing.
     - `listed_producers`: the producers of a goods list
     - `order`: which truck comes first on a document
     - `settlement`: keeps all balances in step
+    - `former_documents`: the documents of goods that have left a trip
     - `queries`: what other contracts ask
     - `assigned_imports`: the imports of a trip that was given up
     - `second_attempts`: the trucks that may have its goods
