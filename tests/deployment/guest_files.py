@@ -159,7 +159,7 @@ def add_program(root):
         tar -xf {root}/srv/bundle/*.tar -C {root}/srv/bundle --strip-components 1
         export PATH=/usr/local/bin:/usr/sbin:/usr/bin
         chroot {root} python3.12 -m compileall -qq /usr/local/lib/python3.12 || true
-        chroot {root} sh /srv/bundle/install.sh
+        PYTHON=python3.12 chroot {root} sh /srv/bundle/install.sh
         rm -r {root}/srv/bundle""")
 
 
