@@ -129,10 +129,6 @@ class RoadDevices:
         self.lanes = [each.settings for side in (russia, china) for each in side.site.of_kind("lanes")]
         self.russia = russia
         self.occupied, self.opened, self.crossed = None, set(), 0
-        self.scales = {}
-        for lane in self.lanes:
-            host, _, port = lane["weighbridge"]["lines"].rpartition(":")
-            self.scales[russia.address_of(host), int(port)] = lane["weighbridge"]["lines"]
         road = self
 
         class Server(ThreadingHTTPServer):
@@ -143,7 +139,7 @@ class RoadDevices:
                 with suppress(OSError):
                     while True:
                         host, port, *_ = self.request.getsockname()
-                        mass_kg = 15_000 * (road.occupied == road.scales.get((host.removeprefix("::ffff:"), port), ""))
+                        mass_kg = 15_000 * road.is_on_scale(host.removeprefix("::ffff:"), port)
                         self.request.sendall(b"ST,GS,+%07dkg\r\n" % mass_kg)
                         time.sleep(0.3)
 
@@ -155,6 +151,10 @@ class RoadDevices:
 
         for port, handler in ((4000, Scale), (4001, Scale), (4002, Scale), (9000, Barrier)):
             threading.Thread(target=Server(("::", port), handler).serve_forever, daemon=True).start()
+
+    def is_on_scale(self, address, port):
+        host, _, occupied_port = (self.occupied or "").rpartition(":")
+        return occupied_port == str(port) and self.russia.address_of(host) == address
 
     def cross(self):
         with self.russia.connect("ru/amur-soy", self.russia.desk / "firm.key") as self.carrier:
