@@ -195,7 +195,7 @@ def test_no_undo_takes_a_truck_with_a_stopped_certificate_back_before_its_start(
 
     post.do("document.withdraw_recognition", CN, cited, HEALTH)
 
-    assert post.say("undo", KZ, mrn, undo) == "decision_stands"
+    assert post.say("undo", KZ, mrn, undo) == "movement_document_not_in_force"
 
 
 def test_a_certificate_that_both_sides_have_stopped_needs_a_replacement(post):
