@@ -27,7 +27,7 @@ meanwhile. For a damaged Raft log there is [no repair and no override](docs/cont
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor
 from contextlib import closing
 from dataclasses import dataclass
@@ -51,6 +51,19 @@ SLICE_BYTES = 256 * 1024
 _STEP_RECORDS = 64
 _LAST = b"\xff" * 9
 _NO_MORE = (b"", b"")
+_AFTER_ALL_KEYS = _LAST * 64
+# The prefixes whose records the cross-checks read in order, from the first to the last.
+_STATE_PREFIXES = (store_keys.STATE + b"p", store_keys.STATE + b"v")
+_LOG_PREFIXES = (
+    store_keys.BLOCK_BY_HEIGHT,
+    store_keys.CTI,
+    store_keys.ENTRY,
+    store_keys.STATEMENT,
+    store_keys.NOTE,
+    store_keys.BLOCK_AT,
+    store_keys.SUBJECT,
+    store_keys.TILE,
+)
 RETRY_S = 10.0
 GIVE_WAY_S = 1.0
 
@@ -67,6 +80,7 @@ def walk_raft_log(store: Store) -> Iterator[ScrubStep]:
     """Verify every record of the Raft log store, step by step. Raises UnknownDurableState."""
     for last, size in verify_log(store, _STEP_RECORDS):
         yield ScrubStep(size, f"the Raft log up to {last}")
+    yield from _other_records(store, ())
 
 
 def walk_ledger(store: Store) -> Iterator[ScrubStep]:
@@ -79,11 +93,8 @@ def walk_ledger(store: Store) -> Iterator[ScrubStep]:
             yield from _entries(store, chain)
             yield from _indexes(store, chain)
             yield from _notes(store, chain)
-            yield from _checksums(store, store_keys.SUMMARY, store_keys.STATE, "summaries")
-        else:
-            yield from _checksums(store, store_keys.HEAD[:1], store_keys.STATE, "a log that still lacks old entries")
         yield from _state(store, chain)
-        yield from _checksums(store, store_keys.FIRST_FOREIGN_KEY, _LAST * 64, "the node's own records")
+        yield from _other_records(store, (*_LOG_PREFIXES, *_STATE_PREFIXES) if chain._gap is None else _STATE_PREFIXES)
     except UnknownDurableState:
         raise
     except LedgerError as error:
@@ -142,7 +153,7 @@ def _entries(store: Store, chain: Chain) -> Iterator[ScrubStep]:
 
 def _count(store: Store, prefix: bytes, what: str, expected: int) -> Iterator[ScrubStep]:
     found = size = 0
-    for key, value in store.iterate(prefix, prefix + _LAST * 64):
+    for key, value in store.iterate(prefix, prefix + _AFTER_ALL_KEYS):
         found += 1
         size += len(key) + len(value)
         if found % _STEP_RECORDS == 0:
@@ -209,8 +220,17 @@ def _state(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     yield from _count(store, store_keys.STATE + b"p", "pages of the state", pages)
 
 
-def _checksums(store: Store, start: bytes, stop: bytes, what: str) -> Iterator[ScrubStep]:
-    """Read records that are verified only by their checksums."""
+def _other_records(store: Store, prefixes: Sequence[bytes]) -> Iterator[ScrubStep]:
+    """Scan all keys outside these prefixes. Unlike a look-up, a scan reads overwritten values, as compaction does."""
+    start = b""
+    for prefix in sorted(prefixes):
+        yield from _checksums(store, start, prefix)
+        start = prefix + _AFTER_ALL_KEYS
+    yield from _checksums(store, start, _AFTER_ALL_KEYS)
+
+
+def _checksums(store: Store, start: bytes, stop: bytes) -> Iterator[ScrubStep]:
+    what = "the checksums of other records"
     size = 0
     for number, (key, value) in enumerate(store.iterate(start, stop)):
         size += len(key) + len(value)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
 
 import pytest
@@ -14,6 +15,7 @@ from comity._ledger.chain import store_keys
 from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.interface import MemoryStore, Store
+from comity._ledger.store.leveldb import TABLE_BLOCK_BYTES, LevelDBStore
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity._ledger.tlog.note import Note, format_note
 from comity._nodes.validator.storage import scrub as scrub_steps
@@ -282,4 +284,30 @@ def test_every_long_walk_pauses_between_its_steps(toy, monkeypatch):
     size = toy.chain.size
     assert len(list(scrub_steps._entries(toy.store, toy.chain))) > size
     assert len(list(scrub_steps._count(toy.store, store_keys.ENTRY, "entries", size))) > size
-    assert len(list(scrub_steps._checksums(toy.store, b"", b"\xff", "records"))) > size
+    assert len(list(scrub_steps._checksums(toy.store, b"", b"\xff"))) > size
+
+
+@pytest.mark.parametrize("name", ["ledger", "order"])
+def test_damage_to_overwritten_records_is_found_before_a_compaction_meets_it(tmp_path, name):
+    disks = {each: LevelDBStore(tmp_path / each, disk_reserve_bytes=0) for each in ("ledger", "order")}
+    stored = Stored(tmp_path, MemoryValidators(), lambda path: ChecksummedStore(disks[path.name]))
+    for _ in range(80):
+        stored.append(1)
+        stored.execute()
+    for disk in disks.values():
+        disk.close()
+
+    unnoticed = []
+    with closing(LevelDBStore(tmp_path / name, disk_reserve_bytes=0)) as disk:  # opening turns its log into a table
+        (table,) = (tmp_path / name).glob("*.ldb")
+        content = table.read_bytes()
+        # LevelDB keeps the index at the table's end in memory.
+        for offset in range(0, len(content) * 9 // 10, TABLE_BLOCK_BYTES):
+            with table.open("r+b", buffering=0) as file:
+                os.pwrite(file.fileno(), bytes([content[offset] ^ 1]), offset)
+                with suppress(UnknownDurableState):
+                    walk(name, disk)
+                    unnoticed.append(offset)
+                os.pwrite(file.fileno(), content[offset : offset + 1], offset)
+        assert walk(name, disk)
+    assert unnoticed == []
