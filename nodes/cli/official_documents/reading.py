@@ -98,6 +98,9 @@ def _document_lines(view: _View) -> Iterator[str]:
         amount = "" if unit == "none" else f"  {_amount(each['amount'], unit)}"
         yield f"    {each['mrn']}{amount}{'  under way' if each['under_way'] else ''}"
     for note in view.get("notes", ()):
+        if note["result"]:
+            text = f", {note['note']}" if note["note"] else ""
+            yield f"  {note['kind']} note of {note['authority']}: {note['result']}{text}"
         if note["pending"]:
             yield f"  {note['authority']} awaits a result: give it with `note --settles {note['statement']}`"
 
@@ -127,7 +130,10 @@ def _coverage_lines(subject: str, coverage: _View) -> Iterator[str]:
 @click.argument("subject", metavar="UCR_OR_MRN")
 @with_session
 def check(session: Session, subject: str) -> None:
-    """Show which official documents a declaration or a truck needs. Exit status 1 if one is lacking."""
+    """Show which official documents a declaration or a truck needs. Exit status 1 if one is lacking.
+
+    A document with findings is not lacking, but it counts against its trucks. `comity document show` lists findings.
+    """
     try:
         parse_mrn(subject.strip().upper())
         collection, subject = "movements", subject.strip().upper()

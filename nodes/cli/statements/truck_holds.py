@@ -152,7 +152,9 @@ def _review_resuming(session: Session, mrn: str, side_hold: Mapping[str, Any], p
         is_recalled = any(hold.get("recall") for hold in kept)
         advice = f"to lift that too, {'settle its crossing and ' if is_recalled else ''}run this command again"
         click.echo(printable_line(f"warning: this hold stays: {placements_text({'holds': kept})}; {advice}"), err=True)
-    if lifted and not is_dry_run():
+    if lifted and is_dry_run():
+        click.echo(printable_line(f"signing would lift this hold: {placements_text({'holds': lifted})}"), err=True)
+    elif lifted:
         lines = [f"signing lifts this hold on {mrn}: {placements_text({'holds': lifted})}"]
         lines.append("your reason is signed and cannot be erased: do not name a person")
         given = reason_in(payload)

@@ -143,13 +143,16 @@ def test_the_command_lifts_a_hold_only_after_its_findings_are_answered(post):
 
 
 @from_departure
-def test_the_commands_review_of_a_resumption_says_which_holds_stay(post, capsys):
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_the_commands_review_of_a_resumption_says_which_holds_stay(post, capsys, monkeypatch, is_dry_run):
+    monkeypatch.setattr("comity._nodes.cli.statements.truck_holds.is_dry_run", lambda: is_dry_run)
     mrn = trip(post, "started")
     post.gateway.lane_board.holds.place_for_alarm("1", [mrn], KZ, "Cs-137")
     post.submit(post.sign("incident", mrn, note="Tip-off", **HOLD))
     command(post, "resume", mrn, note="Searched")
     review = capsys.readouterr().err
-    assert f"signing lifts this hold on {mrn}: Tip-off" in review
+    effect = "would lift this hold" if is_dry_run else f"lifts this hold on {mrn}"
+    assert f"signing {effect}: Tip-off" in review
     assert "this hold stays: alarm: Cs-137" in review
 
 
