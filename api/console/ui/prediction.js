@@ -11,6 +11,8 @@
 //   export's newest.
 // - The first signer of a joint ruling sees what follows once the other side signs.
 // - A firm's new record is tried as if nobody else had used its reference.
+// - A rejection's details exist only in English, so the review gives its translated outcome. A command's `--dry-run`
+//   also prints the details, such as the document that is in the way.
 // - There is no prediction without a connection, or if it depends on a record that you may not see.
 
 import { withHex } from "../core/bytes.js";
