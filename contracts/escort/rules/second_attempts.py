@@ -26,13 +26,13 @@ from comity._contracts.escort.timeline import (
 )
 
 MAX_GIVEN_UP_TRIPS = 64  # for one export
-_STEPS_ABROAD = (StepKind.HANDED_OVER, StepKind.ARRIVED, StepKind.UNLOADED, StepKind.SENT_BACK)
 
 
 def follow_goods(draft: MovementDraft) -> None:
     """Note the goods that this statement gives up, and those that it may take on again."""
     timeline = draft.timeline
-    if timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED:
+    is_unchanged = timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED
+    if is_unchanged and not draft.is_ruling:
         return
     before = {lot.ucr: lot for lot in draft.before.lots}
     after = {lot.ucr: lot for lot in timeline.lots}
@@ -68,20 +68,17 @@ def _follow_other_trips(draft: MovementDraft, before: Lot, after: Lot, trips: di
 
 def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
     """A truck that is sent back counts at once, because the other side may record its return late, or never."""
-    is_going_home = timeline.phase == RETURNING
-    if timeline.phase in (ENDED, CLOSED):
-        # A ruling appends steps of earlier times.
-        steps = sorted(timeline.steps, key=lambda step: (step.happened_ms, step.what == StepKind.SENT_BACK))
-        steps_abroad = [step.what for step in steps if step.what in _STEPS_ABROAD and not step.void]
-        is_at_home = timeline.custody[-1].authority == draft.plan.departure
-        is_going_home = is_at_home or steps_abroad[-1:] == [StepKind.SENT_BACK]
+    has_ended_at_home = timeline.phase in (ENDED, CLOSED) and timeline.custody[-1].authority == draft.plan.departure
+    is_going_home = timeline.phase == RETURNING or has_ended_at_home
     return lot.place in (TAKEN_OFF, MISSING) or (lot.place == ABOARD and is_going_home)
 
 
 def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, trips: dict[str, int]) -> None:
     mrn = draft.plan.mrn
     if not _is_given_up(draft, draft.timeline, after):
-        if trips.get(mrn) == 0:  # it goes on after all, and no other truck has loaded meanwhile
+        # An abort does not say where the goods are, so a trip that was on its way home stays on the list.
+        is_aborted = any(step.what == StepKind.ABORTED and not step.void for step in draft.timeline.steps)
+        if trips.get(mrn) == 0 and not is_aborted:  # it goes on after all, and no other truck has loaded meanwhile
             del trips[mrn]
         return
     if mrn in trips or _is_given_up(draft, draft.before, before):
