@@ -34,7 +34,7 @@ TASK_REASONS = {
     "check_producers": "check that each item of the goods list has an approved producer",
     "scale_outvoted": "other scales have outvoted this one repeatedly: check it",
     "scale_differs": "its weighings differ from those of other scales: check it",
-    "recall_open": "recall {about}: review and settle its crossings",
+    "recall_open": "recall {about}: settle its crossings",
     "recall_interrupted": "recall {about}: {detail} of its crossings lack their note, so resume it",
     "recall_adverse": "recall {about}: the other side has recorded an adverse result, so acknowledge it",
     "recall_unacknowledged": "recall {about}: acknowledge it",

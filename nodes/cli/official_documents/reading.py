@@ -97,10 +97,13 @@ def _document_lines(view: _View) -> Iterator[str]:
     for each in view["write_offs"]:
         amount = "" if unit == "none" else f"  {_amount(each['amount'], unit)}"
         yield f"    {each['mrn']}{amount}{'  under way' if each['under_way'] else ''}"
-    for note in view.get("notes", ()):
+    notes = view.get("notes", ())
+    settled = {note["settles"] for note in notes}
+    for note in notes:
         if note["result"]:
+            provisional = " (provisional)" if note["pending"] or note["statement"] in settled else ""
             text = f", {note['note']}" if note["note"] else ""
-            yield f"  {note['kind']} note of {note['authority']}: {note['result']}{text}"
+            yield f"  {note['kind']} note of {note['authority']}: {note['result']}{provisional}{text}"
         if note["pending"]:
             yield f"  {note['authority']} awaits a result: give it with `note --settles {note['statement']}`"
 

@@ -258,8 +258,9 @@ def clear(
         named_rows(rows, [*mrns, *kept], "of this recall")
         named = mrns or [row["mrn"] for row in rows if row["pending"]]
         chosen = [mrn for mrn in named if mrn not in kept]
-        stays_open = status["unsigned"] or any(row["pending"] and row["mrn"] not in chosen for row in rows)
-        if leave_out and stays_open:
+        if leave_out and status["unsigned"]:
+            raise click.UsageError(f"some crossings lack their note: first run `comity recall resume {recall_id}`")
+        if leave_out and any(row["pending"] and row["mrn"] not in chosen for row in rows):
             raise click.UsageError("--leave-out only closes a recall, and other crossings are still open")
         left_out = (status["unreviewed"] or []) if leave_out else []
         warnings = [f"{mrn} is left out, without a review" for mrn in left_out] or _unreviewed_lines(status)

@@ -22,11 +22,7 @@ def as_released(task):
     [
         (Task.of(["recognise", "waive", "refuse"], "cn", ()), "recognise, waive or refuse", ""),
         (Task.of(["answer"], "cn", (), "second_answer"), "answer (as the second officer)", ""),
-        (
-            Task.of(["note"], "cn", (), "recall_open", about=RECALL),
-            "note",
-            f"recall {RECALL}: review and settle its crossings",
-        ),
+        (Task.of(["note"], "cn", (), "recall_open", about=RECALL), "note", f"recall {RECALL}: settle its crossings"),
         (
             Task.of(["acknowledge"], "cn", (), "document_alert", about="permit/A_1", detail="recognition_refused"),
             "acknowledge",

@@ -687,6 +687,16 @@ def test_the_command_suspends_and_leaves_out_only_with_its_options(desk, recall_
     assert desk.participant(GATE)["record"]["keys"][0]["state"] == "suspended"
 
 
+def test_an_interrupted_recall_must_be_resumed_before_crossings_are_left_out(desk, recall_command):
+    mrns = [desk.trip(), desk.trip()]
+    desk.notes_until_outage = 2
+    with pytest.raises(ConnectionError):
+        desk.recall(mrns)
+    recall = desk.participant(GATE)["record"]["notes"][0]["statement"]
+    refusal = recall_command("clear", recall, "--all", "--leave-out", "--yes", status=2).stderr
+    assert f"comity recall resume {recall}" in refusal
+
+
 def test_a_gateway_of_an_earlier_release_is_refused_before_anything_is_signed(desk):
     mrn = desk.trip()
     recall = desk.recall([mrn])
