@@ -10,7 +10,6 @@ from comity._contracts.declaration.given_up_trips import given_up_trips, store_g
 from comity._contracts.declaration.import_decisions import Concern, decisions_on, possibly_refuses, trip_tag
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.timeline import (
     ABOARD,
     CLOSED,
@@ -31,8 +30,7 @@ MAX_GIVEN_UP_TRIPS = 64  # for one export
 def follow_goods(draft: MovementDraft) -> None:
     """Note the goods that this statement gives up, and those that it may take on again."""
     timeline = draft.timeline
-    is_unchanged = timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED
-    if is_unchanged and not draft.is_ruling:
+    if timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED:
         return
     before = {lot.ucr: lot for lot in draft.before.lots}
     after = {lot.ucr: lot for lot in timeline.lots}
@@ -76,9 +74,9 @@ def _is_given_up(draft: MovementDraft, timeline: Timeline, lot: Lot) -> bool:
 def _list_own_trip(draft: MovementDraft, before: Lot, after: Lot, trips: dict[str, int]) -> None:
     mrn = draft.plan.mrn
     if not _is_given_up(draft, draft.timeline, after):
-        # An abort does not say where the goods are, so a trip that was on its way home stays on the list.
-        is_aborted = any(step.what == StepKind.ABORTED and not step.void for step in draft.timeline.steps)
-        if trips.get(mrn) == 0 and not is_aborted:  # it goes on after all, and no other truck has loaded meanwhile
+        # An end, such as an abort on the way home, need not say where the goods are. So no end clears a trip.
+        goes_on = draft.timeline.phase not in (ENDED, CLOSED)
+        if goes_on and trips.get(mrn) == 0:  # no other truck has loaded meanwhile
             del trips[mrn]
         return
     if mrn in trips or _is_given_up(draft, draft.before, before):

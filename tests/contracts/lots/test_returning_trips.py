@@ -1,4 +1,4 @@
-"""Searches sequences of steps abroad. A trip counts as given up while the last word on its goods sends them home."""
+"""Searches sequences of steps abroad. A trip that was sent home counts as given up until it is under way again."""
 
 import random
 
@@ -11,8 +11,7 @@ from tests.support.lots.lot import Lot
 
 STEPS = ("send_back", "take_back", "abort", "abandon", "destroy", "discharge", "unload", "release_loaded", "undo")
 RULINGS = ("handed_over", "delivered", "returned", "lost")
-# The other steps say nothing about the side on which the goods are.
-SENDS_HOME = {"send_back": True, "take_back": True, "returned": True, "handed_over": False, "delivered": False}
+SENDING_HOME = ("send_back", "take_back", "returned")
 MAX_AHEAD_MS = 200_000  # the ledger tolerates a fast clock
 
 
@@ -41,25 +40,21 @@ def rule(post, mrn, result, chance, crossed_ms):
 
 
 @pytest.mark.parametrize("seeds", [range(40), range(40, 3000)], ids=["few", "many"])
-def test_only_the_last_word_on_the_goods_decides_whatever_the_dates(seeds):
+def test_no_end_or_date_clears_a_trip_that_was_sent_home(seeds):
     for seed in seeds:
         chance = random.Random(seed)
         lot = Lot(0, 90, MemoryPost())
         post = lot.post
         mrn = post.trip(lot.ucr, "handed_over")
         crossed_ms = post.now_ms
-        accepted = []
+        was_sent_home = False
         for step in chance.choices((*STEPS, *RULINGS, "send_back", "send_back"), k=10):
-            if step == "undo" and not accepted:
+            if step == "undo" and post.now_ms == crossed_ms:
                 continue  # that would undo the handover
             post.wait(10)
             outcome = rule(post, mrn, step, chance, crossed_ms) if step in RULINGS else take_step(post, mrn, step)
             if outcome in REJECTIONS:
                 continue
-            if step != "undo":
-                accepted.append(step)
-            elif accepted.pop() == "send_back" and post.movement(mrn).timeline.milestone == "aborted":
-                accepted.append("send_back")  # only a ruling takes an aborted trip off the list
-            words = [SENDS_HOME[each] for each in accepted if each in SENDS_HOME]
-            is_listed = mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
-            assert is_listed == (words[-1:] == [True]), (seed, accepted)
+            is_under_way = post.movement(mrn).timeline.milestone in ("handed_over", "arrived")
+            was_sent_home = step in SENDING_HOME or (was_sent_home and not is_under_way)
+            assert (mrn in given_up_trips(WorkingSet(post.state), lot.ucr)) == was_sent_home, (seed, step)

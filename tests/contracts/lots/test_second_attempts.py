@@ -250,3 +250,21 @@ def test_a_trip_that_was_sent_back_and_crosses_again_is_not_given_up():
     assert post.offer_and_accept(mrn)
     post.do("release_loaded", CN, mrn, post.weighed(mrn, 45))
     assert given_up_trips(WorkingSet(post.state), lot.ucr) == {}
+
+
+def test_the_exporting_side_cannot_clear_a_returning_load_by_filling_the_steps():
+    lot = lot_of(3)
+    post = lot.post
+    mrn = truck(lot, "started")
+    colleagues = [post.enrol(f"kz-kgd/o{number}", "customs.officer") for number in range(32)]
+    for number, officer in enumerate([KZ] * 64 + colleagues * 2):
+        post.do("amend", officer, mrn, {"limit_s": 90_000 + number, **WHY})
+    post.on(mrn, "handed_over")
+    refuse(lot, mrn)
+    post.do("send_back", CN, mrn, {"reason_code": "health"})
+    post.wait(15 * 86_400)
+    post.do("end", KZ, mrn, {"result": "abandoned", **WHY})
+    post.do("read", KZ, mrn, {"mass_g": 30 * T})
+    assert "aborted" not in post.story(mrn)
+    post.do("rule", KZ, mrn, {"result": "lost", "happened_ms": post.now_ms, **WHY})
+    assert verdict(post, truck(lot, "discharged")) == "not_yet"
