@@ -142,6 +142,7 @@ def _restated(rules: Rules) -> tuple[Guard | ResultCheck, ...]:
         guards.new_seals_fit(rules),
         *_result_is_sound(rules),
         *only_if(rules.noted_documents_stay, no_objection_is_left_behind),
+        *only_if(rules.refusals_stay_with_goods, refused_goods_stay_together),
     )
 
 
@@ -460,7 +461,6 @@ def _mechanisms(rules: Rules) -> Iterator[Event]:
             *_restated(rules),
             *only_if(rules.limits_goods_lines, goods_lines_are_few_enough),
             *only_if(rules.drops_wrong_declarations, nothing_stands_against_dropped_goods),
-            *only_if(rules.refusals_stay_with_goods, refused_goods_stay_together),
         ),
         change=amendments.amend,
         also_to=_WITHDRAWS_OFFER,

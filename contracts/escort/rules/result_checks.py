@@ -165,7 +165,7 @@ def vehicle_can_explain_it(ctx: Context, draft: MovementDraft) -> Outcome | None
 # "Imports": the part that stays behind could cross on another truck.
 @checks_result(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome | None:
-    """A truck that a refusal names leaves no part of those goods at home."""
+    """Before the handover, it leaves at home no part of the goods of a truck that a refusal names."""
     number = partly_unloaded_refusal(draft)
     if number is None:
         return None

@@ -30,7 +30,8 @@ MAX_GIVEN_UP_TRIPS = 64  # for one export
 def follow_goods(draft: MovementDraft) -> None:
     """Note the goods that this statement gives up, and those that it may take on again."""
     timeline = draft.timeline
-    if timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED:
+    is_unchanged = timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED
+    if is_unchanged and not draft.is_ruling:  # a ruling can bring custody home and change nothing else
         return
     before = {lot.ucr: lot for lot in draft.before.lots}
     after = {lot.ucr: lot for lot in timeline.lots}
@@ -95,7 +96,8 @@ def partly_unloaded_refusal(draft: MovementDraft) -> str | None:
 
     No later truck could be cleared of having that part without freeing this one.
     """
-    loaded_g = {lot.ucr: lot.mass_g for lot in draft.before.lots if _has_goods(draft.before, lot)}
+    loaded = (lot for lot in draft.before.lots if _has_goods(draft.before, lot) or lot.place == TAKEN_OFF)
+    loaded_g = {lot.ucr: lot.mass_g for lot in loaded}
     for lot in () if draft.has_crossed else draft.aboard():
         removals = (each for each in draft.payload.get("removed", ()) if each["ucr"] == lot.ucr)
         ended_g = sum(each["mass_g"] for each in removals if each["fate"] != RETURNED)

@@ -268,3 +268,41 @@ def test_the_exporting_side_cannot_clear_a_returning_load_by_filling_the_steps()
     assert "aborted" not in post.story(mrn)
     post.do("rule", KZ, mrn, {"result": "lost", "happened_ms": post.now_ms, **WHY})
     assert verdict(post, truck(lot, "discharged")) == "not_yet"
+
+
+def test_a_ruled_return_counts_although_a_new_finding_keeps_the_goods_booked():
+    lot = lot_of(3)
+    post = lot.post
+    mrn = truck(lot, "arrived")
+    refuse(lot, mrn)
+    post.do("unload", CN, mrn, post.weighed(mrn, 45, as_declared=False))
+    post.wait(60)
+    ruling = {"result": "returned", "happened_ms": post.now_ms, **WHY}
+    post.do("rule", KZ, mrn, ruling)
+    post.wait(60)
+    post.do("read", GATE, mrn, {"mass_g": 43 * T})
+    post.do("rule", CN, mrn, ruling)
+    assert verdict(post, truck(lot, "discharged")) == "not_yet"
+
+
+def test_resuming_leaves_no_part_of_a_refused_load_at_home():
+    lot = lot_of(3)
+    mrn = truck(lot, "started")
+    refuse(lot, mrn)
+    lot.post.do("incident", KZ, mrn, {"code": "customs_hold"})
+    removed = [{"ucr": lot.ucr, "mass_g": 29 * T, "fate": "returned"}]
+    assert lot.post.say("resume", KZ, mrn, {"removed": removed, **WHY}) == NOT_ALLOWED
+    assert lot.post.say("resume", KZ, mrn, WHY) == "started"
+
+
+def test_a_refused_load_that_was_taken_off_does_not_return_in_part():
+    lot = lot_of(3)
+    post = lot.post
+    crossed = truck(lot, "discharged")
+    mrn = truck(lot, "started")
+    refuse(lot, mrn, crossed)
+    other = post.declare(30)
+    post.do("amend", KZ, mrn, {"declarations": [other], "mass_g": 45 * T, **WHY})
+    shares = [{"ucr": lot.ucr, "mass_g": T}, {"ucr": other, "mass_g": 29 * T}]
+    assert post.say("amend", KZ, mrn, {"declarations": [lot.ucr, other], "shares": shares, **WHY}) == NOT_ALLOWED
+    assert verdict(post, truck(lot, "discharged")) == "not_yet"
