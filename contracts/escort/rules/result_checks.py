@@ -169,7 +169,8 @@ def refused_goods_stay_together(ctx: Context, draft: MovementDraft) -> Outcome |
     number = partly_unloaded_refusal(draft)
     if number is None:
         return None
-    ctx.detail = f"the import {number} refuses this load; end the trip, or let the importing side lift that first"
+    advice = "answer any open finding first, end the trip, or let the importing side lift the refusal"
+    ctx.detail = f"the import {number} refuses this load; {advice}"
     return Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 

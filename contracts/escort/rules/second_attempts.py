@@ -31,7 +31,7 @@ def follow_goods(draft: MovementDraft) -> None:
     """Note the goods that this statement gives up, and those that it may take on again."""
     timeline = draft.timeline
     is_unchanged = timeline.lots is draft.before.lots and timeline.phase == draft.before.phase != PLANNED
-    if is_unchanged and not draft.is_ruling:  # a ruling can bring custody home and change nothing else
+    if is_unchanged and timeline.custody is draft.before.custody:  # a ruling may change only the custody
         return
     before = {lot.ucr: lot for lot in draft.before.lots}
     after = {lot.ucr: lot for lot in timeline.lots}

@@ -306,3 +306,18 @@ def test_a_refused_load_that_was_taken_off_does_not_return_in_part():
     shares = [{"ucr": lot.ucr, "mass_g": T}, {"ucr": other, "mass_g": 29 * T}]
     assert post.say("amend", KZ, mrn, {"declarations": [lot.ucr, other], "shares": shares, **WHY}) == NOT_ALLOWED
     assert verdict(post, truck(lot, "discharged")) == "not_yet"
+
+
+def test_a_rulings_first_signature_clears_no_trip():
+    lot = lot_of(3)
+    post = lot.post
+    mrn = truck(lot, "started")
+    post.do("end", KZ, mrn, {"result": "returned", **WHY})
+    ending = post.last_statement.id
+    refuse(lot, mrn)
+    later = truck(lot, "sealed")
+    post.do("undo", KZ, mrn, {"statement": ending, **WHY})
+    post.on(mrn, "handed_over")
+    post.do("end", KZ, later, {"result": "cancelled", **WHY})
+    post.do("rule", KZ, mrn, {"result": "lost", "happened_ms": post.now_ms, **WHY})
+    assert mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
