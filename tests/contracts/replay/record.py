@@ -33,5 +33,5 @@ def record_corpus(checkout, new_versions, output):
     ignored = [f"--ignore-glob={pattern}" for pattern in IGNORED.split()]
     # The longest tests only play more of the same random days.
     options = ["-q", "--assert=plain", "--disable-warnings", "--max-cost=60"]
-    run("-m", "pytest", "-p", "block_capture", *options, "tests/contracts", *ignored)
+    run("-m", "pytest", "-p", "block_capture", "-p", "pytest_asyncio.plugin", *options, "tests/contracts", *ignored)
     run(SCRIPTS / "day_selection.py", capture, output, *sorted(output.parent.glob("replay-*.cbor.xz")))
