@@ -321,3 +321,30 @@ def test_a_rulings_first_signature_clears_no_trip():
     post.do("end", KZ, later, {"result": "cancelled", **WHY})
     post.do("rule", KZ, mrn, {"result": "lost", "happened_ms": post.now_ms, **WHY})
     assert mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
+
+
+@pytest.mark.parametrize(("state", "event"), [("sealed", "read"), ("sealed", "rule"), ("started", "amend")])
+def test_forgetting_a_reopened_trip_frees_only_the_trucks_that_load_afterwards(state, event):
+    lot = lot_of(4)
+    post = lot.post
+    mrn = truck(lot, state)
+    refuse(lot, mrn, truck(lot, "discharged"))
+    post.do("end", KZ, mrn, {"result": "returned" if state == "started" else "cancelled", **WHY})
+    ending = post.last_statement.id
+    later = truck(lot, "sealed")
+    post.do("undo", KZ, mrn, {"statement": ending, **WHY})
+    post.do("end", KZ, later, {"result": "cancelled", **WHY})
+    cancellation = post.last_statement.id
+    assert mrn in given_up_trips(WorkingSet(post.state), lot.ucr)
+
+    payloads = {
+        "read": {"mass_g": 45 * T},
+        "rule": {"result": "lost", "happened_ms": post.now_ms, **WHY},
+        "amend": {"limit_s": 90_000, **WHY},
+    }
+    post.do(event, KZ, mrn, payloads[event])
+    assert verdict(post, truck(lot, "discharged")) == "yes"
+    post.do("undo", KZ, later, {"statement": cancellation, **WHY})
+    assert not is_asked(lot)
+    assert verdict(post, post.on(later, "discharged")) == "not_yet"
+    assert verdict(post, post.on(mrn, "discharged")) == "no"
