@@ -23,6 +23,8 @@ An adverse result gives the other side a task on that crossing, even after the r
 that side acknowledges the recall again, which adds a note to the movement. The ledger takes that note from any of its
 customs, even from the suspect.
 
+The task of an open recall always says "settle its crossings", even if the only work left is to review one of them.
+
 A note that an officer writes by hand in one of these forms counts as such. `comity recall` cannot end its task, because
 the reviewed list or the recall is missing. Write the answering note of the table by hand too.
 

@@ -16,7 +16,8 @@ checks on a stopped validator.
 ## Damaged disks
 
 Every stored record has a checksum, and a background *scrub* reads them all again. A validator that finds damage exits
-with status 4 before it uses the data. Use disks that honour `fsync`: no write cache without a battery.
+with status 4 before it uses the data. Use disks that honour `fsync`: no write cache without a battery. Each
+pass reads the Raft log's current entries twice, and both readings count against the scrub's rate.
 
 [A repair](docs/guides/repair.md#check-and-repair-a-disk) moves the ledger to `data/ledger.damaged-1`, and the validator
 rebuilds it from its Raft log or a snapshot. To rule out two contradictory signatures, it cosigns nothing until the
