@@ -37,6 +37,12 @@ def release_number(release: str) -> tuple[int, ...]:
     return tuple(map(int, release.split("."))) if re.fullmatch(r"[0-9]{1,4}(\.[0-9]{1,4}){2}", release) else ()
 
 
+def previous_release() -> str:
+    """Return the release from which the installed one is reached. No release may be skipped."""
+    current = release_number(current_release())[:2]
+    return max((each for each in PAST_RELEASES if release_number(each)[:2] < current), key=release_number)
+
+
 def first_release(name: str, version: int) -> str | None:
     """Return the first release that has a contract version, or None if this program does not know the version."""
     if (name, version) not in CONTRACTS:

@@ -12,7 +12,7 @@ from typing import Any, Literal
 
 from comity._api.protocol.activation import activation_obstacles, announced_releases, versions_in
 from comity._contracts.catalogue import CONTRACTS, EXAMPLES, newest_versions
-from comity._contracts.release_history import PAST_RELEASES, current_release, release_number
+from comity._contracts.release_history import current_release, previous_release, release_number
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
@@ -123,10 +123,7 @@ class UpgradePlan:
         yield Step("none", "Nothing is left to do.")
 
     def _installing(self) -> Iterator[Step]:
-        target = release_number(self.release)
-        previous = max(
-            (each for each in PAST_RELEASES if release_number(each)[:2] < target[:2]), key=release_number, default=""
-        )
+        target, previous = release_number(self.release), previous_release()
         for each in self.nodes:
             runs, number = f"{each['name']} runs {each['release']}", release_number(each["release"])
             if number[:2] > target[:2]:

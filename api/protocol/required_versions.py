@@ -1,0 +1,44 @@
+"""The contract versions that lanes, connectors, and the forms and commands for freight need on the ledger.
+
+They need those of the previous release. They cannot need the newest, because a network installs a release before it
+activates that release's versions. The registry and governance are exempt, so that any network can still activate them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from comity._api.messages import Message
+from comity._contracts.release_history import PAST_RELEASES, previous_release, release_number
+from comity._ledger.errors import Malformed
+
+FREIGHT_CONTRACTS = ("declaration", "escort", "document", "trip", "equipment", "weather")
+
+
+class OutdatedLedger(Malformed):
+    """The ledger has yet to activate contract versions that this program needs. `args[0]` is a `Message`."""
+
+
+def required_versions() -> dict[str, int]:
+    """Return the lowest version of each freight contract for which this release can make statements."""
+    previous = release_number(previous_release())
+    brought = [versions for release, versions in PAST_RELEASES.items() if release_number(release) <= previous]
+    return {name: max(versions.get(name, 0) for versions in brought) for name in FREIGHT_CONTRACTS}
+
+
+def versions_in_force(governance: Mapping[str, Any]) -> dict[str, int]:
+    """Return the version of each contract that a network uses, from the answer of `GET /v1/governance`."""
+    return {each["name"]: each["version"] for each in governance["contracts"]}
+
+
+def missing_versions(in_force: Mapping[str, int]) -> dict[str, int]:
+    """Return the versions that must be activated first. A contract that the network does not use needs none."""
+    return {name: version for name, version in required_versions().items() if 0 < in_force.get(name, 0) < version}
+
+
+def check_required_versions(in_force: Mapping[str, int]) -> None:
+    """Raise `OutdatedLedger` unless the ledger has the required versions."""
+    if missing := missing_versions(in_force):
+        versions = tuple(f"{name} {version}" for name, version in missing.items())
+        raise OutdatedLedger("outdated_ledger", Message("ledger.outdated", versions=versions))

@@ -1,0 +1,41 @@
+import pytest
+
+from comity._api.messages import LANGUAGES, render
+from comity._api.protocol.required_versions import (
+    OutdatedLedger,
+    check_required_versions,
+    missing_versions,
+    required_versions,
+)
+from comity._contracts.catalogue import default_versions
+from comity._contracts.release_history import PAST_RELEASES, current_release
+
+
+def test_senders_need_the_freight_versions_of_the_previous_release():
+    expected = {"declaration": 6, "escort": 11, "document": 4, "trip": 3, "equipment": 3, "weather": 2}
+
+    assert required_versions() == expected
+
+
+def test_recording_a_release_does_not_raise_its_own_requirements(monkeypatch):
+    monkeypatch.setitem(PAST_RELEASES, current_release(), {"escort": 99})
+
+    assert required_versions()["escort"] < 99
+
+
+def test_a_new_network_and_a_later_one_lack_nothing():
+    assert missing_versions(default_versions()) == {}
+    assert missing_versions(default_versions() | {"escort": 99}) == {}
+
+
+def test_the_registry_governance_and_unused_contracts_need_no_version():
+    assert missing_versions({"registry": 1, "governance": 1, "declaration": 6, "escort": 11}) == {}
+
+
+def test_the_refusal_names_every_version_to_activate_in_each_language():
+    with pytest.raises(OutdatedLedger, match="must first activate escort 11, weather 2") as refusal:
+        check_required_versions(default_versions() | {"escort": 10, "weather": 1})
+
+    message = refusal.value.args[0]
+    for language in LANGUAGES:
+        assert "weather 2" in render(language, message.code, message.params)
