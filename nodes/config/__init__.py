@@ -6,7 +6,6 @@ A typing error never falls back to a default: an unknown key, a missing key or a
 `contexts` stores the command line's saved settings, and `production` has the values that a live network should use.
 """
 
-# No `__all__`, so that a star import also gets the released names from `comity.compat`.
 from comity._api.runtime.settings import LOG_LEVELS as LOG_LEVELS
 from comity._api.runtime.settings import MAX_ATTACHMENT_LIMIT as MAX_ATTACHMENT_LIMIT
 from comity._api.runtime.settings import MAX_GATEWAY_LIMIT as MAX_GATEWAY_LIMIT

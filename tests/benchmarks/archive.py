@@ -54,7 +54,7 @@ def export_and_audit(network: Network, directory: Path, progress: Callable[[str]
 
 
 def _audit(directory: Path, policy: Path) -> tuple[float, dict[str, Any]]:
-    command = [sys.executable, "-m", "comity.nodes.cli", "audit", str(directory), "--policy", str(policy)]
+    command = [sys.executable, "-m", "comity._nodes.cli", "audit", str(directory), "--policy", str(policy)]
     started = time.perf_counter()
     try:
         done = subprocess.run(

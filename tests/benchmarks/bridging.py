@@ -172,7 +172,7 @@ def start_bridge(
     file = write_file(folder, trucks, f"http://127.0.0.1:{server.server_address[1]}", f"127.0.0.1:{port}", batch_s)
     said = folder / "said"
     with said.open("wb") as out:
-        command = [sys.executable, "-m", "comity.nodes.cli", "bridge", "fleet", str(file)]
+        command = [sys.executable, "-m", "comity._nodes.cli", "bridge", "fleet", str(file)]
         environment = {**os.environ, "PYTHONPATH": str(source)}
         bridge = subprocess.Popen(command, cwd=source, env=environment, stdout=out, stderr=out)
     stack.callback(bridge.wait, 60)

@@ -136,7 +136,7 @@ def measure_start(config_path: Path, log_path: Path) -> dict[str, float]:
     began = time.perf_counter()
     with log_path.open("wb") as log:
         process = subprocess.Popen(
-            [sys.executable, "-m", "comity.nodes.cli", "validator", "run", "--config", str(config_path)],
+            [sys.executable, "-m", "comity._nodes.cli", "validator", "run", "--config", str(config_path)],
             cwd=ROOT,
             stdout=log,
             stderr=log,

@@ -33,7 +33,7 @@ from tests.support.paths import ROOT
 FEW, MANY = 99, 999
 TARGET_S, TARGET_MB, TARGET_RATIO = 3.0, 200, 12
 EXAMPLES = ROOT / "docs" / "examples"
-COMITY = (sys.executable, "-m", "comity.nodes.cli")
+COMITY = (sys.executable, "-m", "comity._nodes.cli")
 EDDSA = -8
 # A child's peak memory starts at its parent's size, so a bare interpreter starts and measures the command.
 MEASURE = """

@@ -31,7 +31,7 @@ from tests.support.load.linked_network import LinkedNetwork, running
 from tests.support.load.paced import Latencies
 from tests.support.load.shape import Shape
 from tests.support.nodes.slow_link import SlowLink
-from tests.support.releases.networks import install_old_names
+from tests.support.releases.networks import install_import_hook
 
 RELEASE = "3ab2e4ef"
 SMALL_PER_S = 5
@@ -90,12 +90,6 @@ class LineSpec:
 
     def share(self, size_bytes: int, seconds: float) -> float:
         return round(size_bytes * 8 / seconds / self.bits_per_s, 2)
-
-
-def make_runnable(program: Path) -> None:
-    """Prepare a checked-out commit, so that `running` can start it."""
-    if (program / "comity" / "old_names.py").exists():
-        install_old_names(program)
 
 
 async def _idle_bytes_per_s(line: SlowLink) -> float:
@@ -208,7 +202,7 @@ def measure(
     if commit is not None:
         program = directory / "release"
         baseline.check_out(commit, program)
-        make_runnable(program)
+        install_import_hook(program)
         others = {
             commit[:8]: lambda: measure_release(
                 program, directory / "baseline", spec, shape.for_early_releases(), seconds

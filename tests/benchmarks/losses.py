@@ -85,7 +85,7 @@ def timed(work: Callable[[], object]) -> Took:
 
 def comity(*arguments: str | Path) -> Took:
     """What a command took, which has to succeed."""
-    command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
+    command = [sys.executable, "-m", "comity._nodes.cli", *map(str, arguments)]
 
     def run_it() -> None:
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)

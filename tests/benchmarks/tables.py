@@ -28,7 +28,7 @@ from tests.support.load.archives import make_archives
 def measure(*arguments, checkout=None):
     """Run a command, and return its JSON output with its wall time, CPU time and the peak of its largest process."""
     began_s = time.perf_counter()
-    command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments), "--json"]
+    command = [sys.executable, "-m", "comity._nodes.cli", *map(str, arguments), "--json"]
     environment = os.environ | {"PYTHONPATH": str(checkout)} if checkout else None
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd=checkout, env=environment

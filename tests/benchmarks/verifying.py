@@ -69,7 +69,7 @@ def run(entries: int, runs: int) -> dict[str, Any]:
     report: dict[str, Any] = {"machine": describe_machine(), "commit": describe_commit(), "runs": runs}
     with tempfile.TemporaryDirectory(prefix="comity-bench-verifying-") as name:
         proof, policy = _make_proof(Path(name), entries)
-        verify = [sys.executable, "-m", "comity.nodes.cli", "verify", str(proof), "--policy", str(policy)]
+        verify = [sys.executable, "-m", "comity._nodes.cli", "verify", str(proof), "--policy", str(policy)]
         bare_us = [bare_check_us()]
         cold = [_command_s(verify) for _ in range(runs)]
         empty = [_command_s([sys.executable, "-c", "pass"]) for _ in range(runs)]

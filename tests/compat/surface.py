@@ -5,49 +5,18 @@
 
 from __future__ import annotations
 
-import ast
 import enum
-import importlib
 import inspect
-import os
 import sys
 from pathlib import Path
 
 import click
 
-from tests.compat.imported_names import imported
+from comity import client, verify
+from comity._api.proto import gateway_pb2, validator_pb2
+from comity._nodes.cli import comity
+from comity._nodes.proto import peer_pb2
 from tests.support.gateway.schema import openapi
-
-
-def public(name):
-    return not name.startswith("_")
-
-
-def modules(root):
-    """Return the name and syntax tree of each public module that is not generated."""
-    found = {}
-    for folder, folders, files in os.walk(root / "comity", followlinks=True):
-        folders[:] = [each for each in folders if public(each) and each != "compat"]
-        for path in (Path(folder, each) for each in files if each.endswith(".py")):
-            parts = [part for part in path.relative_to(root).with_suffix("").parts if part != "__init__"]
-            if public(parts[-1]) and "_pb2" not in parts[-1]:
-                found[".".join(parts)] = ast.parse(path.read_text(encoding="utf-8"))
-    if not found.keys() > {"comity"}:
-        raise LookupError(f"no public modules in {root}: an empty record would promise nothing")
-    return dict(sorted(found.items()))
-
-
-def defined(body):
-    """Yield the public names that these statements define, with their nodes."""
-    for node in body:
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
-            names = [node.name]
-        elif isinstance(node, ast.Assign | ast.AnnAssign):
-            targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-            names = [each.id for target in targets for each in ast.walk(target) if isinstance(each, ast.Name)]
-        else:
-            continue
-        yield from ((name, node) for name in names if public(name))
 
 
 def has_own_signature(target):
@@ -72,24 +41,26 @@ def arguments(target):
     return f"({','.join(words)})"
 
 
-def calls(module, tree):
-    for name, node in dict(defined(tree.body)).items():
-        if isinstance(node, ast.Assign | ast.AnnAssign) or isinstance(getattr(module, name), click.Command):
-            continue
+def members(target):
+    """Return the public names that a class declares or inherits, without those of Python's own classes."""
+    ours = [each for each in target.__mro__ if each.__module__.startswith("comity.")]
+    names = {name for each in ours for name in (*vars(each), *inspect.get_annotations(each))}
+    return sorted(name for name in names if not name.startswith("_"))
+
+
+def python_names(module, path):
+    """Yield a line for each public name: its call, and for a class each member with its call."""
+    defined = [name for name, each in vars(module).items() if getattr(each, "__module__", "") == module.__name__]
+    for name in sorted(getattr(module, "__all__", [name for name in defined if not name.startswith("_")])):
         target = getattr(module, name)
-        yield name + arguments(target)
-        for member, definition in dict(defined(node.body) if isinstance(node, ast.ClassDef) else ()).items():
-            is_method = isinstance(definition, ast.FunctionDef | ast.AsyncFunctionDef)
-            yield f"{name}.{member}" + (arguments(getattr(target, member)) if is_method else "")
-
-
-def imported_calls(module, tree):
-    """Yield the calls of what a public module imports from a private one, which programs can reach only through it."""
-    for home, _, names in (source.partition(":") for source in imported(tree)):
-        if not all(map(public, home.split("."))) and "_pb2" not in home:
-            source = ast.parse(inspect.getsource(importlib.import_module(f"comity.{home}")))
-            source.body = [node for node in source.body if getattr(node, "name", None) in names.split(",")]
-            yield from calls(module, source)
+        if inspect.ismodule(target):
+            yield from python_names(target, f"{path}.{name}")
+            continue
+        attributes = {
+            each: getattr(target, each, None) for each in (members(target) if inspect.isclass(target) else ())
+        }
+        calls = [each + (arguments(value) if inspect.isroutine(value) else "") for each, value in attributes.items()]
+        yield [f"{path}.{name}{arguments(target)}", *calls]
 
 
 def commands(command, path="comity"):
@@ -116,9 +87,6 @@ def operations(description):
 
 
 def protocol():
-    from comity.api.proto import gateway_pb2, validator_pb2
-    from comity.nodes.proto import peer_pb2
-
     def nested(message):
         yield message
         for each in message.nested_types:
@@ -133,21 +101,11 @@ def protocol():
                 yield [each.full_name, each.input_type.name, each.output_type.name, *streams]
 
 
-def record(root, folder):
-    from comity.nodes.cli import comity
-
-    trees = modules(root)
+def record(folder):
     description = openapi()
     schemas = description["components"]["schemas"]
     files = {
-        "names": ([name, *sorted(dict(defined(tree.body)))] for name, tree in trees.items()),
-        "calls": ([name, *calls(importlib.import_module(name), tree)] for name, tree in trees.items()),
-        "imported_calls": (
-            [name, *found]
-            for name, tree in trees.items()
-            if (found := list(imported_calls(importlib.import_module(name), tree)))
-        ),
-        "imports": ([name, *imported(tree)] for name, tree in trees.items()),
+        "python": (line for module in (client, verify) for line in python_names(module, module.__name__)),
         "commands": commands(comity),
         "operations": operations(description),
         "answers": ([name, *schema["properties"]] for name, schema in schemas.items() if "properties" in schema),
@@ -159,4 +117,4 @@ def record(root, folder):
 
 
 if __name__ == "__main__":
-    record(Path.cwd(), Path(sys.argv[1]))
+    record(Path(sys.argv[1]))

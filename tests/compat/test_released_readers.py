@@ -1,4 +1,4 @@
-"""Lanes and verifiers of earlier releases, on ledgers with later contract versions."""
+"""Verifiers of earlier releases, which banks keep for years, agree with this one or refuse the file."""
 
 import pytest
 
@@ -9,17 +9,15 @@ from tests.support.contracts.documents import PLANTS, WHEAT
 from tests.support.contracts.freight import crossing_certificate
 from tests.support.harnesses import signed_chain
 from tests.support.harnesses.chained_post import ChainedPost, eventful_day
-from tests.support.harnesses.memory_post import CITES, CN, KZ, WHY, MemoryPost, T, bolt
-from tests.support.harnesses.scripted_lane import FAR_GATE, GATE, ScriptedLink
+from tests.support.harnesses.memory_post import CITES, CN, GATE, KZ, WHY, MemoryPost, T, bolt
 from tests.support.proofs.mass_certificates import certificates as certificates_6
-from tests.support.proofs.proving import AT_S, POLICY, Proven, signed
+from tests.support.proofs.proving import AT_S, POLICY, Proven
 from tests.support.proofs.ruled_certificates import certificates
 from tests.support.proofs.second_source_certificates import certificates as certificates_8
 from tests.support.releases.history import RELEASES, Checkout
 from tests.support.releases.networks import sources
 from tests.support.releases.readers import contradictions, released_reader
 
-LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
 VERIFY = """
 from pathlib import Path
 from comity.verify import verify
@@ -27,36 +25,19 @@ answers = verify(Path("crossing").read_bytes(), Path("policy").read_bytes())
 assert not answers.failures, answers.failures
 Path("answers").write_text(f"{answers.authentic} {answers.in_order}")
 """
-LIGHT_G = c.MASS - 5 * T
 
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
-    with released_reader(sources("215a4bf7", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+    with released_reader(sources("215a4bf7", tmp_path_factory.mktemp("program"), "comity")) as call:
         yield call
 
 
 @pytest.fixture(scope="module")
 def latest(tmp_path_factory):
     """Release 0.4.0."""
-    with released_reader(sources("d7419673", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+    with released_reader(sources("d7419673", tmp_path_factory.mktemp("program"), "comity")) as call:
         yield call
-
-
-@pytest.fixture(scope="module")
-def release_5(tmp_path_factory):
-    with released_reader(sources("90a06966", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
-        yield call
-
-
-def waiting_for(event, began=5):
-    ledger = c.at(LANES[event][0], began)
-    return ledger.under("escort", 5).under("declaration", 4).under("document", 2)
-
-
-def openings(released, folder, ledger, event, mass_g=c.MASS, crossing_pass=None):
-    link = ScriptedLink(ledger, who=LANES[event][1], away=crossing_pass is not None)
-    return released("lane", str(folder), event, link.who, mass_g, ledger.now_ms, crossing_pass, link=link)
 
 
 def compared(released, data, policy):
@@ -65,35 +46,6 @@ def compared(released, data, policy):
     assert found.holds
     holds, facts = released("verify", data, policy, AT_S)
     return set(contradictions(facts, found.facts)) if holds else None
-
-
-@pytest.mark.parametrize("began", [3, 4, 5])
-@pytest.mark.parametrize("event", LANES)
-def test_a_lane_opens_for_goods_that_may_cross(released, tmp_path, event, began):
-    assert openings(released, tmp_path, waiting_for(event, began), event) == 1
-
-
-@pytest.mark.parametrize("event", LANES)
-def test_a_lane_stays_shut_for_a_light_truck(released, tmp_path, event):
-    ledger = waiting_for(event)
-    assert openings(released, tmp_path, ledger, event, LIGHT_G) == 0
-    assert [each.kind for each in ledger.movement(c.MRN).timeline.open_findings()] == ["mass"]
-
-
-@pytest.mark.parametrize("event", LANES)
-def test_a_lane_stays_shut_until_a_finding_of_a_new_kind_is_answered(released, tmp_path, event):
-    ledger = waiting_for(event)
-    ledger.must("escort.control", KZ, c.MRN, {"control": "scan", "result": "findings"})
-    assert [each.kind for each in ledger.movement(c.MRN).timeline.open_findings()] == ["inspection"]
-    assert openings(released, tmp_path, ledger, event) == 0
-    ledger.must("escort.answer", KZ, c.MRN, {"findings": [1], "verdict": "misread", **WHY})
-    assert openings(released, tmp_path, ledger, event) == 1
-
-
-def test_a_lane_without_a_link_opens_on_a_pass(released, tmp_path):
-    ledger = waiting_for("accept")
-    crossing_pass = signed(Proven(ledger.state.records).facts(at_s=ledger.now_ms // 1000)).encode()
-    assert openings(released, tmp_path, ledger, "accept", crossing_pass=crossing_pass) == 1
 
 
 def test_status_proofs_say_the_same(released):
@@ -128,29 +80,6 @@ def test_a_seal_that_was_restated_under_escort_4_is_still_verified(released):
     assert compared(released, crossing_certificate(post, mrn), signed_chain.POLICY) == set()
 
 
-@pytest.mark.parametrize("release", ["released", "latest"])
-@pytest.mark.parametrize("event", LANES)
-def test_a_lane_opens_on_a_record_with_all_that_escort_6_stores(request, release, tmp_path, event):
-    ledger = waiting_for(event).under("escort", 6).under("document", 3)
-    seized = [{"ucr": c.UCR, "mass_g": 2 * T, "fate": "seized"}]
-    ledger.must("escort.amend", KZ, c.MRN, {"removed": seized, "mass_g": c.MASS - T, **WHY})
-    assert ledger.movement(c.MRN).timeline.supplement.gained_g == T
-    if event == "accept":
-        ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(*ledger.movement(c.MRN).seals_in_force())})
-    assert openings(request.getfixturevalue(release), tmp_path, ledger, event, c.MASS - T) == 1
-
-
-@pytest.mark.parametrize("release", ["released", "latest", "release_5"])
-@pytest.mark.parametrize("removed", [[], [{"ucr": c.UCR, "mass_g": 1, "fate": "seized"}]])
-def test_a_lane_opens_on_a_record_with_the_additions_of_escort_7(request, release, tmp_path, removed):
-    ledger = waiting_for("offer").under("escort", 7).under("document", 3)
-    ledger.must("escort.amend", KZ, c.MRN, {"burns_fuel": True, **({"removed": removed} if removed else {}), **WHY})
-    reading = {"seals": c.readings(c.SEAL), "mass_g": c.MASS, "passage": {"step": "offer", "ticket": 1}}
-    ledger.must("escort.offer", GATE, c.MRN, reading)
-    assert ledger.movement(c.MRN).timeline.supplement.additions.poor_readings
-    assert openings(request.getfixturevalue(release), tmp_path, ledger, "accept") == 1
-
-
 def test_certificates_of_escort_6_say_the_same_or_are_refused(latest):
     found = {name: compared(latest, data, signed_chain.POLICY) for name, data in certificates_6().items()}
     assert found == {name: None if name in ("dwindling", "undeclared") else set() for name in found}
@@ -158,23 +87,13 @@ def test_certificates_of_escort_6_say_the_same_or_are_refused(latest):
 
 @pytest.fixture(scope="module")
 def release_6(tmp_path_factory):
-    with released_reader(sources("0f6f62f3", tmp_path_factory.mktemp("program"), "comity", "tests")) as call:
+    with released_reader(sources("0f6f62f3", tmp_path_factory.mktemp("program"), "comity")) as call:
         yield call
 
 
 def test_a_verifier_of_0_6_gives_a_record_of_escort_8_the_same_verdict(release_6):
     for name, (data, verdict) in certificates_8(8).items():
         assert release_6("verdict", data, signed_chain.POLICY, AT_S) == verdict, name
-
-
-def test_a_lane_of_0_6_opens_for_a_truck_that_awaits_a_second_source(release_6, tmp_path):
-    ledger = waiting_for("offer").under("escort", 8).under("document", 3).under("registry", 5)
-    ledger.must("registry.assign_steps", "cn-gacc/registrar", FAR_GATE, {"steps": ["accept"], "reason": "named"})
-    ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(), "mass_g": LIGHT_G})
-    ledger.must("escort.answer", KZ, c.MRN, {"findings": [1], "verdict": "misread", **WHY})
-    assert ledger.movement(c.MRN).timeline.supplement.additions.awaiting_second
-    assert openings(release_6, tmp_path, ledger, "accept") == 1
-    assert release_6("verify", Proven(ledger.state.records).status(f"registry/{FAR_GATE}").encode(), POLICY, AT_S)[0]
 
 
 def answers_of_0_12(post, mrn, folder):

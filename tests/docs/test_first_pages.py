@@ -10,7 +10,7 @@ from tests.support.manual.tutorial import DOCS, is_shown, steps, terminals
 
 @pytest.mark.processes
 def test_the_demo_takes_ten_trucks_across_as_the_readme_says(tmp_path):
-    printed = subprocess.check_output([sys.executable, "-m", "comity.nodes.cli", "demo"], cwd=tmp_path, text=True)
+    printed = subprocess.check_output([sys.executable, "-m", "comity._nodes.cli", "demo"], cwd=tmp_path, text=True)
     assert "Crossings: 10 completed" in printed
     assert "The carrier's certificate is in order, and names phytosanitary/KZ/PH-2026-1101" in printed
 

@@ -46,7 +46,7 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     token, key = section("guides/change.md", "Keys in hardware")
     (importing,) = section("reference/keys.md", "Hardware keys")
     commands = f"{token.commands}{{ {key.commands}}} > key.out\n{importing.commands}{FURTHER}"
-    program = f'comity() {{ "{sys.executable}" -m comity.nodes.cli "$@"; }}\n'
+    program = f'comity() {{ "{sys.executable}" -m comity._nodes.cli "$@"; }}\n'
     done = subprocess.run(
         ["bash", "-euxc", program + commands],
         cwd=tmp_path,

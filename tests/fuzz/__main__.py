@@ -25,8 +25,6 @@ from typing import TYPE_CHECKING, NoReturn
 
 import click
 
-from comity.compat._finder import CompatFinder
-
 if TYPE_CHECKING:
     from tests.fuzz.targets import Target
 
@@ -133,8 +131,6 @@ def main(minutes: float, only: str, again: Path | None) -> None:
     import atheris
 
     with atheris.instrument_imports(include=["comity"]):
-        # Both import hooks ask the others. Atheris asks only those behind it, so ours must stand in front.
-        sys.meta_path.sort(key=lambda finder: not isinstance(finder, CompatFinder))
         from tests.fuzz.targets import TARGETS
     targets = [each for each in TARGETS if not only or each.name in only.split(",")]
     if not targets:

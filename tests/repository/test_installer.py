@@ -23,7 +23,7 @@ from packaging.requirements import Requirement
 from uv import find_uv_bin
 
 from comity._nodes.validator.transport import certificates
-from comity.compat._paths import PACKAGES
+from requirements.install import LINKED_PACKAGES
 from tests.support.paths import ROOT
 from tests.support.waiting import PATIENCE_S
 
@@ -283,7 +283,7 @@ def unzipped(tmp_path):
     """The sources as Python's `zipfile` unpacks them: each link is a file that holds its target."""
     shutil.copytree(ROOT / "requirements", tmp_path / "requirements")
     (tmp_path / "comity").mkdir()
-    for package in PACKAGES:
+    for package in LINKED_PACKAGES:
         (tmp_path / package).mkdir()
         (tmp_path / f"comity/_{package}").write_text(f"../{package}")
     return tmp_path
@@ -295,7 +295,7 @@ def test_links_that_were_lost_in_unpacking_are_restored(unzipped):
     restore_links(unzipped)
     restore_links(unzipped)  # as at the next install
     links = {path.name: os.readlink(path) for path in (unzipped / "comity").iterdir()}
-    assert links == {f"_{package}": f"../{package}" for package in PACKAGES}
+    assert links == {f"_{package}": f"../{package}" for package in LINKED_PACKAGES}
 
 
 def test_another_file_in_the_place_of_a_link_is_kept_and_stops_the_install(unzipped):

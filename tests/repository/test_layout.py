@@ -7,23 +7,23 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from comity.compat._paths import PACKAGES
+from requirements.install import LINKED_PACKAGES
 from tests.support.paths import ROOT
 from tests.support.releases.history import git_output
 
 
 @pytest.fixture(scope="module")
 def files():
-    return git_output("ls-files", *PACKAGES).decode().splitlines()
+    return git_output("ls-files", *LINKED_PACKAGES).decode().splitlines()
 
 
 def test_each_top_level_package_has_one_private_link():
     links = {path.name: os.readlink(path) for path in (ROOT / "comity").iterdir() if path.is_symlink()}
-    assert links == {f"_{package}": f"../{package}" for package in PACKAGES}
+    assert links == {f"_{package}": f"../{package}" for package in LINKED_PACKAGES}
 
 
 def test_no_name_of_a_file_or_folder_begins_with_a_single_underscore(files):
-    assert {path.partition("/")[0] for path in files} == set(PACKAGES)
+    assert {path.partition("/")[0] for path in files} == set(LINKED_PACKAGES)
     assert [path for path in files if re.search("/_(?!_)", path)] == []
 
 

@@ -84,7 +84,7 @@ def test_a_wheel_of_the_source_distribution_is_the_same_as_one_of_the_checkout(t
     (sources,) = (tmp_path / "sources").iterdir()
     again = contents(installed.build("wheel", sources, tmp_path / "again"))
     assert again == contents(installed.build("wheel", ROOT, tmp_path / "dist"))
-    assert {"comity/_nodes/cli/__init__.py", "comity/_api/proto/gateway_pb2.py", "comity_old_names.pth"} <= set(again)
+    assert {"comity/_nodes/cli/__init__.py", "comity/_api/proto/gateway_pb2.py"} <= set(again)
 
 
 def test_a_checkout_without_symbolic_links_gives_the_same_wheel(tmp_path: Path) -> None:
@@ -136,21 +136,10 @@ def test_pip_makes_the_same_wheel_of_a_local_git_url(tmp_path: Path) -> None:
     assert contents(wheel) == contents(installed.build("wheel", repository, tmp_path / "dist"))
 
 
-OLD_PROGRAM = """
-from contracts.outcome import Outcome
-from ledger.policy import Policy
-import comity._contracts.kernel.outcome, comity._ledger.tlog.policy
-print(Outcome is comity._contracts.kernel.outcome.Outcome, Policy is comity._ledger.tlog.policy.Policy)
-print(comity.__file__)
-"""
+def test_the_installed_wheel_runs_nothing_when_python_starts(tmp_path: Path) -> None:
+    script = "import sys; print('comity' in sys.modules)"
 
-
-def test_a_program_with_the_imports_of_the_first_release_runs_with_the_installed_wheel(tmp_path: Path) -> None:
-    programs = install(tmp_path)
-    (tmp_path / "program.py").write_text(OLD_PROGRAM)
-    same, home = run([programs / "python", "program.py"], tmp_path).splitlines()
-    assert same == "True True"
-    assert Path(home).is_relative_to(tmp_path / "env")
+    assert run([install(tmp_path) / "python", "-c", script], tmp_path) == "False\n"
 
 
 def test_the_installed_wheel_has_the_same_examples_as_the_checkout(tmp_path: Path) -> None:

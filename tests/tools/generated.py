@@ -139,12 +139,6 @@ def _reference_pages() -> dict[str, bytes]:
     return {name: page.encode() for name, page in reference_pages.render().items()}
 
 
-def _imported_names() -> dict[str, bytes]:
-    from tests.compat.imported_names import render
-
-    return {"comity/compat/_imported_names.py": render().encode()}
-
-
 def _access_table() -> dict[str, bytes]:
     import asyncio
 
@@ -173,7 +167,6 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _verify_page_tables,
     _limits,
     _reference_pages,
-    _imported_names,
     _access_table,
 )
 # Folders in which nothing but what is generated may lie: a file that nothing writes any more is told of, and removed.

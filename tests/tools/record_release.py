@@ -1,7 +1,7 @@
 """Records what a release promises: its names, its contract definitions and its replay corpus. Run `make release`.
 
 The commit's own code gives every answer, so the state of the working tree does not matter. Nothing is written until all
-three records are complete, and a release is never recorded twice.
+three records are complete, and a release is never recorded twice. Its names replace those of the release before.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from tests.support.paths import ROOT
 from tests.support.releases.history import CONTRACTS, RELEASES, TABLE, Checkout
 
 NAMES = ROOT / "tests" / "compat" / "released"
+BREAKS = ROOT / "tests" / "compat" / "breaks.toml"
 
 
 def git(*arguments):
@@ -57,8 +58,10 @@ def main():
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         record(version, commit, folder)
-        shutil.copytree(folder / "names", NAMES / version)
+        shutil.copytree(folder / "names", NAMES, dirs_exist_ok=True)
         shutil.copytree(folder / "contracts", CONTRACTS, dirs_exist_ok=True)
+    comments = [line for line in BREAKS.read_text(encoding="utf-8").splitlines(keepends=True) if line.startswith("#")]
+    BREAKS.write_text("".join(comments), encoding="utf-8")
     with TABLE.open("a", encoding="utf-8") as table:
         table.write(f"{version} {commit}\n")
     say(f"recorded {version}: add it to contracts/release_history.py, commit, and raise the version in pyproject.toml")

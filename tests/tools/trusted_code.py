@@ -22,9 +22,8 @@ DECIDING = next(each for each in _SETTINGS["tool"]["importlinter"]["contracts"] 
 _VALIDATOR = [f"comity._nodes.validator.{part}" for part in ("transport", "peer_messages", "components")]
 # An audit executes every contract again.
 _VERIFIER = ["comity.verify", *(each for each in DECIDING["source_modules"] if each.startswith("comity._contracts"))]
-# Settings, texts, metrics, generated messages, aliases and the plumbing of a process check no statement or proof.
+# Settings, texts, metrics, generated messages and the plumbing of a process check no statement or proof.
 _NOT_COUNTED = [
-    "comity.compat",
     "comity._api.gateway",
     "comity._api.messages",
     "comity._api.proto",

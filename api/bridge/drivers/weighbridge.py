@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import re
 import socket
 import time
 from collections.abc import Callable
@@ -23,7 +22,7 @@ from typing import Annotated, Any, Final
 
 from comity._api.bridge.drivers.indicators import DRIVERS, FrameReader
 from comity._api.bridge.drivers.indicators.described import FrameFormat
-from comity._api.bridge.drivers.indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing, parse_mass_g
+from comity._api.bridge.drivers.indicators.driver import EMPTY_G, GRAMS, OUT_OF_RANGE, Weighing
 from comity._api.bridge.drivers.opcua import OpcUaAccess, explain, find_node, session
 from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, DeviceHealth
 from comity._api.runtime.name_lookup import connect_by_name
@@ -37,7 +36,6 @@ RESPONSE_TIMEOUT_S: Final = 10.0
 SILENCE_S: Final = 10.0
 # TCP keepalive settings, applied where the platform supports them.
 _KEEPALIVE_OPTIONS: Final = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3))
-MAX_LINE_BYTES: Final = 200
 # UNECE codes GRM, KGM and TNE, as EUInformation has them: the letters as one number.
 _UNITS: Final = {int.from_bytes(code, "big"): unit for code, unit in ((b"GRM", "g"), (b"KGM", "kg"), (b"TNE", "t"))}
 
@@ -48,10 +46,6 @@ _HEAVIEST_TRUCK_G: Final = 300_000_000
 _NOTHING_SENT = "is connected, but sends no mass"
 # After this many consecutive frames without the configured mass, assume that the indicator does not send it.
 WITHOUT_MASS: Final = 20
-
-_match_line = re.compile(
-    r"\s*(?:(?P<still>ST|US|OL)\s*,\s*(?P<which>GS|NT|TR)\s*,|S\s+(?P<sics>[SDI+-])(?=\s|$))", re.IGNORECASE
-).match
 
 
 _MassKind = Annotated[str, OneOf(("Gross", "Net"))]
@@ -91,29 +85,6 @@ class TcpLineSource:
 
     def __str__(self) -> str:
         return f"{self.host}:{self.port}"
-
-
-@dataclass(frozen=True, slots=True)
-class WeighbridgeLine:
-    """A parsed weighbridge line. `which` is GS, NT, TR or "" if not given; `mass_g` is None while unstable."""
-
-    which: str
-    mass_g: int | None
-
-
-def read_line(line: bytes) -> WeighbridgeLine | None:
-    """Parse a single line of A&D or MT-SICS, whose mass is net. Return None if its format is unknown."""
-    text = line.decode("ascii", "replace")
-    found = _match_line(text) if len(line) <= MAX_LINE_BYTES else None
-    if found is None:
-        return None
-    which = (found["which"] or "").upper()
-    is_stable = (found["still"] or found["sics"]).upper() in ("ST", "S")
-    try:
-        mass_g = parse_mass_g(text[found.end() :])
-    except ValueError:
-        return None if is_stable else WeighbridgeLine(which, None)
-    return WeighbridgeLine(which, mass_g if is_stable or mass_g < EMPTY_G else None)
 
 
 class _Steadiness:

@@ -103,7 +103,7 @@ def test_validators_and_gateways_name_the_file_and_exit_with_2(tmp_path: Path) -
 def test_a_validator_process_exits_with_2(tmp_path: Path, key: bytes, words: str) -> None:
     config = make_network(tmp_path / "net").network.validators[0].config
     write_pair(config.parent, CERTIFICATE, key)
-    command = [sys.executable, "-m", "comity.nodes.cli", "validator", "run", "--config", os.fspath(config)]
+    command = [sys.executable, "-m", "comity._nodes.cli", "validator", "run", "--config", os.fspath(config)]
     done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert (done.returncode, words in done.stderr) == (2, True)
 

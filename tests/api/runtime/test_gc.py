@@ -8,9 +8,9 @@ import sys
 AFTERWARDS = """
 import gc
 import json
-from comity.api import collection
+from comity._api.runtime.gc import freeze_gc
 
-collection.leave_out_what_is_loaded()
+freeze_gc()
 passes = gc.get_stats()[0]["collections"]
 in_use = [[each] for each in range(3000)]
 print(gc.get_freeze_count() > 0, json in gc.get_objects(), gc.get_stats()[0]["collections"] - passes)

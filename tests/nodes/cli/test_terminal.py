@@ -161,7 +161,7 @@ def test_a_closed_pipe_does_not_change_the_exit_status(tmp_path: Path, policy: P
     file.write_bytes(crossed().certificate())
     read, write = os.pipe()
     os.close(read)
-    command = [sys.executable, "-m", "comity.nodes.cli", "verify", str(file), "--policy", str(policy)]
+    command = [sys.executable, "-m", "comity._nodes.cli", "verify", str(file), "--policy", str(policy)]
     done = subprocess.run(command, stdout=write, stderr=subprocess.PIPE, text=True, check=False)
     os.close(write)
     assert (done.returncode, done.stderr) == (0, "")
@@ -179,7 +179,7 @@ def test_an_interrupt_does_not_exit_as_invalid(monkeypatch: pytest.MonkeyPatch, 
 
 
 def started(*arguments: str, **streams: Any) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([sys.executable, "-m", "comity.nodes.cli", *arguments], text=True, check=False, **streams)
+    return subprocess.run([sys.executable, "-m", "comity._nodes.cli", *arguments], text=True, check=False, **streams)
 
 
 def test_output_lost_to_a_full_disk_is_not_reported_as_success() -> None:

@@ -15,7 +15,7 @@ MISREAD_PLATE = "KZ/060WWW02"
 
 def lanes_of(program):
     """Return a context in which new lanes run the sources in `program`."""
-    start = ["env", "-C", str(program), f"PYTHONPATH={program}", sys.executable, "-m", "comity.nodes.cli"]
+    start = ["env", "-C", str(program), f"PYTHONPATH={program}", sys.executable, "-m", "comity._nodes.cli"]
     return mock.patch.object(devices, "comity_command", lambda *words: [*start, *words])
 
 

@@ -162,7 +162,7 @@ def audit_it(kz: str) -> None:
     Path(kept).mkdir()
     must("export", f"{kept}/archive", "--gateway", kz, *policy, *registrar("kz-kgd"))
     mirror = ("mirror", f"{kept}/mirror", "--once", "--gateway", kz, *policy, *registrar("kz-kgd"))
-    subprocess.run([sys.executable, "-m", "comity.nodes.cli", *mirror], check=True)  # it handles signals
+    subprocess.run([sys.executable, "-m", "comity._nodes.cli", *mirror], check=True)  # it handles signals
     must("audit", f"{kept}/archive", *policy, "--save", f"{kept}/last.audit", "--html", f"{kept}/report.html")
 
 

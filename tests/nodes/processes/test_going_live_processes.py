@@ -45,7 +45,7 @@ def network(tmp_path):
 
 def doctor(node, wait_s):
     words = ["doctor", "--config", node.config, "--json", "--wait", str(wait_s)]
-    return subprocess.Popen([sys.executable, "-m", "comity.nodes.cli", *words], stdout=subprocess.PIPE)
+    return subprocess.Popen([sys.executable, "-m", "comity._nodes.cli", *words], stdout=subprocess.PIPE)
 
 
 def findings(process):

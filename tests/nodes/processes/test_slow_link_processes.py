@@ -129,7 +129,7 @@ async def check_what_operators_see(processes: ValidatorProcesses, url: str) -> N
     assert (peers[f"{CN}-1"]["direction"], peers[f"{KZ}-2"]["direction"]) == ("outgoing", "both")
     assert peers[f"{CN}-1"]["round_trip_ms"] >= 190
     assert f'comity_peer_connection{{direction="incoming",peer="{CN}-1"}} 0.0' in metrics
-    command = [sys.executable, "-m", "comity.nodes.cli", "status", "--gateway", url]
+    command = [sys.executable, "-m", "comity._nodes.cli", "status", "--gateway", url]
     shown = (await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)).stdout
     assert re.search(rf"to {KZ}-1: round trip \d{{3,}} ms, it dials, [\d.]+ MB sent, [\d.]+ MB received", shown)
     assert "cannot be reached" not in shown

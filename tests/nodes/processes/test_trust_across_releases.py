@@ -159,7 +159,6 @@ async def retire_a_registrar_key(border: UpgradingBorder) -> None:
 async def border(tmp_path: Path) -> AsyncIterator[UpgradingBorder]:
     """A network that release 0.3.0 has made and runs."""
     old = sources("215a4bf7", tmp_path / "program", "comity", compiled=True)
-    (old / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
     processes = ValidatorProcesses(await asyncio.to_thread(network_made_by, old, tmp_path / "net"))
     processes.start(program=old)
     try:

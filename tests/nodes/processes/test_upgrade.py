@@ -33,13 +33,14 @@ from tests.support.harnesses.validator_processes import (
     Signer,
     ValidatorClient,
     ValidatorProcesses,
+    comity_in,
     sources_in,
     until,
     wait_ready,
 )
 from tests.support.nodes.slow_link import SlowLink
 from tests.support.releases.history import RELEASES
-from tests.support.releases.networks import install_old_names, network_made_by, recent_program, sources
+from tests.support.releases.networks import network_made_by, recent_program, sources
 from tests.support.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -76,7 +77,6 @@ def released(tmp_path: Path) -> Release:
 def second_release(tmp_path: Path) -> Release:
     """Release 0.2.0, which wrote stored format 2."""
     program = sources("3ab2e4ef", tmp_path / "program", "comity", compiled=True)
-    install_old_names(program)
     command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
     assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
     return Release(program, 5, True, True)
@@ -226,7 +226,7 @@ async def gateways_of(network: Network, programs: dict[str, Path]) -> AsyncItera
     clients: dict[str, AsyncClient] = {}
     try:
         for gateway in network.gateways:
-            command = (sys.executable, "-m", "nodes.cli", "gateway", "run", "--config", str(gateway.config))
+            command = (*comity_in(programs[gateway.authority]), "gateway", "run", "--config", str(gateway.config))
             with gateway.config.with_name("log.jsonl").open("ab") as log:
                 checkout = sources_in(programs[gateway.authority])
                 running.append(await asyncio.create_subprocess_exec(*command, **checkout, stdout=log, stderr=log))

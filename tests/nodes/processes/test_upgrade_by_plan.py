@@ -35,14 +35,13 @@ from tests.support.waiting import PATIENCE_S, wait_until
 KZ, CN = "kz-kgd", "cn-gacc"
 PREVIOUS = max(PAST_RELEASES.keys() - {current_release()}, key=release_number)
 NEW_VERSIONS = {name: to for name, to in default_versions().items() if not has_version(PREVIOUS, name, to)}
-COMITY = [sys.executable, "-m", "comity.nodes.cli"]
+COMITY = [sys.executable, "-m", "comity._nodes.cli"]
 
 
 class PlannedUpgrade:
     def __init__(self, folder):
         self.earlier = sources(RELEASES[PREVIOUS], folder / "earlier", "comity", compiled=True)
-        # What its installation adds: the import hook, and the number that it announces.
-        (self.earlier / "sitecustomize.py").write_text("import comity")
+        # What its installation adds: the number that it announces.
         (metadata := self.earlier / f"comity-{PREVIOUS}.dist-info").mkdir()
         (metadata / "METADATA").write_text(f"Name: comity\nVersion: {PREVIOUS}\n")
         network = network_made_by(self.earlier, folder / "net", production=True, validators_per_authority=3)

@@ -41,25 +41,41 @@ from tests.support.waiting import PATIENCE_S
 
 AUTHORITIES = [("kz-kgd", "KZ"), ("cn-gacc", "CN")]
 ORIGIN = "comity.example/bakhty-baketu"
-# Under the names that releases before have, too.
-RUN = """
+_RUN = """
 import gc, sys
 gc.disable()  # as the command line does, collect nothing among the imports
-from nodes.config import load_validator_config
-try:
-    from nodes.running import run_validator
-except ImportError:  # a release of before there was that module
-    from nodes.validator import run_validator
+{imports}
 gc.freeze()
 gc.enable()
 sys.exit(run_validator(load_validator_config(sys.argv[1])))
 """
+IMPORTS = """
+from comity._nodes.config import load_validator_config
+from comity._nodes.validator.run import run_validator
+"""
+_FIRST_IMPORTS = """
+from nodes.config import load_validator_config
+try:
+    from nodes.running import run_validator
+except ImportError:  # the builds before 0.1.0 lack that module
+    from nodes.validator import run_validator
+"""
+
+
+def has_first_names(program: Path | None) -> bool:
+    """Return whether these sources answer to the module names of release 0.1.0, as all do up to 0.13.0."""
+    if program is None:
+        return False
+    return (program / "comity/compat/__init__.py").exists() or not (program / "comity/_nodes").exists()
+
+
+def comity_in(program: Path | None) -> tuple[str, ...]:
+    """Return the command `comity` of another checkout, or of this one. Run it with `sources_in(program)`."""
+    return sys.executable, "-m", "nodes.cli" if has_first_names(program) else "comity._nodes.cli"
 
 
 def sources_in(program: Path | None) -> dict[str, Any]:
-    """Return the subprocess arguments that run another checkout. `comity` is imported before the working directory is
-    on the path, so the path has to name the checkout too.
-    """
+    """Return the subprocess arguments that run another checkout, with the `sitecustomize.py` that it may have."""
     return {} if program is None else {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
 
 
@@ -78,10 +94,11 @@ class ValidatorProcesses:
 
     def start(self, *names: str, program: Path | None = None) -> None:
         """`program`: the sources to run, if not those of this tree; the process imports nothing else of ours."""
+        script = _RUN.format(imports=_FIRST_IMPORTS if has_first_names(program) else IMPORTS)
         for name in names or [each.name for each in self.network.validators]:
             with self.log(name).open("ab") as log:
                 self.running[name] = subprocess.Popen(
-                    [sys.executable, "-c", RUN, str(self.validator(name).config)],
+                    [sys.executable, "-c", script, str(self.validator(name).config)],
                     stderr=log,
                     stdout=log,
                     **sources_in(program),
@@ -289,7 +306,7 @@ async def running(directory: Path, **options: Any) -> AsyncIterator[ValidatorPro
 
 
 def start_gateway(config: Path) -> subprocess.Popen[bytes]:
-    command = [sys.executable, "-m", "comity.nodes.cli", "gateway", "run", "--config", str(config)]
+    command = [sys.executable, "-m", "comity._nodes.cli", "gateway", "run", "--config", str(config)]
     with config.with_name("log.jsonl").open("ab") as log:
         return subprocess.Popen(command, stdout=log, stderr=log)
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import sys
 import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from hashlib import sha256
@@ -22,6 +21,7 @@ from tests.support.harnesses.validator_processes import (
     ValidatorClient,
     ValidatorProcesses,
     accepted,
+    comity_in,
     sources_in,
     until,
     wait_ready,
@@ -121,7 +121,7 @@ async def running(
     processes.start(program=program)
     try:
         for gateway in network.gateways:
-            command = (sys.executable, "-m", "nodes.cli", "gateway", "run", "--config", str(gateway.config))
+            command = (*comity_in(program), "gateway", "run", "--config", str(gateway.config))
             with gateway.config.with_name("log.jsonl").open("ab") as log:
                 gateways.append(
                     await asyncio.create_subprocess_exec(*command, **sources_in(program), stdout=log, stderr=log)

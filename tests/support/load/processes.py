@@ -164,8 +164,8 @@ def _launcher(name: str) -> list[str]:
     """What runs `comity`: under cProfile for the node that COMITY_BENCH_PROFILE names, as `name=file`."""
     wanted, _, output = os.environ.get("COMITY_BENCH_PROFILE", "").partition("=")
     if wanted == name and output:
-        return [sys.executable, "-m", "cProfile", "-o", output, "-m", "comity.nodes.cli"]
-    return [sys.executable, "-m", "comity.nodes.cli"]
+        return [sys.executable, "-m", "cProfile", "-o", output, "-m", "comity._nodes.cli"]
+    return [sys.executable, "-m", "comity._nodes.cli"]
 
 
 async def _is_ready(host: str, port: int) -> bool:

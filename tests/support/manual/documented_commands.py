@@ -28,7 +28,7 @@ def documented_commands(page: Path, *sections: str, without: Collection[str] = (
 
 
 def comity(arguments: list[str], cwd: Path, timeout_s: float = PATIENCE_S) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "comity.nodes.cli", *arguments]
+    command = [sys.executable, "-m", "comity._nodes.cli", *arguments]
     return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=timeout_s, check=False)
 
 
@@ -46,7 +46,7 @@ def processes() -> Iterator[list[subprocess.Popen[bytes]]]:
 
 
 def start_node(kind: str, config: Path) -> subprocess.Popen[bytes]:
-    command = [sys.executable, "-m", "comity.nodes.cli", kind, "run", "--config", str(config)]
+    command = [sys.executable, "-m", "comity._nodes.cli", kind, "run", "--config", str(config)]
     with config.with_name("log.jsonl").open("ab") as log:
         return subprocess.Popen(command, stdout=log, stderr=log)
 

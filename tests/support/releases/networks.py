@@ -15,21 +15,23 @@ from pathlib import Path
 
 import pytest
 
-from comity._nodes.setup.provisioning.rehearsal_network import Network, load_network
+from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network, load_network
 from tests.support import once
-from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, sources_in
+from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, has_first_names, sources_in
 from tests.support.ports import free_base_port
 from tests.support.releases.history import RELEASES, git_output
 from tests.support.releases.unpacking import take_out
 from tests.support.waiting import PATIENCE_S
 
-# Under the names that every release has.
-MAKE = "import sys, json; from nodes.network import init_network as i; i(sys.argv[1], **json.loads(sys.argv[2]))"
+_MAKE = "import sys, json; from {module} import init_network; init_network(sys.argv[1], **json.loads(sys.argv[2]))"
 
 
-def install_old_names(program: Path) -> None:
-    """Do what the `.pth` file of release 0.2.0 does when it is installed."""
-    (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+def install_import_hook(program: Path) -> None:
+    """Do what the `.pth` file of releases 0.2.0 to 0.13.0 does, so that they have the module names of 0.1.0."""
+    if (program / "comity/old_names.py").exists():
+        (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+    elif (program / "comity/compat/__init__.py").exists():
+        (program / "sitecustomize.py").write_text("import comity")
 
 
 def network_made_by(
@@ -39,9 +41,9 @@ def network_made_by(
     options = json.dumps(
         {"origin": ORIGIN, "authorities": AUTHORITIES, "contracts": contracts, "base_port": free_base_port(), **more}
     )
-    subprocess.run(
-        [sys.executable, "-c", MAKE, str(directory), options], **sources_in(program), check=True, timeout=PATIENCE_S
-    )
+    module = "nodes.network" if has_first_names(program) else init_network.__module__
+    command = [sys.executable, "-c", _MAKE.format(module=module), str(directory), options]
+    subprocess.run(command, **sources_in(program), check=True, timeout=PATIENCE_S)
     return load_network(directory)
 
 
@@ -64,12 +66,11 @@ def _unpack(commit: str, paths: tuple[str, ...], compiled: bool, directory: Path
     archive = git_output("archive", commit, *paths, needs_commit=commit)
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
         take_out(tar, directory)
+    install_import_hook(directory)
     if compiled:
         compileall.compile_dir(directory, quiet=1)
 
 
 def recent_program(version: str, folder: Path) -> Path:
-    """Unpack release 0.3.0 or a later one, and return its folder."""
-    program = sources(RELEASES[version], folder, "comity", compiled=True)
-    (program / "sitecustomize.py").write_text("import comity")  # as its `.pth` file does
-    return program
+    """Unpack release 0.2.0 or a later one, and return its folder."""
+    return sources(RELEASES[version], folder, "comity", compiled=True)

@@ -64,7 +64,7 @@ points = [
 
 
 def command(*words: object) -> list[str]:
-    return [sys.executable, "-m", "comity.nodes.cli", "bridge", *map(str, words)]
+    return [sys.executable, "-m", "comity._nodes.cli", "bridge", *map(str, words)]
 
 
 async def run(*words: object) -> tuple[int, str, str]:

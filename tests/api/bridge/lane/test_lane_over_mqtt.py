@@ -10,6 +10,7 @@ import re
 import socket
 import time
 from collections.abc import AsyncIterator, Iterator
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +24,6 @@ from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
-from comity.compat._vehicle_tracker import Passage
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink
@@ -212,8 +212,10 @@ async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
         )
         (tmp_path / "lane").mkdir()
         now_ms = time.time_ns() // 1_000_000
-        waiting = Passage(now_ms, LaneReadings(VEHICLE), movement=c.MRN, seen_ms=now_ms)
-        (tmp_path / "lane" / "passage.json").write_bytes(waiting.encode())
+        # A waiting truck, as a lane of format 7 stored it.
+        waiting = asdict(LaneReadings(VEHICLE)) | {"pass": "", "movement": c.MRN, "went_on": False, "ticket": 0}
+        waiting |= {"began_ms": now_ms, "seen_ms": now_ms, "opened_ms": 0}
+        (tmp_path / "lane" / "passage.json").write_text(json.dumps(waiting))
         async with lane(file, link, monkeypatch) as said:
             await asyncio.to_thread(publish, client, PLATE)
             refusal = f"refused the message to {BARRIER}: Not authorized"

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from comity._api.bridge.lane.core.readings import LaneReadings
+from comity._api.bridge.lane.core.visit import Identity, Visit
 from comity._api.bridge.lane.shell.offline_passages import OfflinePassageLog
-from comity.compat._vehicle_tracker import Passage
 
 MRN = "26KZ000000000001J9"
 
@@ -19,6 +19,6 @@ def test_the_list_is_read_as_it_was_written_on_every_machine(tmp_path: Path, mon
     file = tmp_path / "let-through.jsonl"
     let_through = OfflinePassageLog(file, 0)
     # In Latin-1 one of its bytes ends a line.
-    let_through.add(Passage(1, LaneReadings(vehicle="CN/内A12345"), movement=MRN), 1_000)
+    let_through.add(Visit(1, identity=Identity(movement=MRN), seen=LaneReadings(vehicle="CN/内A12345")), 1_000)
     let_through.refuse(MRN, "seal_not_intact", 2_000)
     assert OfflinePassageLog(file, 3_000).refused[MRN].there == ("vehicle CN/内A12345",)

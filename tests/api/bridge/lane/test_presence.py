@@ -7,9 +7,7 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
 from comity._api.protocol.plates import plates_are_similar
-from comity.compat._vehicle_tracker import VehicleTracker
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.scripted_lane import (
     FAR_GATE,
@@ -231,19 +229,3 @@ def test_plates_that_a_camera_confuses_are_similar() -> None:
     assert plates_are_similar("fleet/BKT-000I", "fleet/BKT-0001")
     assert plates_are_similar("KZ/123ABC02", "KZ/I23A8CO2")
     assert not plates_are_similar("fleet/BKT-0002", "fleet/BKT-0001")
-
-
-@pytest.mark.parametrize(("other_has_movement", "seals"), [(False, {"HS1": "intact"}), (True, {})])
-def test_the_seals_of_the_next_vehicle_in_the_queue_are_not_attributed_to_this_one(
-    other_has_movement: bool, seals: dict[str, str]
-) -> None:
-    here = VehicleTracker(None, lambda _: None, unseen_s=600, weighed_until_open=True)
-    for second, plate in enumerate(("KZ/1AB02", "KZ/2AB02", "KZ/1AB02")):
-        here.take(DeviceReading(LaneReadings(vehicle=plate)), second * 1000)
-        assert here.passage is not None
-        if second == 1:
-            here.take(DeviceReading(LaneReadings(seals={"HS1": "intact"})), second * 1000)
-        if second == 0 or other_has_movement:
-            here.passage.movement = c.make_mrn(second + 1)
-    assert here.passage is not None
-    assert (here.passage.seen.vehicle, here.passage.seen.seals) == ("KZ/1AB02", seals)

@@ -13,7 +13,6 @@ from comity._api.documents.attachments import sealing
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope
 from comity._api.documents.attachments.sealing import (
     PUBLISHING_KIND,
-    envelope_key_of,
     proven_envelope_keys,
     seal_content,
 )
@@ -32,7 +31,6 @@ from comity._ledger.statement import Statement, sign_statement
 from tests.support.contracts.corridor import UCR, content
 from tests.support.harnesses.signed_chain import POLICY as CHAIN_POLICY
 from tests.support.harnesses.signed_chain import SignedChain
-from tests.support.ledger.proof_check import POLICY, proof_of
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("cn-gacc", "kz-kgd")}
 NEW_KEY = EnvelopePrivateKey.generate().public
@@ -142,22 +140,6 @@ def test_an_authority_without_a_key_is_named(chain: SignedChain) -> None:
     gateway.shown["cn-gacc"]["keys"] = []
     with pytest.raises(Untrue, match="cn-gacc has published no envelope key yet"):
         proven_envelope_keys(gateway, CHAIN_POLICY)
-
-
-def test_a_publication_counts_only_if_both_sides_have_cosigned_it() -> None:
-    statement = published("kz-kgd", NEW_KEY)
-    assert envelope_key_of(POLICY, proof_of(statement.raw, BOTH), statement.raw) == ("kz-kgd", NEW_KEY)
-    with pytest.raises(Untrue, match="quorum"):
-        envelope_key_of(POLICY, proof_of(statement.raw, ("kz-kgd-1", "kz-kgd-2")), statement.raw)
-    other = published("kz-kgd", NEW_KEY, "registry.enrol")
-    with pytest.raises(Untrue, match=r"expected registry\.publish_envelope_key"):
-        envelope_key_of(POLICY, proof_of(other.raw, BOTH), other.raw)
-
-
-def test_a_key_of_the_wrong_length_is_refused() -> None:
-    statement = published("kz-kgd", bytes(31))
-    with pytest.raises(Untrue, match="names no authority and key"):
-        envelope_key_of(POLICY, proof_of(statement.raw, BOTH), statement.raw)
 
 
 def test_content_envelope_and_openings_belong_together() -> None:

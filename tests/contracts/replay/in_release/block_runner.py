@@ -1,33 +1,21 @@
-"""Executes the blocks of the replay corpus. The same file runs in every release and in the present code.
+"""Executes the blocks of the replay corpus. The same file runs in the release that is recorded and in the present code.
 
-It imports only the standard library and the program under test, and uses only names that every release has.
+It imports only the standard library and the program under test.
 """
 
-# ruff: noqa: TID251
 from __future__ import annotations
 
 from collections.abc import Mapping
 from hashlib import sha256
-from importlib.util import find_spec
 from typing import Any, NamedTuple
 
-if find_spec("comity") is None:  # release 0.1.0
-    from ledger.entry import Genesis
-    from ledger.statemap import StateMap
-
-    from contracts import execute
-    from contracts.catalogue import CONTRACTS
-    from ledger import cbor
-    from ledger.errors import Untrue
-    from ledger.statement import Statement
-else:
-    from comity.contracts import execute
-    from comity.contracts.catalogue import CONTRACTS
-    from comity.ledger import cbor
-    from comity.ledger.errors import Untrue
-    from comity.ledger.state.statemap import StateMap
-    from comity.ledger.statement import Statement
-    from comity.ledger.tlog.entry import Genesis
+from comity._contracts import execute
+from comity._contracts.catalogue import CONTRACTS
+from comity._ledger import cbor
+from comity._ledger.errors import Untrue
+from comity._ledger.state.statemap import StateMap
+from comity._ledger.statement import Statement
+from comity._ledger.tlog.entry import Genesis
 
 __all__ = ["CONTRACTS", "Statement", "cbor", "execute"]
 

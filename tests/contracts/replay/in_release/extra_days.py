@@ -1,8 +1,8 @@
 """Days that reach the paths which the contract tests of 0.4.0 miss. `make release` runs them with those tests."""
 
 import pytest
-from comity.contracts.declaration.goods_list import fold  # noqa: TID251
 
+from comity._contracts.declaration.goods_list import fold
 from tests.support.contracts import corridor as c
 from tests.support.contracts import documents as docs
 from tests.support.contracts.documents import BEEF, PLANTS, VETS

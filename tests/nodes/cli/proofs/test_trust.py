@@ -14,7 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._api.documents.attachments.sealing import envelope_key_of, proven_envelope_keys
+from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.certificates.check_summary import not_checked
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._ledger.errors import Untrue
@@ -252,10 +252,6 @@ def test_evidence_against_validators_that_have_left_is_verified():
 
 
 def test_an_envelope_key_is_not_taken_on_the_word_of_retired_keys():
-    forged = invented()[0]
-    with pytest.raises(Untrue, match="earlier period"):
-        envelope_key_of(three_periods()[0].trust_file(), forged.file, forged.statement)
-
     (state,) = (each.file for each in invented() if each.file.startswith(STATUS_START))
     shown = {"authority": "kz-kgd", "keys": [{"public": "00"}], "status_proof": base64.b64encode(state)}
     gateway = SimpleNamespace(envelope_keys=lambda: {"authorities": [shown]})

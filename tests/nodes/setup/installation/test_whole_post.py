@@ -131,7 +131,7 @@ def test_a_manual_installation_of_the_last_release_is_adopted_and_upgraded_under
     for name, text in {
         f"comity-{PREVIOUS}.dist-info/METADATA": f"Name: comity\nVersion: {PREVIOUS}\n",
         "bin/comity": f"#!/bin/sh\nPYTHONPATH=${{0%/bin/*}}:{libraries} "
-        f'exec {sys.executable} -S -m comity.nodes.cli "$@"',
+        f'exec {sys.executable} -S -m comity._nodes.cli "$@"',
     }.items():
         (earlier / name).parent.mkdir()
         (earlier / name).write_text(text)

@@ -126,7 +126,7 @@ async def join(operators: Operators, name: str, like: str, through: str) -> None
 
 
 def comity(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
+    command = [sys.executable, "-m", "comity._nodes.cli", *map(str, arguments)]
     return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
 

@@ -66,7 +66,7 @@ async def recover(processes, monkeypatch):
     processes.kill("kz-kgd-1")
     operators = Operators(processes)
     made = operators.make("kz-kgd-2", like="kz-kgd-1")
-    monkeypatch.setattr(nodes, "RUN", ENDLESS_FETCH + nodes.RUN)
+    monkeypatch.setattr(nodes, "IMPORTS", ENDLESS_FETCH + nodes.IMPORTS)
     processes.start("kz-kgd-2")
     await operators.change("cn-gacc-1", Step(StepAction.LOST, "kz-kgd-1"), appoint_step(made.step))
     await wait_ready(processes.network, ["kz-kgd-2"])
