@@ -20,9 +20,7 @@ itself, so it may be too low but never too high. A store that ends before this n
 (Alagappan et al., FAST 2018, section 3.3.3: distinguishing corruption from a crash).
 
 Keys below `01` are reserved for the store's format marker and the number of its last synced write. A store in the
-earlier format, without checksums, is migrated in batches when it is opened; the migration resumes after a crash. The
-earlier release refuses the new format, because the first record it reads is four bytes too long. `remove_checksums`
-converts a store back.
+earlier format, without checksums, is migrated in batches when it is opened; the migration resumes after a crash.
 """
 
 from __future__ import annotations
@@ -168,7 +166,8 @@ class ChecksummedStore(_CheckedReads):
             self._rewrite(mark[len(_REWRITING) :], on_rewritten)
         elif mark.startswith(_REWRITING_BACK):
             raise UnknownDurableState(
-                f"{name}: the conversion back to the format without checksums was interrupted and must be finished"
+                f"{name}: the conversion back to the format without checksums was interrupted: "
+                "finish it with `comity storage downgrade` of release 0.13.0, and start this release again"
             )
         elif mark != _CHECKED:
             refusal = LaterFormat if _LATER.match(mark) else UnknownDurableState
@@ -246,33 +245,3 @@ class ChecksummedStore(_CheckedReads):
 
     def read_tables(self) -> Iterator[int]:
         return read_tables(self._inner)
-
-
-def remove_checksums(
-    inner: Store, *, name: str = "store", on_rewritten: Callable[[int], None] = lambda _: None
-) -> None:
-    """Convert a checksummed store back to the earlier release's format. If interrupted, call again to resume."""
-    mark = inner.get(FORMAT_KEY)
-    if mark is None:
-        return
-    after = b""
-    if mark[:-CHECKSUM_BYTES].startswith(_REWRITING_BACK) and has_valid_checksum(FORMAT_KEY, mark):
-        after = mark[len(_REWRITING_BACK) : -CHECKSUM_BYTES]
-    else:
-        ChecksummedStore(inner, name=name)
-        inner.write({FORMAT_KEY: with_checksum(FORMAT_KEY, _REWRITING_BACK)}, sync=True)
-    batch: dict[bytes, bytes | None] = {}
-    size = done = 0
-    for key, record in inner.iterate(max(after + b"\x00", _FIRST_KEY), b"\xff" * 64):
-        if not has_valid_checksum(key, record):
-            raise DamagedRecord(f"{name}: record {key.hex()} is damaged", key)
-        batch[key] = record[:-CHECKSUM_BYTES]
-        size += len(key) + len(record)
-        done += 1
-        if size >= REWRITE_BATCH_BYTES:
-            batch[FORMAT_KEY] = with_checksum(FORMAT_KEY, _REWRITING_BACK + key)
-            inner.write(batch, sync=True)
-            batch, size = {}, 0
-            on_rewritten(done)
-    inner.write({**batch, FORMAT_KEY: None, _NUMBER_KEY: None}, sync=True)
-    on_rewritten(done)

@@ -35,11 +35,11 @@ from comity._nodes.cli.enrol_request import requested_key
 from comity._nodes.cli.gateway_errors import is_proxy_error
 from comity._nodes.cli.keys import private_key, read_public_key, write_all_or_none, write_new
 from comity._nodes.cli.ledger import ledger_option
-from comity._nodes.cli.offline import STATEMENT_SUFFIX, likely_time_unit, progress_bar, read_policy, stop
+from comity._nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, read_policy, stop
 from comity._nodes.cli.payload_files import payload_of_file
 from comity._nodes.cli.sending import send_all, send_one
 from comity._nodes.cli.text import printable_line
-from comity._nodes.cli.units import TIME_MS, Duration, either_spelling
+from comity._nodes.cli.units import TIME_MS, Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 from comity._nodes.terminal import unfiltered
@@ -95,8 +95,6 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
 @click.option("--role", "roles", multiple=True, help="A role; repeat for each. For a list: truck, if not given.")
 @click.option("--valid-from", type=TIME_MS, help="When the key becomes valid; immediately if not given.")
 @click.option("--valid-until", type=TIME_MS, help="When it expires, such as 2027-12-31T18:00+05:00; by default never.")
-@click.option("--valid-from-ms", type=int, hidden=True)
-@click.option("--valid-until-ms", type=int, hidden=True)
 @click.option("--description", help="The firm or the post. It can never be erased: do not name a person.")
 @click.option(
     "--post",
@@ -125,8 +123,6 @@ def enrol(
     participant: str | None,
     public_key: Path | None,
     roles: tuple[str, ...],
-    valid_from_ms: int | None,
-    valid_until_ms: int | None,
     description: str | None,
     post: str | None,
     as_json: bool,
@@ -142,10 +138,6 @@ def enrol(
     If a row of a list is faulty, nobody is enrolled. A second run skips the rows that are enrolled already.
     A row with a role of customs, agency or auditor gets a warning, and at a terminal a question.
     """
-    for option, at_ms in (("--valid-from-ms", valid_from_ms), ("--valid-until-ms", valid_until_ms)):
-        if at_ms is not None and (unit := likely_time_unit(at_ms)):
-            got = f"{at_ms}, which looks like {unit}"
-            stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_USAGE)
     if request is not None and (public_key or list_path):
         stop("--request takes the key from the gateway: leave out --public-key and --list", EXIT_USAGE)
     if post is not None and "/" in post and "@" not in post:
@@ -153,8 +145,8 @@ def enrol(
             post = place_of_post(corridor_in_force(client), post, "--post")
     optional: dict[str, Any] = {
         "document_kinds": list(document_kinds) or None,
-        "valid_from_ms": either_spelling("--valid-from", valid_from, valid_from_ms),
-        "valid_until_ms": either_spelling("--valid-until", valid_until, valid_until_ms),
+        "valid_from_ms": valid_from,
+        "valid_until_ms": valid_until,
         "description": description,
         "post": post,
         "steps": list(dict.fromkeys(steps)) or None,

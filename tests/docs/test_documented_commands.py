@@ -71,7 +71,7 @@ def _decide_together(operator):
 
 def _repair_a_disk(operator):
     config = operator.stop("kz-kgd-1")
-    operator.run(f"comity storage downgrade {config.parent}/data\ncomity evidence list {config.parent}/data")
+    operator.run(f"comity evidence list {config.parent}/data")
     operator.follow(section("guides/repair.md", "Check and repair a disk"))
     operator.start(config)
     operator.wait_until_ready()

@@ -129,18 +129,6 @@ def validator_init(
     click.echo(f"  {command('validator', 'run', '--config', made.config)}")
 
 
-@validator.command("ml-dsa-key")
-@click.argument("config", type=click.Path(path_type=Path, dir_okay=False))
-@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-def validator_ml_dsa_key(config: Path, as_json: bool) -> None:
-    """Create an ML-DSA-44 key for extra cosignatures, next to the validator.toml CONFIG.
-
-    Prints the key's witness line for a policy, and the settings to add to CONFIG. Entries become final without a
-    signature of this key. The same as `further-key --alg ml-dsa`.
-    """
-    _make_further_key(config, "ml-dsa", as_json)
-
-
 @validator.command("further-key")
 @click.argument("config", type=click.Path(path_type=Path, dir_okay=False))
 @click.option("--alg", required=True, type=click.Choice(["ml-dsa", "sm2", "gost"]), help="The algorithm of the key.")
@@ -156,41 +144,12 @@ def validator_ml_dsa_key(config: Path, as_json: bool) -> None:
     "password.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-def validator_further_key(
-    config: Path, alg: str, lines: Path | None, as_json: bool, pkcs12: Path | None = None
-) -> None:
+def validator_further_key(config: Path, alg: str, lines: Path | None, pkcs12: Path | None, as_json: bool) -> None:
     """Create a key for extra cosignatures, next to the validator.toml CONFIG: ML-DSA-44, SM2 or GOST R 34.10-2012.
 
     Prints the key's witness line for a policy, and the settings to add to CONFIG. Entries become final without a
     signature of this key.
     """
-    _make_further_key(config, alg, as_json, lines, pkcs12)
-
-
-def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCosigner:
-    """Generate a key or read it from a PKCS #12 file, and print any warning as one line."""
-    from comity._ledger.errors import LedgerError
-    from comity._ledger.keys.pkcs12 import MAX_PKCS12_BYTES, private_key_pem
-    from comity._nodes.cli.offline import read_small_file
-
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always", RuntimeWarning)
-        try:
-            if pkcs12 is None:
-                key = kind.generate()
-            else:
-                data = read_small_file(pkcs12, MAX_PKCS12_BYTES)
-                key = kind.from_pem(private_key_pem(data, click.prompt("Password", hide_input=True, err=True)))
-        except LedgerError as error:
-            _usage_error(f"{pkcs12}: {error}" if pkcs12 else str(error))
-    for each in caught:
-        click.echo(f"warning: {each.message}", err=True)
-    return key
-
-
-def _make_further_key(
-    config: Path, alg: str, as_json: bool, lines: Path | None = None, pkcs12: Path | None = None
-) -> None:
     from comity._ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner
     from comity._ledger.tlog.note import format_vkey
     from comity._nodes.config import ConfigError, load_validator_config
@@ -229,6 +188,27 @@ def _make_further_key(
         "the network's policy with the witness lines of all extra cosigners and a quorum that names them",
         err=True,
     )
+
+
+def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCosigner:
+    """Generate a key or read it from a PKCS #12 file, and print any warning as one line."""
+    from comity._ledger.errors import LedgerError
+    from comity._ledger.keys.pkcs12 import MAX_PKCS12_BYTES, private_key_pem
+    from comity._nodes.cli.offline import read_small_file
+
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", RuntimeWarning)
+        try:
+            if pkcs12 is None:
+                key = kind.generate()
+            else:
+                data = read_small_file(pkcs12, MAX_PKCS12_BYTES)
+                key = kind.from_pem(private_key_pem(data, click.prompt("Password", hide_input=True, err=True)))
+        except LedgerError as error:
+            _usage_error(f"{pkcs12}: {error}" if pkcs12 else str(error))
+    for each in caught:
+        click.echo(f"warning: {each.message}", err=True)
+    return key
 
 
 def _append(path: Path, line: str) -> None:

@@ -1,4 +1,4 @@
-"""The commands `comity storage`: check, repair or downgrade the data of a stopped validator.
+"""The commands `comity storage`: check or repair the data of a stopped validator.
 
 They refuse to open the data of a running validator.
 """
@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import PROGRESS_S, progress_count
+from comity._nodes.cli.offline import PROGRESS_S
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
@@ -162,29 +162,3 @@ def repair_command(directory: Path, as_json: bool) -> None:
         click.echo(f"the damaged ledger is kept in {done.aside}")
     source = "its own Raft log" if done.from_order else "another validator's snapshot"
     click.echo(f"start the validator: it rebuilds the ledger from {source}, and signs nothing up to size {done.floor}")
-
-
-@storage.command("downgrade")
-@click.argument("directory", type=_DIRECTORY)
-def downgrade(directory: Path) -> None:
-    """Rewrite DIRECTORY for a release without checksums, which supports only protocol version 1.
-
-    Release 0.1.0 has checksums, and needs no such step. Nothing is lost, and this release adds the checksums again when
-    it next starts. After a repair, it refuses until the validator has signed above `never_sign_up_to`, because the old
-    build would sign those sizes again. Exit status: 0 done, 1 a record is damaged and nothing was changed, 2 no such
-    folder, 3 in use or cannot be written.
-    """
-    from comity._ledger.errors import Misuse, UnknownDurableState
-    from comity._ledger.store.interface import StoreUnavailable
-    from comity._nodes.validator.storage.checksummed_stores import downgrade_stores
-
-    try:
-        with progress_count("records rewritten") as on_rewritten:
-            downgrade_stores(directory, on_rewritten)
-    except (StoreUnavailable, OSError) as error:
-        _stop(str(error), EXIT_UNAVAILABLE)
-    except Misuse as error:
-        _stop(str(error), EXIT_USAGE)
-    except UnknownDurableState as error:
-        _stop(str(error), EXIT_FAILED)
-    click.echo(f"{directory}: a release without checksums can read it now")

@@ -1,7 +1,6 @@
 """Opens a validator's stores: LevelDB with a checksum on every record, and errors that describe the damaged record.
 
 A store from an earlier release, without checksums, is migrated automatically when it is opened, and progress is logged.
-`downgrade_stores` converts the stores back for that earlier release.
 """
 
 from __future__ import annotations
@@ -16,16 +15,9 @@ from pathlib import Path
 
 import structlog
 
-from comity._ledger.chain.store_keys import MERGE_MARKER
-from comity._ledger.errors import Misuse, UnknownDurableState
-from comity._ledger.store.checksummed import CHECKSUM_BYTES, ChecksummedStore, has_valid_checksum, remove_checksums
+from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
-from comity._nodes.validator.machine.data_files import DataFiles, give_to_owner
-from comity._nodes.validator.ordering.raft_store import RaftStore
-from comity._nodes.validator.storage.install_snapshot import ADOPTED, STAGING
-from comity._nodes.validator.storage.record_names import LEDGER, ORDER, describe
-from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER
-from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
+from comity._nodes.validator.storage.record_names import describe
 
 # The interval between progress messages during a migration.
 PROGRESS_S = 2.0
@@ -119,63 +111,3 @@ def open_checksummed(
     except BaseException:
         below.close()
         raise
-
-
-def downgrade_stores(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) -> None:
-    """Convert both stores back to the earlier release's format, which has no checksums.
-
-    Raises Misuse if there is no store, StoreUnavailable or UnknownDurableState.
-    """
-    if not (data / LEDGER).exists() and not (data / ORDER).exists():
-        raise Misuse(f"{data}: there is neither a ledger nor a Raft log: expected the data folder of a validator")
-    if (data / ROLLBACK_MARKER).exists():
-        raise UnknownDurableState(f"{data}: {(data / ROLLBACK_MARKER).read_text(errors='replace')}")
-    if (data / STAGING / ADOPTED).exists():
-        raise UnknownDurableState(
-            f"{data}: a snapshot is only partly installed: start this release once to finish that"
-        )
-    if (data / LEDGER).exists():
-        _refuse_partial_merge(data)
-    if (data / ORDER).exists():
-        _refuse_signing_floor(data / ORDER)
-    for part in (LEDGER, ORDER):
-        if (data / part).exists():
-            store = LevelDBStore(data / part)
-            try:
-                # Remove it first and durably: the earlier release does not number its writes, so after the next upgrade
-                # a stale number would suggest that writes were lost.
-                with contextlib.suppress(FileNotFoundError):
-                    DataFiles().remove(data / part / ACKNOWLEDGED)
-                remove_checksums(store, name=f"store {data / part}", on_rewritten=on_rewritten)
-            finally:
-                store.close()
-                give_to_owner(data / part, data / part)
-
-
-def _refuse_partial_merge(data: Path) -> None:
-    """Refuse a ledger with a partly merged increment, which the earlier release could not finish."""
-    store = LevelDBStore(data / LEDGER)
-    try:
-        if store.get(MERGE_MARKER) is not None:
-            raise UnknownDurableState(
-                f"{data}: newer entries are only partly merged into the ledger: start this release once to finish that"
-            )
-    finally:
-        store.close()
-
-
-def _refuse_signing_floor(order: Path) -> None:
-    """Refuse if a repair has set a signing floor, which the earlier release would ignore."""
-    store = LevelDBStore(order)
-    try:
-        record = store.get(RaftStore.PROMISE_KEY)
-        if record is not None and has_valid_checksum(RaftStore.PROMISE_KEY, record):
-            floor = WatermarkRecord.decode(record[:-CHECKSUM_BYTES]).floor
-            if floor:
-                raise UnknownDurableState(
-                    f"{order}: after a repair nothing up to size {floor} may be signed again, which the "
-                    "earlier release does not enforce: wait until this release has signed a larger size and "
-                    "accepted the next block"
-                )
-    finally:
-        store.close()

@@ -16,7 +16,6 @@ from comity._ledger.store.checksummed import (
     ChecksummedStore,
     DamagedRecord,
     has_valid_checksum,
-    remove_checksums,
     with_checksum,
 )
 from comity._ledger.store.interface import Batch, MemoryStore, Store, StoreUnavailable
@@ -166,44 +165,6 @@ def test_an_interrupted_migration_resumes_at_the_next_start(
             assert lives > 5
             return
     pytest.fail("never came to its end")
-
-
-@pytest.mark.parametrize("keeps_unsynced", [False, True])
-def test_an_interrupted_downgrade_must_be_finished_before_the_store_opens(
-    keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("comity._ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
-    old = {b"key-%02d" % number: b"value %d" % number for number in range(20)}
-    for lives in range(1, 30):
-        disk = DyingStore()
-        disk.write(old)
-        ChecksummedStore(disk)
-        disk.lives = lives
-        try:
-            remove_checksums(disk)
-        except PowerCut:
-            survivor = MemoryStore()
-            survivor.write(everything(disk) if keeps_unsynced else disk.synced)
-            if survivor.get(FORMAT_KEY) is not None:
-                with pytest.raises(UnknownDurableState, match="conversion back"):
-                    ChecksummedStore(survivor)
-            remove_checksums(survivor)
-            assert everything(survivor) == old
-        else:
-            assert lives > 5
-            assert everything(disk) == old
-            remove_checksums(disk)
-            assert everything(disk) == old
-            return
-    pytest.fail("never came to its end")
-
-
-def test_a_store_with_a_damaged_record_is_not_downgraded() -> None:
-    disk = MemoryStore()
-    ChecksummedStore(disk).write({b"aa": b"1", b"bb": b"2"})
-    disk.write({b"bb": b"3" + (disk.get(b"bb") or b"")[1:]})
-    with pytest.raises(DamagedRecord):
-        remove_checksums(disk)
 
 
 def test_migration_progress_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -22,19 +22,26 @@ def store(tmp_path):
 
 
 @pytest.mark.parametrize("mark", [checksummed._CHECKED, checksummed._REWRITING_BACK])
-@pytest.mark.parametrize("use", [ChecksummedStore, checksummed.remove_checksums])
-def test_a_damaged_record_of_the_format_is_not_believed(mark, use):
+def test_a_damaged_record_of_the_format_is_not_believed(mark):
     inner = MemoryStore()
     inner.write({checksummed.FORMAT_KEY: mark + bytes(checksummed.CHECKSUM_BYTES)})
     with pytest.raises(checksummed.DamagedRecord):
-        use(inner)
+        ChecksummedStore(inner)
 
 
 def test_a_later_format_is_recognised_and_not_converted():
     inner = MemoryStore()
     inner.write({checksummed.FORMAT_KEY: checksummed.with_checksum(checksummed.FORMAT_KEY, b"comity store 3")})
     with pytest.raises(checksummed.LaterFormat):
-        checksummed.remove_checksums(inner)
+        ChecksummedStore(inner)
+
+
+def test_a_store_whose_checksums_were_partly_removed_says_how_to_finish_that():
+    inner = MemoryStore()
+    mark = checksummed.with_checksum(checksummed.FORMAT_KEY, b"comity store 2 to 1 up to key")
+    inner.write({checksummed.FORMAT_KEY: mark})
+    with pytest.raises(UnknownDurableState, match=r"downgrade` of release 0\.13\.0"):
+        ChecksummedStore(inner)
 
 
 def test_a_store_that_drops_its_first_write_is_refused():

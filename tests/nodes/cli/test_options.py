@@ -73,7 +73,7 @@ def test_the_validity_period_of_a_key_is_signed_with_its_enrolment(
         "--role",
         "truck",
     ]
-    window = ["--valid-from-ms", "1700000000000", "--valid-until-ms", "1800000000000"]
+    window = ["--valid-from", "2023-11-14T22:13:20Z", "--valid-until", "2027-01-15T08:00:00Z"]
     for options, expected in (
         (window, {"valid_from_ms": 1_700_000_000_000, "valid_until_ms": 1_800_000_000_000}),
         (window[:2], {"valid_from_ms": 1_700_000_000_000}),

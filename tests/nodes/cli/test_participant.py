@@ -12,7 +12,7 @@ import pytest
 from comity._contracts.payloads import validate_payload
 from comity._ledger.statement import parse_statement
 from comity._nodes.cli import connection, participant
-from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
+from comity._nodes.exit_status import EXIT_OK
 from tests.support.commands import run_command
 
 POST = "KZ/BAKHTY@46660000,82750000"
@@ -32,17 +32,6 @@ class Gateway:
 
     def submit(self, raw: bytes, wait: str) -> None:
         self.sent.append(raw)
-
-
-@pytest.mark.parametrize("option", ["--valid-from-ms", "--valid-until-ms"])
-def test_a_time_in_seconds_is_refused(tmp_path: Path, option: str) -> None:
-    for name in ("registrar", "gate"):
-        assert run_command("keys", "new", tmp_path / name).exit_code == EXIT_OK
-    who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role", "terminal")
-    keys = ("--key", tmp_path / "registrar", "--public-key", tmp_path / "gate.pub")
-    result = run_command("enrol", "--gateway", "http://127.0.0.1:1", *who, *keys, option, "1800000000")
-    assert result.exit_code == EXIT_USAGE
-    assert f"{option}: expected milliseconds since 1970, got 1800000000, which looks like seconds" in result.output
 
 
 @pytest.mark.parametrize("options", [(), ("--post", POST)])

@@ -63,7 +63,8 @@ def prepare(network: Network) -> None:
 
 def _collect_further_cosignatures(network: Network) -> None:
     made = [
-        run_command("validator", "ml-dsa-key", each.config).stdout.partition("\n")[0] for each in network.validators
+        run_command("validator", "further-key", "--alg", "ml-dsa", each.config).stdout.partition("\n")[0]
+        for each in network.validators
     ]
     names = " ".join(line.split(" ")[1] for line in made)
     groups = f"group further all {names}\ngroup everybody all both further\nquorum everybody\n"

@@ -60,7 +60,7 @@ def prepared(
 ) -> ValidatorIdentity:
     """Follow what the command says, and start as the validator does."""
     config = folder / "validator.toml"
-    made = run_command("validator", "ml-dsa-key", str(config), "--json")
+    made = run_command("validator", "further-key", "--alg", "ml-dsa", str(config), "--json")
     assert made.exit_code == 0, made.output
     vkey = json.loads(made.stdout)["vkey"]
     assert parse_vkey(vkey).name == "kz-kgd-1"
@@ -135,7 +135,7 @@ async def test_a_peer_that_sends_invalid_lines_is_reported(world: ToyChain) -> N
 def test_an_existing_key_is_never_overwritten(folder: Path) -> None:
     prepared(folder)
     before = (folder / "ml-dsa.key").read_bytes()
-    again = run_command("validator", "ml-dsa-key", str(folder / "validator.toml"))
+    again = run_command("validator", "further-key", "--alg", "ml-dsa", str(folder / "validator.toml"))
     assert again.exit_code == EXIT_USAGE
     assert "exists already" in again.output
     assert (folder / "ml-dsa.key").read_bytes() == before

@@ -178,7 +178,10 @@ class WitnessedBorder(OperatedNetwork):
 
     def _follow_the_page(self) -> None:
         lines, configuration = blocks_of_the_page()
-        made = {name: done("validator", "ml-dsa-key", self.config(name)).stdout.split("\n")[0] for name in (KZ, CN)}
+        made = {
+            name: done("validator", "further-key", "--alg", "ml-dsa", self.config(name)).stdout.split("\n")[0]
+            for name in (KZ, CN)
+        }
         for name, line in made.items():
             vkey = line.split(" ")[2]
             assert line == f"witness {BY[name]} {vkey}"

@@ -24,7 +24,6 @@ from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.statesync.fetch import SnapshotFetcher
-from comity._nodes.validator.storage.checksummed_stores import downgrade_stores
 from comity._nodes.validator.storage.install_snapshot import (
     INCREMENT,
     LEDGER,
@@ -292,8 +291,6 @@ async def test_an_unfinished_merge_resumes_at_the_next_start(away: Away, tmp_pat
     with pytest.raises(UnknownDurableState, match="start the validator"):
         Chain.open(half)
     half.close()
-    with pytest.raises(UnknownDurableState, match="start this release once"):
-        downgrade_stores(tmp_path)
     check_adopted(tmp_path, away, half)
 
 

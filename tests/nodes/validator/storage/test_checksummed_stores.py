@@ -22,7 +22,6 @@ from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.storage import checksummed_stores as on_disk
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.record_names import describe_ledger_record, describe_raft_record
-from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER
 from tests.support.harnesses.memory_validators import MemoryValidators
 
 
@@ -129,18 +128,10 @@ def test_the_count_of_writes_frees_its_descriptor(tmp_path):
         os.fstat(descriptor)
 
 
-def test_a_raft_log_alone_is_converted_back_and_forth_with_progress(tmp_path, monkeypatch):
+def test_a_store_without_checksums_is_migrated_with_progress(tmp_path, monkeypatch):
     monkeypatch.setattr(on_disk, "PROGRESS_S", 0)
-    with closing(on_disk.open_checksummed(tmp_path / "order")) as store:
+    with closing(on_disk.LevelDBStore(tmp_path / "order")) as store:
         store.write({b"key": b"value"})
-    on_disk.downgrade_stores(tmp_path)
     with capture_logs() as events:
         on_disk.open_checksummed(tmp_path / "order").close()
     assert events[-1]["records"] == 1
-
-
-def test_an_older_copy_is_not_converted_for_a_release_that_would_start_on_it(tmp_path):
-    (tmp_path / "ledger").mkdir()
-    (tmp_path / ROLLBACK_MARKER).write_text("an older copy")
-    with pytest.raises(UnknownDurableState, match="an older copy"):
-        on_disk.downgrade_stores(tmp_path)

@@ -9,17 +9,16 @@ import os
 import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from comity._ledger.chain import store_keys
 from comity._ledger.errors import LedgerError, Misuse, UnknownDurableState
-from comity._ledger.store.checksummed import FORMAT_KEY, remove_checksums, with_checksum
+from comity._ledger.store.checksummed import FORMAT_KEY, with_checksum
 from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.store.leveldb import LevelDBStore, plyvel
 from comity._nodes.validator.finality.cosigning import INTENT_KEY
-from comity._nodes.validator.storage.checksummed_stores import downgrade_stores, open_checksummed
+from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.repair import RepairRefused, check, read_obsolete_records, repair
 from comity._nodes.validator.storage.signing_watermark import WatermarkRecord
 from tests.nodes.stored import Stored, make
@@ -291,23 +290,21 @@ def test_no_validator_starts_on_a_folder_while_it_is_checked(data: Path, look: C
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can make files that others cannot open")
-@pytest.mark.parametrize("command", ["repair", "downgrade"])
-def test_a_folder_repaired_by_root_can_be_opened_by_its_owner(data: Path, command: str) -> None:
+def test_a_folder_repaired_by_root_can_be_opened_by_its_owner(data: Path) -> None:
     somebody = 54321
     for path in (data, *data.rglob("*")):
         os.chown(path, somebody, somebody)
-    if command == "repair":
-        (data / "ledger" / "CURRENT").unlink()
+    (data / "ledger" / "CURRENT").unlink()
     before = os.umask(0o077)
     try:
-        result = run_command("storage", command, str(data))
+        result = run_command("storage", "repair", str(data))
     finally:
         os.umask(before)
     assert result.exit_code == 0, result.output
     assert {path.stat().st_uid for path in (data, *data.rglob("*"))} == {somebody}
 
 
-@pytest.mark.parametrize("command", ["check", "repair", "downgrade"])
+@pytest.mark.parametrize("command", ["check", "repair"])
 def test_an_unreadable_folder_is_reported_as_unavailable(
     data: Path, command: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -318,11 +315,6 @@ def test_an_unreadable_folder_is_reported_as_unavailable(
     monkeypatch.setattr("comity._nodes.validator.storage.checksummed_stores.LevelDBStore", refuse)
     result = run_command("storage", command, str(data))
     assert_refused(result, "Permission denied", status=3)
-
-
-def test_downgrading_the_wrong_folder_is_a_usage_error(data: Path) -> None:
-    result = run_command("storage", "downgrade", str(data.parent))
-    assert_refused(result, "expected the data folder", status=2)
 
 
 def test_checking_an_unrelated_folder_is_a_usage_error(tmp_path: Path) -> None:
@@ -449,62 +441,6 @@ def test_the_commands_refuse_what_cannot_be_repaired(data: Path, tmp_path: Path)
     empty.mkdir()
     assert run("check", str(empty))[0] == 2
     assert run("repair", str(empty))[0] == 2
-
-
-def test_a_damaged_folder_is_not_downgraded(data: Path) -> None:
-    flip(data, "order", b"e" + (3).to_bytes(8, "big"))
-    code, text = run("downgrade", str(data))
-    assert code == 1
-    assert "is damaged" in text
-
-
-def test_a_downgrade_interrupted_at_its_last_step_leaves_a_folder_that_every_release_opens(
-    data: Path, world: MemoryValidators, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    expected = archive(data, world)
-    taken_back = []
-
-    def dies(store: LevelDBStore, **options: Any) -> None:
-        remove_checksums(store, **options)
-        taken_back.append(options["name"])
-        if len(taken_back) == at:
-            raise OSError("the machine is gone")
-
-    monkeypatch.setattr("comity._nodes.validator.storage.checksummed_stores.remove_checksums", dies)
-    for at in (1, 2):
-        taken_back.clear()
-        with pytest.raises(OSError, match="gone"):
-            downgrade_stores(data)
-        assert len(taken_back) == at
-        assert archive(data, world) == expected
-
-
-def test_a_folder_with_a_signing_floor_is_not_downgraded(data: Path, world: MemoryValidators) -> None:
-    shutil.rmtree(data / "ledger")
-    _, done = repair(data)
-    assert done is not None
-    stored = Stored(data, world)
-    stored.execute()
-    stored.close()
-    before = listing(data / "order")
-    code, text = run("downgrade", str(data))
-    assert (code, f"nothing up to size {done.floor} may be signed again" in text) == (1, True), text
-    assert {name: before[name] for name in before if name.endswith(".ldb")}.items() <= listing(data / "order").items()
-    stored = Stored(data, world)
-    for _ in range(2):
-        stored.append(1)
-        stored.execute()
-    assert len(stored.signed) == 2
-    stored.close()
-    assert run("downgrade", str(data))[0] == 0
-    assert run("downgrade", str(data))[0] == 0
-
-
-def test_a_partly_installed_snapshot_is_not_downgraded(data: Path) -> None:
-    (data / "catch-up").mkdir()
-    (data / "catch-up" / "adopted").write_bytes(b"")
-    code, text = run("downgrade", str(data))
-    assert (code, "start this release once" in text) == (1, True), text
 
 
 @pytest.mark.parametrize(("part", "verdict"), [("order", "replace"), ("ledger", "repairable")])

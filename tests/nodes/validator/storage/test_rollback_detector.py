@@ -15,7 +15,6 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.validator.finality.cosigning import MAX_LINE_BYTES
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE, Validator
 from comity._nodes.validator.membership.identity import load_identity
-from comity._nodes.validator.storage.checksummed_stores import downgrade_stores
 from comity._nodes.validator.storage.repair import RepairRefused, check, repair
 from comity._nodes.validator.storage.rollback_detector import ROLLBACK_MARKER, SIGNED_MAX, RollbackDetector
 from comity._nodes.validator.transport import codec as wire
@@ -130,8 +129,6 @@ async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does
     assert check(data).verdict == "replace"
     with pytest.raises(RepairRefused, match="older copy of its data"):
         repair(data)
-    with pytest.raises(UnknownDurableState, match="older copy of its data"):
-        downgrade_stores(data)
 
 
 def test_a_validator_without_a_key_has_no_signature_of_its_own():
