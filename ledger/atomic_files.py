@@ -23,13 +23,26 @@ _WINDOWS = os.name == "nt"
 
 def replace_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE) -> None:
     """Write a file atomically, replacing any existing one. Raises OSError."""
-    with _temporary_file(path, data, mode, durable=True) as part:
+    with _temporary_file(path, _random_name(), data, mode, durable=True) as part:
+        part.replace(path)
+    _try_to_sync(path.parent)
+
+
+def replace_own_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE) -> None:
+    """Write a file atomically in a folder that has no other writer, and that the caller syncs. Raises OSError.
+
+    The folder is created if need be. The temporary name is fixed, so the next attempt removes what a crash has left.
+    """
+    path.parent.mkdir(parents=True, exist_ok=True)
+    part_name = f".{path.name}.part"
+    path.with_name(part_name).unlink(missing_ok=True)
+    with _temporary_file(path, part_name, data, mode, durable=True) as part:
         part.replace(path)
 
 
 def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, durable: bool = True) -> None:
     """Create a file atomically. Raises FileExistsError if it exists, and OSError if the write fails."""
-    with _temporary_file(path, data, mode, durable=durable) as part:
+    with _temporary_file(path, _random_name(), data, mode, durable=durable) as part:
         try:
             os.link(part, path)
         except FileExistsError:
@@ -39,6 +52,8 @@ def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, dur
             if os.path.lexists(path):
                 raise FileExistsError(path) from None
             part.rename(path)
+    if durable:
+        _try_to_sync(path.parent)
 
 
 def sync(path: Path) -> None:
@@ -64,10 +79,19 @@ def lock_exclusively(file: BinaryIO) -> None:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
+def _try_to_sync(folder: Path) -> None:
+    with suppress(OSError):  # the file is complete; some file systems cannot sync directories
+        sync(folder)
+
+
+def _random_name() -> str:
+    return f".{secrets.token_hex(8)}.part"
+
+
 @contextmanager
-def _temporary_file(path: Path, data: bytes, mode: int, *, durable: bool) -> Iterator[Path]:
+def _temporary_file(path: Path, part_name: str, data: bytes, mode: int, *, durable: bool) -> Iterator[Path]:
     """Write the data to a temporary file next to `path`, and yield its path for the caller to rename."""
-    part = path.with_name(f".{secrets.token_hex(8)}.part")
+    part = path.with_name(part_name)
     try:
         descriptor = os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
         with os.fdopen(descriptor, "wb") as file:
@@ -76,9 +100,6 @@ def _temporary_file(path: Path, data: bytes, mode: int, *, durable: bool) -> Ite
             if durable:
                 os.fsync(descriptor)
         yield part
-        if durable:
-            with suppress(OSError):  # the file is complete; some file systems cannot sync directories
-                sync(path.parent)
     except FileExistsError:
         raise
     except OSError as error:

@@ -26,7 +26,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Protocol
 
-from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file, sync
+from comity._ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file, replace_own_file, sync
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash, perfect_root, root_from_tiles
 from comity._ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
@@ -348,7 +348,7 @@ class _Export:
         return False
 
     def _write(self, path: str, data: bytes) -> None:
-        _write_atomically(self._root / path, data, self._file_mode)
+        replace_own_file(self._root / path, data, self._file_mode)
         self._changed_folders.update(Path(path).parents)
         self._last = None
 
@@ -431,17 +431,6 @@ def file_mode(root: Path) -> int:
     it.
     """
     return root.stat().st_mode & PUBLIC_FILE_MODE
-
-
-def _write_atomically(path: Path, data: bytes, mode: int) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = path.with_name(f".{path.name}.part")
-    unfinished.unlink(missing_ok=True)
-    with os.fdopen(os.open(unfinished, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-    unfinished.replace(path)
 
 
 def _all_leftovers(root: Path) -> Iterator[Path]:

@@ -10,7 +10,7 @@ import shutil
 from contextlib import suppress
 from pathlib import Path
 
-from comity._nodes.validator.machine.fsync import sync_directory
+from comity._ledger.atomic_files import replace_own_file, sync
 
 
 def give_to_owner(folder: Path, like: Path) -> None:
@@ -44,19 +44,19 @@ class DataFiles:
     def remove(self, path: Path) -> None:
         """Remove a file durably. Raises OSError."""
         path.unlink()
-        sync_directory(path.parent)
+        sync(path.parent)
 
     def rename(self, old: Path, new: Path) -> None:
         """Move a file or a folder within one file system; nothing may be at ``new``. Raises OSError."""
         old.rename(new)
-        sync_directory(new.parent)
+        sync(new.parent)
         if old.parent != new.parent:
-            sync_directory(old.parent)
+            sync(old.parent)
 
     def remove_folder(self, path: Path) -> None:
         """Remove a folder and its contents. A power cut may leave some of them behind. Raises OSError."""
         shutil.rmtree(path)
-        sync_directory(path.parent)
+        sync(path.parent)
 
     def size_bytes(self, folder: Path) -> int:
         """Return the total size of the files in a folder, skipping any that are removed meanwhile. Raises OSError."""
@@ -72,11 +72,5 @@ class DataFiles:
 
     def keep(self, path: Path, data: bytes) -> None:
         """Write a file atomically, creating its folder if necessary. Raises OSError."""
-        path.parent.mkdir(parents=True, exist_ok=True)
-        part = path.with_suffix(".part")
-        with part.open("wb") as file:
-            file.write(data)
-            file.flush()
-            os.fsync(file.fileno())
-        part.rename(path)
-        sync_directory(path.parent)
+        replace_own_file(path, data)
+        sync(path.parent)

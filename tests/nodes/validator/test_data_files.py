@@ -29,7 +29,7 @@ def test_the_size_of_a_store_can_be_read_while_it_removes_files(
 
 def test_a_move_syncs_both_folders_and_a_folder_is_not_listed_as_a_file(tmp_path, monkeypatch):
     synced = []
-    monkeypatch.setattr("comity._nodes.validator.machine.data_files.sync_directory", synced.append)
+    monkeypatch.setattr("comity._nodes.validator.machine.data_files.sync", synced.append)
     (tmp_path / "from").mkdir()
     (tmp_path / "from" / "file").touch()
     DataFiles().rename(tmp_path / "from" / "file", tmp_path / "file")
