@@ -83,7 +83,7 @@ class Field:
     type: Type
     required: bool = True
     meaning: str = ""
-    # What to send instead of a field that only earlier programs need. It stays accepted.
+    # What to send instead of a superseded field. It stays accepted.
     superseded_by: str = field(default="", compare=False, kw_only=True)
 
 
@@ -107,7 +107,7 @@ class Schema:
     fields: tuple[Field, ...]
     exactly_one: tuple[str, ...] = ()
     meaning: str = field(default="", compare=False, kw_only=True)  # the description of an event
-    # What to send instead of an event that only earlier programs need. It stays accepted.
+    # What to send instead of a superseded event. It stays accepted.
     superseded_by: tuple[GeneralForm, ...] = field(default=(), compare=False, kw_only=True)
     _checks: tuple[tuple[str, Check, bool], ...] = field(init=False, repr=False, compare=False)
     _fits: tuple[tuple[str, Fits, bool], ...] = field(init=False, repr=False, compare=False)

@@ -38,11 +38,9 @@ def read_task(task: Mapping[str, Any]) -> Task:
 def verbs(described: Mapping[str, Any], events: Iterable[str]) -> list[str]:
     """Return the subcommands that sign these events. `described` is the gateway's view of the record."""
     contract, found = described["contract"], []
-    # Under an earlier contract, the general form of an event does not exist yet.
-    current = {each["kind"] for each in described.get("possible", ()) if not each.get("superseded_by")}
     for event in events:
         kind = f"{contract}.{event}"
-        if contract != "escort" or event not in GENERAL_FORMS or kind in current:
+        if contract != "escort" or event not in GENERAL_FORMS:
             found.append(_OTHER_NAMES.get(kind, event.replace("_", "-")))
             continue
         for general in GENERAL_FORMS[event]:

@@ -234,7 +234,7 @@ def _schema(schema: Schema) -> Iterator[str]:
     yield "| --- | --- | --- | --- |"
     for field in schema.fields:
         needed = "required" if field.required else "optional"
-        general = field.superseded_by and f"only for earlier programs: use {field.superseded_by}"
+        general = field.superseded_by and f"superseded: use {field.superseded_by}"
         lasting = (
             "[never erased](../explanations/privacy.md#what-can-never-be-erased)"
             if field.name in RETENTION_WARNINGS
@@ -353,7 +353,7 @@ def _payloads(contracts: Iterable[Contract]) -> Iterator[str]:
             yield f"### `{contract.name}.{event}`{version}"
             yield ""
             general = " or ".join(map(str, schema.superseded_by))
-            advice = f"This event is still accepted, so that earlier programs work. In a new program, use {general}."
+            advice = f"This event is superseded, but still accepted. Use {general} instead."
             yield f"{schema.meaning} {advice}" if general else schema.meaning
             yield ""
             yield from _schema(schema)

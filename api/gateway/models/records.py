@@ -488,7 +488,7 @@ class PossibleEvent(Model):
     )
     superseded_by: list[GeneralStatement] = Field(
         default_factory=list,
-        description="What to sign instead, if this kind is accepted only for the sake of earlier programs.",
+        description="What to sign instead, if this kind is a special case of a more general one.",
     )
     followed_by: list[FollowingEvent] = Field(
         default_factory=list, description="The further steps of the same decision, which may be signed with it."

@@ -14,7 +14,7 @@ Four mechanisms take the place of special cases:
 3. An officer of each side signs a joint ruling on what really happened, and when (`rulings`).
 4. A note adds a result or a reference in any phase (`contracts.kernel.notes`).
 
-The special cases that earlier programs send stay accepted, and run the same code (`contracts.escort.special_cases`).
+The superseded events stay accepted as special cases, and run the same code (`contracts.escort.special_cases`).
 
 The states of the machine are phases. Custody and flags are stored beside them (`contracts.escort.timeline`). Only the
 rules in `invariants` are strict, and that the account of the goods balances (`mass`).

@@ -229,5 +229,7 @@ def event_commands(contract: str) -> Iterator[click.Command]:
     for event, schema in _newest(contract).schemas.items():
         # Files, receipts and devices are the sources of these.
         is_elsewhere = event in ("attach", "position") or event.endswith("_import")
-        if not is_elsewhere and all(is_typeable(each) for each in schema.fields if each.required):
+        # A ruling that one side has signed as `resolve` is completed only by the same event.
+        is_superseded = bool(schema.superseded_by) and event != "resolve"
+        if not is_elsewhere and not is_superseded and all(is_typeable(each) for each in schema.fields if each.required):
             yield event_command(f"{contract}.{event}")

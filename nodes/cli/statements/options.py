@@ -250,7 +250,7 @@ def options_of(schema: Schema, field: Field, *, has_default: bool) -> list[click
     options = _options_of(schema, field, has_default=has_default)
     for each in options:
         each.hidden = bool(field.superseded_by)
-    if field.name.endswith("_g"):  # the released spelling, such as --mass-kg
+    if field.name.endswith("_g"):  # the manual also shows the spelling with the unit, such as --mass-kg
         former = _spelling(field.name, field.type)
         names = [_flag(former.name), f"former_{field.name}"]
         options.append(click.Option(names, type=_Value(former, field.type), hidden=True))

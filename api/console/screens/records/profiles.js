@@ -96,7 +96,7 @@ export async function preloadRecord(contract, subject) {
 export const cachedView = (contract, subject, maxAge_ms = 0) =>
   cached(viewPath(contract, subject), () => fetchView(contract, subject), maxAge_ms);
 
-/** What to sign instead of a special case that the contract accepts only for the sake of earlier programs. */
+/** What to sign instead of an event that is a special case of a more general one. */
 function generalForms(item, offer) {
   const isKept = offer && profileOf(item.contract).keeps?.(item, offer);
   return isKept ? [] : (offer?.superseded_by ?? []);
