@@ -40,7 +40,7 @@ from comity._api.client.ledger_discovery import LedgerDiscovery
 from comity._api.client.ledger_pin import LedgerPin
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender.files import File
-from comity._api.client.sender.queue import INCIDENT, POSITION, Queue, path_of
+from comity._api.client.sender.queue import INCIDENT, Queue, path_of
 from comity._api.client.sender.queue import Refusal as Refusal
 from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS as ROUND_ENDING_ERRORS
 from comity._api.client.sender.rounds import EarlySubjects, Round, trying_once
@@ -60,7 +60,6 @@ from comity._ledger.binding import parse_genesis_sha256
 from comity._ledger.cbor import Encodable
 from comity._ledger.statement import CTI_BYTES, Statement, sign_statement
 
-TRACK_KIND = POSITION
 BATCHES = None  # stands for the files in a list of subjects
 
 

@@ -9,12 +9,12 @@ import base64
 import hashlib
 import json
 import time
-from contextlib import closing, suppress
+from contextlib import suppress
 from pathlib import Path
 
 from comity._api.client.errors import ProblemError, error_of
-from comity._api.client.old_outbox import LENGTH_BYTES, Outbox, OutboxDamaged, OutboxLocked
-from comity._api.client.sender.database import LOCK_WAIT_S
+from comity._api.client.old_outbox import LENGTH_BYTES, locked_outbox, pending_statements
+from comity._api.client.sender.database import LOCK_WAIT_S, OutboxDamaged, OutboxLocked
 from comity._api.client.sender.files import File
 from comity._api.client.sender.queue import NO_STATEMENT, SUFFIX, Queue, path_of
 from comity._api.client.sender.repair import add_report
@@ -35,10 +35,12 @@ def open_queue(folder: Path, participant: str, lock_wait_s: float = LOCK_WAIT_S)
     """Raises OSError, OutboxDamaged, and OutboxLocked while a program of an earlier release uses the folder."""
     queue = Queue(path_of(folder, participant, SUFFIX), lock_wait_s)
     end_s = time.monotonic() + _LOCK_WAIT_S
-    while path_of(folder, participant, ".signed").exists():
+    signed_path = path_of(folder, participant, ".signed")
+    while signed_path.exists():
         try:
-            with closing(Outbox(folder, participant)) as old:
-                _move(old, queue, folder, participant)
+            with locked_outbox(folder, participant):
+                if signed_path.exists():  # another process may have moved it meanwhile
+                    _move(pending_statements(folder, participant), queue, folder, participant)
         except OutboxDamaged as error:
             _save_damaged(queue, folder, participant, error)
         except OutboxLocked:
@@ -48,14 +50,14 @@ def open_queue(folder: Path, participant: str, lock_wait_s: float = LOCK_WAIT_S)
     return queue
 
 
-def _move(old: Outbox, queue: Queue, folder: Path, participant: str) -> None:
+def _move(pending: list[Statement], queue: Queue, folder: Path, participant: str) -> None:
     batches = sorted(path_of(folder, participant, ".batches").glob("*"))
     fixes = read_track(path_of(folder, participant, ".track"))[1]
     of_track = hashlib.sha256(encode_telemetry(fixes)).hexdigest() if fixes else ""
     owners: dict[str, int] = {}
     with queue.transaction():
         refused = _refused(path_of(folder, participant, ".refused"))
-        for statement, error in [*refused, *((each, None) for each in old.waiting())]:
+        for statement, error in [*refused, *((each, None) for each in pending)]:
             seq = queue.add(statement, is_own=statement.iss == participant)
             owners |= {each.hex(): seq for each in references_of(statement.kind, statement.payload)}
             if error is not None and (entry := queue.entry(seq)) is not None:
@@ -67,10 +69,9 @@ def _move(old: Outbox, queue: Queue, folder: Path, participant: str) -> None:
             elif path.suffix == ".refused":
                 reason = ProblemError("bad_attachment", {"detail": "refused under an earlier release"})
                 queue.add_file(File(TELEMETRY.media_type, path.read_bytes()), error=reason)
-    old._close_files()  # Windows cannot delete an open file
     for path in (*batches, path_of(folder, participant, ".signed"), path_of(folder, participant, ".final")):
         if path.suffix in ("", ".part", ".signed", ".final"):
-            path.unlink()
+            path.unlink(missing_ok=True)
     sync(folder)
 
 

@@ -55,7 +55,7 @@ from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
 from comity._api.gateway.upstream.submission import IncomingStatement
-from comity._api.gateway.work_queues import MAX_CONCURRENT_DOCUMENTS, WorkQueues
+from comity._api.gateway.work_queues import WorkQueues
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem, problem_from_malformed
 from comity._api.runtime.store_record import StoreRecord
@@ -69,7 +69,6 @@ from comity._ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_state
 from comity._ledger.tlog.note import parse_note
 from comity._ledger.tlog.tiles import ENTRIES
 
-CONCURRENT_DOCUMENTS = MAX_CONCURRENT_DOCUMENTS
 HEARTBEAT_S = 15.0
 RECHECK_S = 30.0  # how often an idle stream rechecks its caller; before it sends an event, `CACHE_TTL_S` applies
 LAGGING_PAUSE_S = 0.05

@@ -177,13 +177,8 @@ class GatewayMetrics:
         finally:
             gauge.dec()
 
-    def exposition(self) -> bytes:
-        """Update the gauges and return all metrics in the Prometheus text format. Blocks on the storage."""
-        self._read_storage()
-        return self._render()
-
     async def scrape(self) -> bytes:
-        """Return the `exposition`. If the storage is slow, its gauges keep their last values."""
+        """Return all metrics in Prometheus's text format. If the storage is slow, its gauges keep their last values."""
         await self._refresh()
         return self._render()
 

@@ -38,7 +38,6 @@ from comity._ledger.parsing.text import UnparsableInput
 MAX_TABLE_BYTES = 64 * 1024 * 1024
 MAX_TABLE_ROWS = 500_000
 MAX_NAME_CHARS = 1_000
-LOCODE_COLUMNS = 12
 _LOCODE_ORDER = (
     "change",
     "country",

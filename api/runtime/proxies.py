@@ -86,11 +86,6 @@ def tls_context(ca: str | os.PathLike[str] | None = None) -> ssl.SSLContext:
     return context
 
 
-def httpx_mounts(url: str) -> dict[str, None]:
-    """Return the httpx `mounts` that bypass the environment's proxies if `url` is on this machine."""
-    return {"http://": None, "https://": None, "all://": None} if is_loopback(url) else {}
-
-
 def open_url(request: urllib.request.Request, timeout_s: float) -> Any:
     """Open a URL like `urllib.request.urlopen`, by the rules of this module. A failure names the proxy."""
     proxy = proxy_for(request.full_url)

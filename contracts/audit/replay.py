@@ -45,7 +45,7 @@ class ReplayedBlock:
         outcome = self._execution.execute(statement, check_signature)
         return int(outcome), outcome.fact
 
-    def _take_notices(self, statement: Statement | None) -> list[Notice]:
+    def take_notices(self, statement: Statement | None) -> list[Notice]:
         """Return what needs attention in the statement just accepted, or with None in the start of the block."""
         return self._execution.take_notices(statement)
 
@@ -53,7 +53,7 @@ class ReplayedBlock:
 class ContractReplay:
     """The contract logic that `ledger.audit.run.audit_archive` needs to replay a log."""
 
-    def _review_all(self, state: AuditState) -> Review:
+    def review_all(self, state: AuditState) -> Review:
         return review_all(state)
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
@@ -78,7 +78,7 @@ class ObservedReplay(ContractReplay):
     def __init__(self, observer: RecordObserver) -> None:
         self._observer = observer
 
-    def _review_all(self, state: AuditState) -> Review:
+    def review_all(self, state: AuditState) -> Review:
         return review_all(state, self._observer)
 
     def __reduce__(self) -> tuple[type[ContractReplay], tuple[()]]:

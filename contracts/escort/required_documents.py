@@ -113,12 +113,6 @@ def documents_allow_start(ctx: Context) -> Outcome | None:
     return _refusal(ctx, with_inspections=False)
 
 
-@refuses(*REFUSALS)
-def documents_allow_handover(ctx: Context) -> Outcome | None:
-    """Every required document is still in force, and the partner has recognised every required inspection."""
-    return _refusal(ctx, with_inspections=True)
-
-
 def _has_crossed(record: Movement) -> bool:
     return record.custody.authority == record.plan.destination or record.extension.handed_over is not None
 

@@ -76,8 +76,6 @@ DESTROYED, SEIZED, RETURNED, LOST = "destroyed", "seized", "returned", "lost"
 FREE, UNDER_WAY, EXPORTED, BREACHED = "free", "under_way", "exported", "breached"
 
 FINDING_KINDS = {kind: row.meaning for kind, row in FINDING_ROWS.items()}
-# Those of version 4, which never change.
-FINDING_KINDS_4 = dict([*FINDING_KINDS.items()][:20])
 
 
 class Step(NamedTuple):

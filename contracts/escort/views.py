@@ -10,11 +10,9 @@ from comity._contracts.escort.alarms import alarm_state_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, Reading
 from comity._contracts.escort.summary.movement import MovementSummary, added_up, summarise
-from comity._contracts.escort.summary.next_steps import next_steps
 from comity._contracts.escort.summary.witnesses import witnessed_facts
 from comity._contracts.escort.timeline_views import timeline_view
 from comity._contracts.kernel.plain_view import hex_view
-from comity._contracts.view_types.common import PendingView
 from comity._contracts.view_types.movement import (
     AccountEntryView,
     BalanceView,
@@ -35,11 +33,6 @@ def _reading_view(reading: Reading | None) -> HandoverReadingView | None:
         "time_ms": reading.time_ms,
         "statement": reading.statement.hex(),
     }
-
-
-def movement_pending(record: Movement) -> list[PendingView]:
-    """Return the events that the movement waits for: answers, signatures and consents, then its next step."""
-    return next_steps(record)
 
 
 def _summary_view(record: Movement, summary: MovementSummary) -> MovementSummaryView:

@@ -490,11 +490,6 @@ def parse_other_number(text: str) -> Ucr:
     return Ucr(text)
 
 
-def parse_national_number(country: str, text: str) -> None:
-    """Validate a declaration number issued by `country`."""
-    NATIONAL_NUMBERS.get(country, parse_other_number)(text)
-
-
 def parse_declaration_number(text: str) -> object:
     """Parse a declaration number in any known format. The contract later checks that the format matches the country."""
     for parse in NATIONAL_NUMBERS.values():

@@ -50,11 +50,6 @@ def group_of(share: TradeShare) -> tuple[str, str, str, str]:
     return share.month, share.heading, share.home, share.partner
 
 
-def counts_of(share: TradeShare) -> tuple[int, int, int, int]:
-    """Return what a share adds to the totals of its group."""
-    return 1, share.declared_g, int(share.recognised_g is not None), share.recognised_g or 0
-
-
 def trade_of(
     records: Iterable[Any],
     first_month: str,

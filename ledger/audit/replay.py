@@ -17,7 +17,7 @@ from typing import Protocol
 
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.archive.files import read_file
-from comity._ledger.audit.attention import Attention
+from comity._ledger.audit.attention import Attention, Notice
 from comity._ledger.audit.chunks import (
     MAX_BUNDLE_BYTES,
     SIGNATURE_BAD,
@@ -27,7 +27,8 @@ from comity._ledger.audit.chunks import (
     split_bundle,
 )
 from comity._ledger.audit.report import AuditCheck, Fault, FaultCode, FaultList
-from comity._ledger.audit.state import SpillingIntList
+from comity._ledger.audit.review import Review
+from comity._ledger.audit.state import AuditState, SpillingIntList
 from comity._ledger.errors import LedgerError, UnsupportedRules, Untrue
 from comity._ledger.machine_errors import raise_machine_error
 from comity._ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
@@ -76,6 +77,9 @@ class BlockReplay(Protocol):
         is invalid.
         """
 
+    def take_notices(self, statement: Statement | None) -> list[Notice]:
+        """Return what needs attention in the statement just accepted, or with None in the start of the block."""
+
 
 class Replay(Protocol):
     """The interface through which an audit executes the contracts."""
@@ -91,6 +95,12 @@ class Replay(Protocol):
 
     def decided_changes(self, state: StateReader) -> Sequence[str]:
         """Return the texts of the membership changes that were approved on the log."""
+
+    def further_cosigners(self, state: StateReader) -> AgreedCosigners | None:
+        """Return the extra cosigners that the authorities have agreed, if any."""
+
+    def review_all(self, state: AuditState) -> Review | None:
+        """Judge the records at the end of the log. Return None if there is nothing to judge."""
 
 
 def _execution_fault(index: int, error: Exception) -> Fault:
@@ -209,13 +219,10 @@ class ReplayCheck:
         """Return the extra cosigners that are agreed at the end of the log, or None if there are none or it is
         unknown.
         """
-        # A `Replay` written for an earlier release may lack this method.
-        read = getattr(self._replay, "further_cosigners", None)
-        if read is None or self.genesis is None or self.not_comparable_from is not None:
+        if self.genesis is None or self.not_comparable_from is not None:
             return None
         try:
-            agreed: AgreedCosigners | None = read(self._state)
-            return agreed
+            return self._replay.further_cosigners(self._state)
         except Exception as error:
             raise_machine_error(error)
             self._faults.add(
@@ -350,10 +357,8 @@ class ReplayCheck:
             self._block_done(index + 1)
 
     def _note(self, block: BlockReplay, statement: Statement | None, entry: int, time_ms: int) -> None:
-        # A `Replay` written for an earlier release lacks this method.
-        if take := getattr(block, "_take_notices", None):
-            for notice in take(statement):
-                self.attention.add(notice._replace(entry=entry, time_ms=time_ms))
+        for notice in block.take_notices(statement):
+            self.attention.add(notice._replace(entry=entry, time_ms=time_ms))
 
 
 class _SignatureCheck:

@@ -52,7 +52,6 @@ from comity._ledger.audit.partial_state import RecordingState
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.audit.replay import BlockReplay, DuplicateCheck, Replay, ReplayCheck, StateReader
 from comity._ledger.audit.report import AuditCheck, AuditReport, Fault, FaultCode, FaultList
-from comity._ledger.audit.review import Review
 from comity._ledger.audit.saved_audit import (
     SavedAudit,
     SavedAuditHeader,
@@ -377,12 +376,7 @@ class Audit:
         )
         if not report.holds:
             return report
-        return replace(report, attention=blocks.attention, movements=self._review(checks.state))
-
-    def _review(self, state: AuditState) -> Review | None:
-        # A `Replay` written for an earlier release lacks this method.
-        review = getattr(self.replay, "_review_all", None)
-        return None if review is None else review(state)
+        return replace(report, attention=blocks.attention, movements=self.replay.review_all(checks.state))
 
     def _unless_modified(self, view: ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):

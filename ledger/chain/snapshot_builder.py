@@ -142,7 +142,7 @@ class BuildProgress:
 class SnapshotBuilder:
     """A builder that verifies a snapshot's pieces and writes them to a store as a new ledger.
 
-    Call `begin`, `add_hashes` until `hashes_missing` is 0, `add_bundle` until `entries_complete`, `add_state`, and
+    Call `begin`, `add_hashes` until `hashes_missing` is 0, `add_bundle` until `entries_complete`, `write_state`, and
     `finish`. Raises `Malformed` if the store contains anything but a partial snapshot; start with an empty store then.
     """
 
@@ -361,12 +361,8 @@ class SnapshotBuilder:
             )
         self.entries_complete = True
 
-    def add_state(self, chunk: bytes) -> None:
-        """Add the next chunk of state records. They are verified against the root in `finish`."""
-        self.write_state(self.state_writes(chunk))
-
     def state_writes(self, chunk: bytes) -> dict[bytes, bytes | None]:
-        """Compute the writes for a chunk of state records: the CPU-bound first half of `add_state`."""
+        """Compute the writes for the next chunk of state records, which `finish` verifies against the root."""
         if not self.entries_complete:
             raise Misuse("all entries must arrive before the state")
         if len(chunk) > MAX_CHUNK_BYTES:
@@ -378,7 +374,7 @@ class SnapshotBuilder:
         return writes
 
     def write_state(self, writes: Mapping[bytes, bytes | None]) -> None:
-        """Write a result of `state_writes`: the second half of `add_state`.
+        """Write a result of `state_writes`.
 
         Write every result, in order. This may run in another thread while the next chunk is computed.
         """

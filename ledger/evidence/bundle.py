@@ -34,9 +34,6 @@ SUFFIX = ".evidence"
 MAX_EVIDENCE_BYTES = 1024 * 1024
 MAX_EVIDENCE_ITEMS = 1024
 MAX_SHOWN_ENTRIES = 2  # per head
-_TYPE = cbor.encode("type") + cbor.encode(EVIDENCE_TYPE)
-# Only a key and a path, both of limited length, are encoded before the type.
-_TYPE_WITHIN_BYTES = 8 * 1024
 
 
 class Claim(Enum):
@@ -152,11 +149,6 @@ class Evidence:
         if self.key:
             members["key"] = self.key
         return cbor.encode(members)
-
-
-def is_evidence(data: bytes) -> bool:
-    """Return whether the bytes look like an evidence bundle. Use this only to detect the kind of file."""
-    return data[:1] in (b"\xa3", b"\xa4", b"\xa5") and _TYPE in data[:_TYPE_WITHIN_BYTES]
 
 
 def decode_evidence(data: bytes) -> Evidence:

@@ -18,11 +18,11 @@ RETRY_PAUSE_S = 0.5
 
 
 def offered_trust(client: Any) -> bytes:
-    """Return the gateway's trust file, not verified; nothing if the gateway is of an earlier release."""
+    """Return the gateway's trust file, not verified; nothing if it has none."""
     from comity._api.client.http import NotFound
 
     try:
-        return bytes(client.trust_file()) if hasattr(client, "trust_file") else b""
+        return bytes(client.trust_file())
     except NotFound:
         return b""
 

@@ -19,6 +19,7 @@ from paho.mqtt.enums import CallbackAPIVersion
 from comity._api.bridge.drivers.local_map import LocalMap, ReferencePoint
 from comity._api.bridge.fleet.synthetic import SyntheticVehicle
 from comity._api.bridge.report import Place
+from comity._api.client.sender.queue import SUFFIX, path_of
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity._nodes.demo.broker import mosquitto_program
@@ -92,7 +93,7 @@ class RunningBridge:
 
     def outbox_of(self, truck: str) -> Path:
         """Return the path of the outbox file with everything signed for a truck."""
-        return self._folder / "outboxes" / f"{truck.replace('/', '~')}.signed"
+        return path_of(self._folder / "outboxes", truck, SUFFIX)
 
     def put_off(self) -> list[TemporaryFailure]:
         """Return the temporary failures logged since the last call. Raises CheckFailed for a permanent one."""

@@ -9,14 +9,13 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterable
-from contextlib import suppress
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from comity._api.client.old_outbox import read_signed_statements
-from comity._ledger.errors import Malformed
-from comity._ledger.statement import Statement
+from comity._api.client.sender.queue import Queue
+from comity._ledger.statement import Statement, parse_statement
 from comity._nodes.demo.authoring.scenario import Position
 from comity._nodes.demo.authoring.story import ScriptStep
 from comity._nodes.demo.delivery import Receipt, StatementDelivery, TemporaryFailure
@@ -94,11 +93,10 @@ class ReportingTruck:
 
     async def look(self) -> None:
         """Read the bridge's new statements, and check which are final."""
-        with suppress(FileNotFoundError, Malformed):  # no file yet, or a partly written statement
-            for statement in read_signed_statements(self._bridge.outbox_of(self.participant)):
-                if statement.id not in self._signed:
-                    delivery = StatementDelivery(statement, self.authority, time.monotonic())
-                    self._signed[statement.id] = self._records.deliveries[statement.id] = delivery
+        for statement in self._statements_in_outbox():
+            if statement.id not in self._signed:
+                delivery = StatementDelivery(statement, self.authority, time.monotonic())
+                self._signed[statement.id] = self._records.deliveries[statement.id] = delivery
         waiting = [each for each in self._signed.values() if not each.final]
         if waiting:
             waiting[0].put_off += self._bridge.put_off()
@@ -119,7 +117,14 @@ class ReportingTruck:
         """Kill and restart the bridge. Return how many pending statements are on its disk."""
         waiting = {each.statement.id for each in self._signed.values() if not each.final}
         self._bridge.lose_power()
-        return len(waiting & {each.id for each in read_signed_statements(self._bridge.outbox_of(self.participant))})
+        return len(waiting & {each.id for each in self._statements_in_outbox()})
+
+    def _statements_in_outbox(self) -> list[Statement]:
+        path = self._bridge.outbox_of(self.participant)
+        if not path.exists():
+            return []
+        with closing(Queue(path)) as queue:
+            return [parse_statement(each.raw) for each in queue.signed()]
 
     def close(self) -> None:
         """Do nothing: this truck has no open files."""

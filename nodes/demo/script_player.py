@@ -25,8 +25,6 @@ from comity._nodes.demo.steps import CheckFailed, require
 
 # How many times a truck that waits at the end of its route reports its position again.
 STILL_HERE_MAX: Final = 100
-# The interval between those reports. A bridged truck has its own.
-STILL_HERE_S: Final = Device.still_here_s
 # The longest deadline that a story may wait for, plus a margin.
 STATE_TIMEOUT_S: Final = 180.0
 STATE_POLL_S: Final = 0.5

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from comity._api.documents.formats.epcis import mapping as epcis
 from comity._api.documents.formats.wco.mapping import ROWS, UNNAMED
@@ -52,10 +52,6 @@ def verdicts() -> Iterator[str]:
     yield from ("| finding | meaning | when it is confirmed | it may first need |", "| --- | --- | --- | --- |")
     for kind, row in FINDING_ROWS.items():
         yield f"| `{kind}` | {row.meaning} | {row.confirm.value} | {row.needs} |"
-
-
-# Kept because it is a released name. docs/reference/pages.toml says which page has which table.
-PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {}
 
 
 def fill(page: str, name: str, lines: Iterator[str]) -> str:

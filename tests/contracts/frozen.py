@@ -19,7 +19,7 @@ from comity import _contracts as contracts
 from comity._contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity._contracts.declaration import field_forms, quantities
 from comity._contracts.escort.rules import quantities as movement_quantities
-from comity._contracts.escort.timeline import FINDING_KINDS_4
+from comity._contracts.escort.timeline import FINDING_KINDS
 from comity._contracts.kernel import canonical, container_types, identifiers, released_tables
 from comity._contracts.kernel.machine import Contract, Machine, refusals
 from comity._contracts.kernel.parameters import BINDABLE_ROLES, GENESIS_PARAMETERS, PARAMETERS, IntegerParameter
@@ -188,7 +188,7 @@ def table_lines() -> list[str]:
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,
         "sealable_item_fields": field_forms.SEALABLE_ITEM_FIELDS,
-        "finding_kinds": sorted(FINDING_KINDS_4),
+        "finding_kinds": sorted([*FINDING_KINDS][:20]),  # those of `escort` 4
         "invisible_characters": sorted(map(ord, canonical._INVISIBLE)),
         "document_number_folding": sorted({**ids._FULL_WIDTH, **ids._CAPITALS}.items()),
         "document_kinds": [astuple(kind) for kind in DEFAULT_KINDS],

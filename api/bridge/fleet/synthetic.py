@@ -12,7 +12,6 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 VERSION_2: Final = "2.1.0"
-VERSION_3: Final = "3.0.0"
 
 
 @dataclass(slots=True, eq=False)

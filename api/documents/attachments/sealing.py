@@ -40,7 +40,6 @@ from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.state.status_proof import parse_status_proof, verify_status_proof
 from comity._ledger.tlog.policy import parse_policy
 
-PUBLISHING_KIND = "registry.publish_envelope_key"
 MAX_KEY_PROOF_AGE_DAYS = 14
 
 

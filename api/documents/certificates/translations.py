@@ -30,8 +30,6 @@ from comity._contracts.proofs.crossing_history import CrossingHistory, HistoryEv
 LANGUAGES = messages.LANGUAGES
 WORDS = messages.catalogue("verify")
 
-# Released here, and no longer read: the pilot's minutes ahead of UTC, and since when (Unix ms).
-LOCAL_TIMES: dict[str, tuple[int, int]] = {each.code: (each.utc_offset_min, 0) for each in pilot_corridor().countries}
 
 EVENTS: dict[str, str] = {
     kind: said[0]
@@ -99,11 +97,6 @@ def event_title(told: HistoryEvent, language: str = "en") -> str:
     title = word(language, "event", told.statement.kind)
     as_declared = told.event == "unload" and told.payload["as_declared"]
     return f"{title}, {translate(language, 'paper.as_declared')}" if as_declared else title
-
-
-def event_detail(told: HistoryEvent, language: str = "en") -> str:
-    """Return the details of a timeline event as one line."""
-    return "; ".join(part for part in event_details(told, language) if part)
 
 
 def event_details(told: HistoryEvent, language: str = "en", alarms: Collection[int] = ()) -> list[str]:

@@ -17,7 +17,6 @@ MAX_ITEMS = 999
 
 # Document kinds that several formats share. Any other kind is a short English name, or is left empty.
 INVOICE = "invoice"
-PACKING_LIST = "packing list"
 CONTRACT = "contract"
 ROAD_WAYBILL = "cmr"
 WAYBILL = "waybill"

@@ -468,10 +468,6 @@ class AccessControl:
         successors = await self._successors({each.declarant for each in declarations})
         return [_with_ids(_named_by_declaration(each), successors[each.declarant]) for each in declarations]
 
-    async def movement_viewers(self, movement: Movement) -> Viewers:
-        """Return the viewers of a movement: its parties, the declarants of its goods and the terminals it waits for."""
-        return (await self.movements_viewers([movement]))[0]
-
     async def movements_viewers(self, movements: Sequence[Movement]) -> list[Viewers]:
         """Return the viewers of each movement, using batched queries."""
         declarants = await self._declarants([each.came_with() for each in movements])
@@ -521,11 +517,6 @@ def _sides_that_may_weigh_again(movement: Movement) -> frozenset[str]:
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:
     return Viewers(frozenset(filter(None, (declaration.declarant, declaration.carrier))))
-
-
-def declaration_viewers(raw: bytes) -> Viewers:
-    """Return the declarant and carrier of an encoded declaration. Successors are not included."""
-    return _named_by_declaration(read_record("declaration", raw)[1])
 
 
 def principal_of(participant: Participant, kid: bytes, rows: Mapping[str, bytes] | None = None) -> Principal:

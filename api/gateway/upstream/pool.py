@@ -45,7 +45,6 @@ HEALTH_INTERVAL_S = 1.0
 HEALTH_TIMEOUT_S = 2.0
 # How long to also follow a validator that reported a newer checkpoint than the preferred one.
 FOLLOW_AHEAD_S = 30.0
-AHEAD_TIMES_MAX = 3  # unused; released programs may import it
 # A membership change is answered only once it is committed, which may take two steps (joint consensus).
 CHANGE_TIMEOUT_S = 15.0
 INDEX_RETRY_AFTER_MS = 5_000

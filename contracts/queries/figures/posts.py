@@ -12,7 +12,6 @@ the gate has no post, and the alert concerns no movement.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Any
 
 from comity._contracts.escort.account import account_of
@@ -41,11 +40,6 @@ def posts_of(record: object) -> tuple[str, ...]:
 def concerns_post(record: object, post: str) -> bool:
     """Return whether a list for one post (empty for all) shows a record. Work that has no post is every post's."""
     return not post or post in (posts_of(record) or (post,))
-
-
-def declarations_at(movements: Iterable[Movement], post: str) -> set[str]:
-    """Return the UCRs of the declarations whose trade counts for a post."""
-    return {ucr for record in movements for ucr, through in carried_through(record) if through == post}
 
 
 def carried_through(record: Movement) -> list[tuple[str, str]]:

@@ -28,7 +28,6 @@ from comity._nodes.cli.archives.index import IndexedArchive
 from comity._nodes.cli.offline import read_policy, stop
 from comity._nodes.exit_status import EXIT_USAGE
 
-MAX_SUBJECTS_IN_MEMORY = 100_000  # a released name; subjects are in the index
 _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")
 
 

@@ -57,13 +57,6 @@ def index_options(command: F) -> F:
     return folder(without(command))
 
 
-def check_post(post: str, state: ArchivedState) -> None:
-    """Exit unless the post is agreed or a movement has used it: an empty report would hide a typing error."""
-    from comity._contracts.queries.figures.posts import posts_of
-
-    _check_known(post, state, (each for record in state.records("escort") for each in posts_of(record)))
-
-
 def check_indexed_post(post: str, index: ArchiveIndex) -> None:
     _check_known(post, index, index.figures.used_posts())
 

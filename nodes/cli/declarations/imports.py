@@ -12,7 +12,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import click
 
@@ -29,7 +29,6 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
-from comity._ledger.statement import Statement
 from comity._nodes.cli.declarations import import_run, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_json import json_bytes
@@ -52,13 +51,6 @@ _DETECT = "auto"
 
 _path = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
-
-
-class SignedDeclaration(NamedTuple):
-    """A signed statement and, for a large declaration, the goods list to upload before it."""
-
-    statement: Statement
-    goods: bytes | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -150,11 +150,6 @@ def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[
                 yield interval, side, took_ms
 
 
-def measured_in(store: Store, post: str, first_day: int, last_day: int, size: int, most: int) -> Iterator[Measurement]:
-    """Yield the intervals that ended on these UTC days. `passages_in` also gives their entries."""
-    return (each for each, _ in passages_in(store, post, DwellRange(first_day, last_day, size), most))
-
-
 def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterator[tuple[Measurement, int]]:
     """Yield the intervals that ended on these days, each with the entry that completed it.
 

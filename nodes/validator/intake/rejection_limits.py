@@ -76,10 +76,6 @@ class RejectionLimits:
         bucket.tokens = max(bucket.tokens - 1, -WAIT_MAX_S * REJECTIONS_PER_S)
         self._buckets.move_to_end(participant)
 
-    def rejected_here(self, participant: str) -> None:
-        """Count a rejection that happened before the statement reached the Raft log."""
-        self.rejected(participant, self._clock.now_ms())
-
     def wait_ms(self, participant: str) -> int:
         """Return how long a participant must wait before sending another statement; 0 if it may send now.
 

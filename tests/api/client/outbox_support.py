@@ -46,3 +46,11 @@ def full_disk(path: Path, free_bytes: int) -> Iterator[None]:
         yield
     finally:
         resource.setrlimit(resource.RLIMIT_FSIZE, (soft, hard))
+
+
+def write_old_outbox(folder, participant, signed, final=()):
+    """Write the two files of release 0.5.0, and return their paths."""
+    paths = [folder / f"{participant.replace('/', '~')}.{suffix}" for suffix in ("signed", "final")]
+    paths[0].write_bytes(b"".join(len(each.raw).to_bytes(4, "big") + each.raw for each in signed))
+    paths[1].write_bytes(b"".join(each.id for each in final))
+    return paths

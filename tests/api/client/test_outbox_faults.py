@@ -14,7 +14,6 @@ from unittest import mock
 import pytest
 
 from comity._api.client.errors import error_of
-from comity._api.client.old_outbox import Outbox
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender.files import files_of, with_files
 from comity._api.client.sender.queue import Queue, State
@@ -22,7 +21,7 @@ from comity._api.client.sender.schema import FORMAT, PAGE_BYTES
 from comity._api.client.sender.tally import try_lock
 from comity._api.protocol.problems import Problem
 from comity.client import OnboardDevice, OutboxDamaged, OutboxLocked, PrivateKey
-from tests.api.client.outbox_support import flip_bit, no_space
+from tests.api.client.outbox_support import flip_bit, no_space, write_old_outbox
 from tests.api.client.sender_support import MRN, TRUCK, FakeSenderGateway
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.harnesses.validator_processes import sources_in
@@ -225,11 +224,7 @@ def test_either_lock_ends_a_wait_with_an_error_and_a_backup_releases_no_lock(out
 
 def test_a_damaged_outbox_of_0_5_0_is_saved_as_far_as_possible(tmp_path):
     final, lost, saved = (signed_statement() for _ in range(3))
-    with closing(Outbox(tmp_path, TRUCK)) as old:
-        for each in (final, lost, saved):
-            old.put(each)
-        old.done(final.id)
-    path = next(tmp_path.glob("*.signed"))
+    path, _ = write_old_outbox(tmp_path, TRUCK, (final, lost, saved), final=[final])
     flip_bit(path, 8 * path.read_bytes().index(lost.raw))
     waiting, _, _, (report,) = contents(open_queue(tmp_path, TRUCK).path)
     assert (waiting, "may be lost" in report, path.exists()) == ({saved.raw}, True, False)

@@ -19,7 +19,6 @@ import pytest
 
 from comity._api.client.errors import error_of
 from comity._api.client.exchange import EventParser, Reply, problem_of
-from comity._api.client.old_outbox import Outbox
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender import queue as queue_module
 from comity._api.client.sender.commands import send_in_order
@@ -50,6 +49,7 @@ from comity.client import (
     Retry,
     UntrueAnswer,
 )
+from tests.api.client.outbox_support import write_old_outbox
 from tests.api.client.sender_support import MRN, TRUCK, FakeSenderGateway
 from tests.support.contracts.corridor import make_mrn
 from tests.support.gateway.fake_validator import signed_statement
@@ -244,11 +244,7 @@ def test_an_old_outbox_is_migrated_whole_even_if_the_power_fails(tmp_path, monke
     batches = [encode_telemetry([Fix(each, 2, 3)]) for each in (1, 2)]
     final, waiting = (signed_statement(payload={"batch": batch_payload(each)}) for each in batches)
     refused, last = signed_statement(), signed_statement(kind="escort.arrive")
-    with closing(Outbox(tmp_path, TRUCK)) as old:
-        for each in (final, refused, waiting, last):
-            old.put(each)
-        old.done(final.id)
-        old.done(refused.id)
+    write_old_outbox(tmp_path, TRUCK, (final, refused, waiting, last), final=(final, refused))
     note = {"outcome": "report_too_late", "detail": "late", "statement": base64.b64encode(refused.raw).decode()}
     (tmp_path / "kz~truck~t-001.refused").write_text(json.dumps(note) + '\n{"torn')
     (tmp_path / "kz~truck~t-001.batches").mkdir()
@@ -256,7 +252,7 @@ def test_an_old_outbox_is_migrated_whole_even_if_the_power_fails(tmp_path, monke
         (tmp_path / "kz~truck~t-001.batches" / hashlib.sha256(each).hexdigest()).write_bytes(each)
     allowed = [Path.unlink] * deletions
     with monkeypatch.context() as patch, suppress(IndexError):
-        patch.setattr(Path, "unlink", lambda path: allowed.pop()(path))
+        patch.setattr(Path, "unlink", lambda path, **options: allowed.pop()(path, **options))
         open_queue(tmp_path, TRUCK)
     with closing(OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)) as device:
         assert device.send(ledger := FakeSenderGateway()).waiting == 0

@@ -55,7 +55,7 @@ async def test_an_internal_error_is_counted_in_the_metric_that_the_alert_uses(
     assert (answer.status_code, answer.json()["type"]) == (500, type_of("internal"))
     (read,) = re.findall(r"(?s)ComityGatewayFaults\n.*?increase\((\w+)\{(.+?)\}", ALERTS.read_text())
     name, selector = read
-    counted = [line for line in gateway.metrics.exposition().decode().splitlines() if line.startswith(f"{name}{{")]
+    counted = [line for line in (await gateway.metrics.scrape()).decode().splitlines() if line.startswith(f"{name}{{")]
     assert [line for line in counted if selector in line] == [f'{name}{{operation="getMembership",status="500"}} 1.0']
 
 

@@ -12,7 +12,7 @@ import pytest
 from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._api.documents.certificates.pdf import certificate_pdf
 from comity._api.documents.certificates.timeline_sections import timeline_sections
-from comity._api.documents.certificates.translations import LANGUAGES, event_detail, event_title
+from comity._api.documents.certificates.translations import LANGUAGES, event_details, event_title
 from comity._api.documents.formats.epcis.document import movement_document
 from comity._api.documents.history import History, RecordedStatement, authorities_of, read_archive
 from comity._contracts.escort.record import decode_movement, movement_key
@@ -207,7 +207,7 @@ def test_every_crossing_of_the_border_day_can_be_told_in_every_language_and_expo
         assert (told.missing_statements(), told.custody[-1].authority) == ([], story.custody)
         for language in LANGUAGES:
             assert all(text for _, rows in timeline_sections(told, language) for _, text in rows)
-            assert all(event_title(each, language) + event_detail(each, language) for each in told.told)
+            assert all(event_title(each, language) + "".join(event_details(each, language)) for each in told.told)
         history = History("example.org/log", 1, 0, authorities_of(playing.genesis), own, record.timeline)
         document = json.loads(movement_document(story.subject, history))
         OUR_SCHEMA.validate(document)

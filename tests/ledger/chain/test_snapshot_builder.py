@@ -134,7 +134,7 @@ def test_a_later_final_checkpoint_authenticates_an_earlier_size() -> None:
     for bundle in source.bundles():
         builder.add_bundle(bundle)
     for chunk in source.state():
-        builder.add_state(chunk)
+        builder.write_state(builder.state_writes(chunk))
     chain = builder.finish()
     assert (chain.size, chain.root) == (size, world.chain.root_at(size))
     assert chain.latest_final is None  # of a size that this ledger does not have yet
@@ -351,7 +351,7 @@ def test_state_before_the_entries_are_complete_is_refused(world: ToyChain, hones
     builder = make_builder(world, MemoryStore())
     take(builder, honest[:1])
     with pytest.raises(Misuse):
-        builder.add_state(honest[-1].data)
+        builder.write_state(builder.state_writes(honest[-1].data))
     with pytest.raises(Misuse):
         builder.finish()
 

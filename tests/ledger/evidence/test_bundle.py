@@ -18,7 +18,6 @@ from comity._ledger.evidence.bundle import (
     ProvenEntry,
     SignedHead,
     decode_evidence,
-    is_evidence,
 )
 from comity._ledger.merkle import EMPTY_ROOT
 from comity._ledger.tlog.checkpoint import Checkpoint
@@ -31,14 +30,12 @@ from tests.support.ledger.bundles import BUNDLES, WORLD, grown
 def test_a_bundle_of_each_claim_is_read_back_as_it_was_written(claim: Claim) -> None:
     evidence = BUNDLES[claim]
     assert decode_evidence(evidence.encode()) == evidence
-    assert is_evidence(evidence.encode())
     assert len(evidence.encode()) < 8 * 1024
     assert len(evidence.id) == 64
 
 
 def test_a_file_of_another_kind_is_not_taken_for_evidence() -> None:
     for other in (b"", b"\xa3", WORLD.note(), WORLD.policy(), WORLD.genesis.encode(), bytes(100_000)):
-        assert not is_evidence(other)
         with pytest.raises(Malformed):
             decode_evidence(other)
 

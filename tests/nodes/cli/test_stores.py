@@ -27,7 +27,7 @@ def config(tmp_path, monkeypatch):
 
     async def start(config, **options):
         gateway = Gateway(config, ValidatorPool((), None), **options)
-        gateway.metrics.exposition()
+        await gateway.metrics.scrape()
         click.echo([each.code for each in gateway._health.conditions()])
         await gateway.close()
 

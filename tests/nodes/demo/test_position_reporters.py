@@ -68,7 +68,7 @@ class Bridge:
     def outbox_of(self, truck: str) -> Path:
         self.signing.sign([truck])
         self.devices[truck].send(self)
-        return self.folder / f"{truck.replace('/', '~')}.signed"
+        return self.folder / f"{truck.replace('/', '~')}.outbox"
 
     def submit(self, raw: bytes, *, wait: str = "committed") -> Receipt:
         try:

@@ -53,12 +53,21 @@ class Replay:
         """Return no changes, because nothing is decided here."""
         return []
 
+    def further_cosigners(self, state):
+        return None
+
+    def review_all(self, state):
+        return None
+
 
 @dataclass
 class ToyBlock:
     state: StateReader
     time_ms: int
     changes: dict[str, bytes | None] = field(default_factory=dict)
+
+    def take_notices(self, statement):
+        return []
 
     def execute(self, statement: Statement, check_signature: Callable[[Statement, PublicKey], None]) -> tuple[int, str]:
         key = self._get(f"registry/{statement.iss}")

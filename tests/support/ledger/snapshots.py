@@ -54,7 +54,7 @@ def take(builder: SnapshotBuilder, pieces: Iterable[Piece]) -> None:
         elif kind == "bundle":
             builder.add_bundle(data)
         else:
-            builder.add_state(data)
+            builder.write_state(builder.state_writes(data))
 
 
 def receive(world: ToyChain, pieces: Iterable[Piece], store: Store | None = None) -> Chain:

@@ -13,7 +13,7 @@ from vda5050.validation import SchemaValidator
 
 from comity._api.bridge.drivers import vda5050
 from comity._api.bridge.drivers.local_map import LocalMap, ReferencePoint, ReferencePointError
-from comity._api.bridge.fleet.synthetic import VERSION_2, VERSION_3, SyntheticVehicle
+from comity._api.bridge.fleet.synthetic import VERSION_2, SyntheticVehicle
 from comity._api.bridge.report import UNDATED, Incident, Place, Report, Unreadable
 
 NOW_MS = 1_797_000_000_123
@@ -27,7 +27,7 @@ def changed(payload: bytes, change: Callable[[dict[str, Any]], Any]) -> bytes:
     return json.dumps(message).encode()
 
 
-@pytest.mark.parametrize("version", [VERSION_2, VERSION_3])
+@pytest.mark.parametrize("version", [VERSION_2, "3.0.0"])
 def test_a_state_message_gives_position_speed_order_and_last_node(version: str) -> None:
     vehicle = SyntheticVehicle("ACME", "T-17", "yard", version=version)
     topic, payload = vehicle.state(NOW_MS, 0.0, -500.0, speed=8.25, order="26KZ000000000001J9", reached="GATE")
@@ -38,7 +38,7 @@ def test_a_state_message_gives_position_speed_order_and_last_node(version: str) 
     assert vda5050.read(*vehicle.visualization(NOW_MS, 0.0, -500.0), MAPS).place == place
 
 
-@pytest.mark.parametrize("version", [VERSION_2, VERSION_3])
+@pytest.mark.parametrize("version", [VERSION_2, "3.0.0"])
 def test_a_broken_connection_is_two_missed_reports(version: str) -> None:
     vehicle = SyntheticVehicle("ACME", "T-17", "yard", version=version)
     assert vda5050.read(*vehicle.connection(NOW_MS), MAPS).incidents == ()

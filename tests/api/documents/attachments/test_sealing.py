@@ -12,7 +12,6 @@ import pytest
 from comity._api.documents.attachments import sealing
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope
 from comity._api.documents.attachments.sealing import (
-    PUBLISHING_KIND,
     proven_envelope_keys,
     seal_content,
 )
@@ -27,7 +26,6 @@ from comity._contracts.registry.envelope_keys import (
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Misuse, Untrue
 from comity._ledger.state.status_proof import parse_status_proof
-from comity._ledger.statement import Statement, sign_statement
 from tests.support.contracts.corridor import UCR, content
 from tests.support.harnesses.signed_chain import POLICY as CHAIN_POLICY
 from tests.support.harnesses.signed_chain import SignedChain
@@ -37,12 +35,6 @@ NEW_KEY = EnvelopePrivateKey.generate().public
 DAY_MS = 86_400_000
 BOTH = ("kz-kgd-1", "cn-gacc-1")
 REGISTRAR = PrivateKey.generate(EDDSA)
-
-
-def published(authority: str, public: bytes, kind: str = PUBLISHING_KIND) -> Statement:
-    registrar = f"{authority}/registrar"
-    payload: Any = {"authority": authority, "key": public}
-    return sign_statement(REGISTRAR, kind=kind, iss=registrar, sub=registrar, iat_s=1, cti=public[:16], payload=payload)
 
 
 class FakeGateway:
@@ -61,7 +53,7 @@ class FakeGateway:
 
 def publish(chain: SignedChain, authority: str, public: bytes) -> None:
     registrar = f"{authority}/registrar"
-    chain.must(PUBLISHING_KIND, registrar, registrar, {"authority": authority, "key": public})
+    chain.must("registry.publish_envelope_key", registrar, registrar, {"authority": authority, "key": public})
 
 
 @pytest.fixture

@@ -118,7 +118,7 @@ async def test_fast_path_requests_are_measured_under_their_operation(running: Se
     await running.http.get("/log/checkpoint")
     await running.http.get("/log/tile/0/0")
     await running.http.get(f"/v1/statements/{ID}/proof")
-    text = running.gateway.metrics.exposition().decode()
+    text = (await running.gateway.metrics.scrape()).decode()
     assert 'comity_gateway_requests_total{operation="getLogCheckpoint",status="200"}' in text
     assert 'comity_gateway_requests_total{operation="getTile",status="400"}' in text
     assert 'comity_gateway_requests_total{operation="getProof",status="401"}' in text

@@ -234,7 +234,7 @@ async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(
 
 async def test_an_unread_stream_releases_its_slot(running: ServedGateway, clock: Clock) -> None:
     def is_open() -> bool:
-        return b'comity_gateway_streams{kind="submit"} 1.0' in running.gateway.metrics.exposition()
+        return running.gateway.metrics.registry.get_sample_value("comity_gateway_streams", {"kind": "submit"}) == 1
 
     async with grpc.aio.insecure_channel(running.grpc_target) as channel:
         call = service.GatewayStub(channel).Submit()

@@ -250,7 +250,7 @@ def test_a_transaction_that_outlives_its_gateway_leaves_no_session_open(shared):
 
 async def test_the_metrics_tell_a_copy_of_the_database_from_the_original(corridor, shared, postgres):
     async def reported(side):
-        await asyncio.to_thread(side.gateway.metrics.exposition)
+        await side.gateway.metrics.scrape()
         return side.metric("database_id", storage="shared")
 
     async def run_on_server(sql):

@@ -15,7 +15,7 @@ from comity._api.documents.certificates.builder import certificate_of_archive
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.queries import dwell, search, trade
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
-from comity._contracts.queries.figures.posts import declarations_at
+from comity._contracts.queries.figures.posts import carried_through
 from comity._contracts.queries.timeline_dwell import read_executing
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger import cbor
@@ -82,7 +82,8 @@ def compare_with_execution(index, book, size):
     report = partial(traffic_report, first_day=0, last_day=10**5, utc_offset_min=-17)
     assert report(index.figures.traffic(0, 2**62)) == report(traffic_of(movements))
     for post in ("", *index.figures.used_posts()):
-        records = [each for each in declarations if not post or each.ucr in declarations_at(movements, post)]
+        at_post = {ucr for each in movements for ucr, through in carried_through(each) if through == post}
+        records = [each for each in declarations if not post or each.ucr in at_post]
         for flow in (trade.BILATERAL, trade.TRANSIT):
             assert index.figures.trade(*ALWAYS, flow, post) == trade.trade_of(records, *ALWAYS, flow)
             assert index.figures.goods(*ALWAYS, flow, post) == trade.goods_of(records, *ALWAYS, flow, movements)

@@ -17,7 +17,6 @@ from comity._ledger.evidence.bundle import (
     Evidence,
     SignedHead,
     decode_evidence,
-    is_evidence,
 )
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.proof import Proof, format_proof
@@ -55,7 +54,6 @@ def test_the_table_of_file_kinds_matches_the_bundle_format() -> None:
     assert (kind.suffix, kind.max_bytes) == (SUFFIX, MAX_EVIDENCE_BYTES)
     for bundle in BUNDLES.values():
         assert kind.sniff(bundle.encode())
-        assert is_evidence(bundle.encode())
         assert kind_of(bundle.encode()) is kind
 
 

@@ -15,7 +15,7 @@ from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import parse_statement
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.validator.indexes import dwell_index as dwell_rows
-from comity._nodes.validator.indexes.dwell_index import TooManyIntervals, complete_blocks, measured_in
+from comity._nodes.validator.indexes.dwell_index import DwellRange, TooManyIntervals, complete_blocks, passages_in
 from tests.nodes.cli.archives.lookup_support import LookupPool
 from tests.nodes.validator.indexes.log_index_support import MRNS, WORLD, UnexecutedChain, plan
 from tests.support.commands import run_command
@@ -189,9 +189,9 @@ def test_a_query_with_too_many_intervals_is_refused() -> None:
     ledger = UnexecutedChain()
     pass_over(ledger)
     first, last = dwell.default_period(WORLD.time_ms + 60_000)
-    assert len(list(measured_in(ledger.store, "", first, last, ledger.chain.size, 7))) == 7
+    assert len(list(passages_in(ledger.store, "", DwellRange(first, last, ledger.chain.size), 7))) == 7
     with pytest.raises(TooManyIntervals, match="ask for one post, or for fewer days"):
-        list(measured_in(ledger.store, "", first, last, ledger.chain.size, 6))
+        list(passages_in(ledger.store, "", DwellRange(first, last, ledger.chain.size), 6))
 
 
 @pytest.fixture

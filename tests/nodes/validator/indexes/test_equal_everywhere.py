@@ -74,7 +74,7 @@ def synced(border):
     for add, pieces in (
         (builder.add_hashes, source.hashes),
         (builder.add_bundle, source.bundles),
-        (builder.add_state, source.state),
+        (lambda chunk: builder.write_state(builder.state_writes(chunk)), source.state),
     ):
         for piece in pieces():
             add(piece)

@@ -16,10 +16,10 @@ from comity._api.client.http import AsyncClient, Client, TokenSigner
 from comity._api.documents.formats.epcis.document import movement_document
 from comity._api.documents.formats.wco.notifications import notifications_document
 from comity._api.documents.history import read_archive
-from comity._api.gateway.core import CONCURRENT_DOCUMENTS
 from comity._api.gateway.models.records import ImportReport
 from comity._api.gateway.routes.records import formats
 from comity._api.gateway.routes.records.formats import EPCIS, JSON, JSON_LD, XML, preferred_media_type
+from comity._api.gateway.work_queues import MAX_CONCURRENT_DOCUMENTS
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import code_of, type_of
 from comity._contracts.declaration.record import number_key
@@ -242,7 +242,7 @@ async def test_the_number_of_documents_built_concurrently_is_limited(
     path, callers = f"/v1/movements/{MRN}/events", [OFFICER, "cn-gacc/system"]
     answers = await asyncio.gather(*(running.http.get(path, headers=running.auth(each)) for each in callers * 2))
     assert {answer.status_code for answer in answers} == {200}
-    assert most == CONCURRENT_DOCUMENTS
+    assert most == MAX_CONCURRENT_DOCUMENTS
 
 
 async def test_importing_needs_a_token(running: ServedGateway) -> None:
