@@ -11,7 +11,6 @@ theme:
 extra:
   polyfills: [vendor/iframe-worker/shim.js]
 exclude_docs: |
-  /redirects.toml
   /reference/pages.toml
   /reference/chapters/
 extra_css: [site.css]
@@ -138,8 +137,7 @@ nav:
           - reference/security.md
       - Operation:
           - reference/installation.md
-          - reference/earlier-releases.md
-          - reference/first-releases.md
+          - reference/old-data.md
           - reference/inactive-versions.md
           - reference/configuration.md
           - reference/nodes.md

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import tomllib
 from pathlib import Path
 
 import pytest
 
 from tests.support.manual.documents import anchors, count_words
+from tests.support.releases.history import RELEASES
 from tests.tools.contract_pages import COMMITTED, SITE_ONLY
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -73,13 +73,9 @@ def test_every_chapter_is_part_of_a_reference_page() -> None:
     assert sorted(listed) == sorted(path.name for path in (ROOT / "docs/reference/chapters").iterdir())
 
 
-def test_every_redirect_leads_from_a_page_or_section_that_is_gone_to_one_that_exists() -> None:
-    docs = ROOT / "docs"
-    for old, targets in tomllib.loads((docs / "redirects.toml").read_text()).items():
-        source, _, section = old.partition("#")
-        assert not (docs / source).exists() or section not in anchors(docs / source), old
-        for page, _, anchor in (target.partition("#") for target in targets):
-            assert docs / page in BUILT or anchor in {"", *anchors(docs / page)}, old
+def test_the_upgrade_guide_names_the_commit_of_every_release() -> None:
+    guide = (ROOT / "docs/guides/upgrade.md").read_text()
+    assert [release for release, commit in RELEASES.items() if f"| {release} | `{commit}` |" not in guide] == []
 
 
 def test_no_handwritten_page_has_over_4000_words() -> None:

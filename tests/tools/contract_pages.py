@@ -1,11 +1,14 @@
-"""The generated pages and diagrams of the contracts, by their paths in `docs`.
+"""The generated pages, diagrams and schemas of the contracts, by their paths in `docs`.
 
 Those of superseded versions are most of the text and rarely read, so they are built with the site and not committed.
 """
 
+import json
+import re
 from functools import partial
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions
+from comity._contracts.reference.json_schema import payload_schemas
 from comity._nodes.docgen.diagram import diagram
 from comity._nodes.docgen.pages import contract_text, diagram_name, earlier_text, outcomes_text, page_name, text
 
@@ -26,11 +29,23 @@ def _contract_pages():
     return {f"reference/{page_name(each)}": partial(contract_text, each) for each in contracts}
 
 
+def _json_text(document):
+    return json.dumps(document, indent=2, ensure_ascii=False) + "\n"
+
+
+_SCHEMAS = {f"schemas/{name}.json": partial(_json_text, each) for name, each in payload_schemas().items()}
+_EARLIER_SCHEMAS = {path: render for path, render in _SCHEMAS.items() if re.search(r"\.v\d+\.json$", path)}
+
 # Each value is the function that returns the file's text.
 COMMITTED = {
     "reference/contracts.md": text,
     "reference/outcomes.md": outcomes_text,
     **_contract_pages(),
     **_diagrams(_CURRENT),
+    **{path: render for path, render in _SCHEMAS.items() if path not in _EARLIER_SCHEMAS},
 }
-SITE_ONLY = {"reference/earlier-contracts.md": earlier_text, **_diagrams(CONTRACTS.keys() - _CURRENT)}
+SITE_ONLY = {
+    "reference/earlier-contracts.md": earlier_text,
+    **_diagrams(CONTRACTS.keys() - _CURRENT),
+    **_EARLIER_SCHEMAS,
+}

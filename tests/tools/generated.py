@@ -38,15 +38,6 @@ def _contract_reference() -> dict[str, bytes]:
     return {f"docs/{name}": render().encode() for name, render in COMMITTED.items()}
 
 
-def _payload_schemas() -> dict[str, bytes]:
-    from comity._contracts.reference.json_schema import payload_schemas
-
-    return {
-        f"docs/schemas/{name}.json": (json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
-        for name, document in payload_schemas().items()
-    }
-
-
 def _lane_message() -> dict[str, bytes]:
     from comity._api.bridge.drivers import trackers
     from comity._api.bridge.lane.devices import message
@@ -159,7 +150,6 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _example_views,
     _sdk_types,
     _contract_reference,
-    _payload_schemas,
     _lane_message,
     _command_reference,
     _metrics_reference,

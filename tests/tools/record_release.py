@@ -64,7 +64,7 @@ def main():
     BREAKS.write_text("".join(comments), encoding="utf-8")
     with TABLE.open("a", encoding="utf-8") as table:
         table.write(f"{version} {commit}\n")
-    say(f"recorded {version}: add it to contracts/release_history.py, commit, and raise the version in pyproject.toml")
+    say(f"recorded {version}: add it to release_history.py and the upgrade guide, commit, and raise the version")
 
 
 if __name__ == "__main__":

@@ -1422,7 +1422,7 @@ class PossibleEvent(Record):
     - `schema`: Path at this gateway: the JSON Schema of its payload.
     - `to`: The states to which it can lead.
     - `refused`: Why the ledger would reject it now, with any content; null if it would not.
-    - `superseded_by`: What to sign instead, if this kind is accepted only for the sake of earlier programs.
+    - `superseded_by`: What to sign instead, if this kind is a special case of a more general one.
     - `followed_by`: The further steps of the same decision, which may be signed with it.
     """
 

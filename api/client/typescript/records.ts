@@ -1248,7 +1248,7 @@ export interface PossibleEvent {
   to: Array<string>;
   /** Why the ledger would reject it now, with any content; null if it would not. */
   refused: Refusal | null;
-  /** What to sign instead, if this kind is accepted only for the sake of earlier programs. */
+  /** What to sign instead, if this kind is a special case of a more general one. */
   superseded_by?: Array<GeneralStatement>;
   /** The further steps of the same decision, which may be signed with it. */
   followed_by?: Array<FollowingEvent>;

@@ -1,19 +1,17 @@
-"""A program that somebody has written from the published JSON Schemas. It imports nothing of Comity."""
+"""A program that somebody has written from the published JSON Schemas. It knows nothing else of Comity."""
 
 import json
 from functools import cache
 
-from tests.support.paths import ROOT
-
-SCHEMAS = ROOT / "docs/schemas"
+from tests.tools.contract_pages import COMMITTED, SITE_ONLY
 
 
 @cache
 def published_fields(event, version):
     """An earlier version has a file of its own only if its schema differs."""
-    earlier = SCHEMAS / f"declaration.{event}.v{version}.json"
-    path = earlier if earlier.exists() else SCHEMAS / f"declaration.{event}.json"
-    return json.loads(path.read_text())["properties"]
+    name = f"schemas/declaration.{event}"
+    render = SITE_ONLY.get(f"{name}.v{version}.json") or COMMITTED[f"{name}.json"]
+    return json.loads(render())["properties"]
 
 
 class ForeignProgram:
