@@ -43,6 +43,13 @@ def previous_release() -> str:
     return max((each for each in PAST_RELEASES if release_number(each)[:2] < current), key=release_number)
 
 
+def versions_of(release: str) -> dict[str, int]:
+    """Return the highest version of each contract in a past release."""
+    number = release_number(release)
+    brought = (versions for each, versions in PAST_RELEASES.items() if release_number(each) <= number)
+    return {name: version for versions in brought for name, version in versions.items()}
+
+
 def first_release(name: str, version: int) -> str | None:
     """Return the first release that has a contract version, or None if this program does not know the version."""
     if (name, version) not in CONTRACTS:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from comity._api.messages import Message
-from comity._contracts.release_history import PAST_RELEASES, previous_release, release_number
+from comity._contracts.release_history import previous_release, versions_of
 from comity._ledger.errors import Malformed
 
 FREIGHT_CONTRACTS = ("declaration", "escort", "document", "trip", "equipment", "weather")
@@ -22,9 +22,7 @@ class OutdatedLedger(Malformed):
 
 def required_versions() -> dict[str, int]:
     """Return the lowest version of each freight contract for which this release can make statements."""
-    previous = release_number(previous_release())
-    brought = [versions for release, versions in PAST_RELEASES.items() if release_number(release) <= previous]
-    return {name: max(versions.get(name, 0) for versions in brought) for name in FREIGHT_CONTRACTS}
+    return {name: version for name, version in versions_of(previous_release()).items() if name in FREIGHT_CONTRACTS}
 
 
 def versions_in_force(governance: Mapping[str, Any]) -> dict[str, int]:
@@ -37,8 +35,13 @@ def missing_versions(in_force: Mapping[str, int]) -> dict[str, int]:
     return {name: version for name, version in required_versions().items() if 0 < in_force.get(name, 0) < version}
 
 
+def refusal_text(in_force: Mapping[str, int]) -> str:
+    """Return the `Message` that names the versions to activate, or an empty string if none is missing."""
+    versions = tuple(f"{name} {version}" for name, version in missing_versions(in_force).items())
+    return Message("ledger.outdated", versions=versions) if versions else ""
+
+
 def check_required_versions(in_force: Mapping[str, int]) -> None:
     """Raise `OutdatedLedger` unless the ledger has the required versions."""
-    if missing := missing_versions(in_force):
-        versions = tuple(f"{name} {version}" for name, version in missing.items())
-        raise OutdatedLedger("outdated_ledger", Message("ledger.outdated", versions=versions))
+    if refusal := refusal_text(in_force):
+        raise OutdatedLedger("outdated_ledger", refusal)

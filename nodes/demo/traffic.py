@@ -415,7 +415,7 @@ class Trip:
         await self.customs(home, "declaration.register", self.ucr, {})
         await self.customs(home, "declaration.accept", self.ucr, {"number": self.national_number(home)})
         release = "declaration.release"
-        await self.customs(home, release, self.ucr, self.traffic.scenario.version_field(release))
+        await self.customs(home, release, self.ucr, {"version": 1})
         recognition = recognition_of(self.traffic.scenario, 1, "checked")
         recognition["number"] = self.national_number(partner)
         if self.turn == WAITS:
@@ -471,7 +471,7 @@ class Trip:
 
     async def load(self) -> None:
         load = {"containers": [self.container], "mass_g": self.mass_g}
-        if self.tare_g and self.traffic.scenario.records_findings:
+        if self.tare_g:
             load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
         await self.terminal(self.leaves, "weighbridge", "load", load)
 
@@ -593,8 +593,7 @@ class Trip:
             await self.terminal(self.enters, "weighbridge", "accept", answer)
             return
         answer["mass_g"] -= self.mass_g - int(self.mass_g * DISPUTED_MASS_SHARE)
-        event = "accept" if self.traffic.scenario.records_findings else "accept_with_differences"
-        await self.camera(self.enters, "weighbridge", event, answer, "gate")
+        await self.camera(self.enters, "weighbridge", "accept", answer, "gate")
 
     async def _settle(self) -> None:
         """Resolve a dispute. A side without visitors decides quickly, so that the other side's visitor can act."""
@@ -620,7 +619,7 @@ class Trip:
         proposed = {each["authority"]: each for each in record["proposed_rulings"]}
         if record["decisions"][side.name] or side.name in proposed:
             return
-        if not self.traffic.scenario.records_findings or any(record["decisions"].values()):
+        if any(record["decisions"].values()):
             kind, terms = "escort.resolve", dict[str, Any](decision="handed_over")
         else:
             now_ms = int(self.traffic.now_s() * 1000)

@@ -24,6 +24,7 @@ from rich.console import Console
 
 from comity._api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
 from comity._api.documents.attachments.kinds import ENVELOPE
+from comity._api.protocol.required_versions import refusal_text, versions_in_force
 from comity._api.protocol.tokens import sign_token
 from comity._api.runtime.http_clients import remote_client
 from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
@@ -75,7 +76,6 @@ ROLES: Final = (
     ("agency", "agency"),
     ("auditor", "auditor"),
 )
-_ESCORT_WITH_LANES: Final = 8
 _FIRMS: Final = ("declarant", "carrier")
 _HISTORY_TIMEOUT_S: Final = 300.0
 
@@ -103,6 +103,7 @@ class DemoNetwork:
     clients: dict[str, AsyncClient]  # an officer's client for each authority
     traffic: TrafficGenerator  # not running yet
     _bridge_processes: tuple[NodeProcess, ...] = ()
+    obstacle: str = ""  # why a kept network can have no traffic
 
     def console(self, authority: str) -> str:
         return f"{self.running.url(authority)}/console/"
@@ -137,11 +138,7 @@ async def demonstration(
     if _routine is not None:
         scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
     network = _network(root, scenario, history_days, validators)
-    # A network that an earlier release made rejects the fields of newer contract versions.
-    genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
-    versions = tuple(f"{name}:{genesis.contracts.get(name, 1)}" for name in ("registry", "declaration", "escort"))
-    scenario = replace(scenario, contracts=versions)
-    if _routine is not None and scenario.records_findings:
+    if _routine is not None:
         scenario = with_mixed_fleet(scenario)
     if not history_days:
         scenario = without_agencies(scenario)
@@ -179,14 +176,17 @@ async def demonstration(
             copies.append(both)
         ledger = genesis_sha256_of(network.genesis.read_bytes())
         traffic = TrafficGenerator(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
-        if history is None:
-            await _enrol(scenario, keys, traffic)
-            await _start_documents(network, traffic)
-        else:
+        with Client(running.url(network.authorities[0].name)) as anybody:
+            obstacle = refusal_text(versions_in_force(await asyncio.to_thread(anybody.governance)))
+        if history is not None:
             await _until_executed(running, history.size)
             await _upload_envelopes(history, running, keys)
+        elif not obstacle:
+            await _enrol(scenario, keys, traffic)
+            await _start_documents(network, traffic)
         unfinished.pop_all()
-        if _routine is not None and corridor_of(genesis.parameters).agreed:
+        genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
+        if _routine is not None and not obstacle and corridor_of(genesis.parameters).agreed:
             ending.enter_context(routine_steps(root, scenario, running, partial(_routine, traffic)))
             traffic._has_routine = True
         bridge_processes: tuple[NodeProcess, ...] = ()
@@ -211,7 +211,7 @@ async def demonstration(
         if history is not None:
             helpers.append(asyncio.create_task(_upload_photos(history, clients)))
         try:
-            yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes)
+            yield DemoNetwork(scenario, running, keys, clients, traffic, bridge_processes, obstacle)
         finally:
             await _cancel(helpers)
 
@@ -311,9 +311,12 @@ async def _serve(root: Path, options: UpOptions, say: Callable[[str], None]) -> 
     async with starting as started:
         _announce(root, started, say)
         helpers = [asyncio.create_task(report_ended_servers(started.running, started._bridge_processes, say))]
-        if options.clerks:
+        if options.clerks and not started.obstacle:
             helpers.append(asyncio.create_task(Clerks(started.traffic, started.clients).run()))
         try:
+            if started.obstacle:
+                say(f"There is no traffic, because {started.obstacle}. Then start this command again.")
+                await asyncio.Event().wait()
             await _run_traffic(root, started)
         finally:
             await _cancel(helpers)
@@ -333,11 +336,10 @@ def _announce(root: Path, started: DemoNetwork, say: Callable[[str], None]) -> N
 
 
 async def _run_traffic(root: Path, started: DemoNetwork) -> None:
-    """Lanes start only now, so that they delay no visitor. A network of an earlier release runs without them."""
+    """Lanes start only now, so that they delay no visitor."""
     from comity._nodes.demo.border_lanes import run_through_lanes
 
-    escort = next(int(each.partition(":")[2]) for each in started.scenario.contracts if each.startswith("escort:"))
-    has_lanes = started.traffic.pace.trucks and escort >= _ESCORT_WITH_LANES
+    has_lanes = started.traffic.pace.trucks > 0
     await (run_through_lanes(root, started.running, started.traffic) if has_lanes else started.traffic.run())
 
 

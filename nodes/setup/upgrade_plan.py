@@ -1,18 +1,21 @@
 """Works out the next step towards this program's release and its contracts, for the authority of one gateway.
 
-It reads only public documents that earlier gateways serve too, because the first steps are taken before the gateway's.
+It reads only public documents that the previous release's gateway serves too,
+because the first steps are taken before the gateway's.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from itertools import chain
 from math import ceil
 from typing import Any, Literal
 
 from comity._api.protocol.activation import activation_obstacles, announced_releases, versions_in
+from comity._api.protocol.required_versions import missing_versions, versions_in_force
 from comity._contracts.catalogue import CONTRACTS, EXAMPLES, newest_versions
-from comity._contracts.release_history import current_release, previous_release, release_number
+from comity._contracts.release_history import current_release, previous_release, release_number, versions_of
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
@@ -21,10 +24,8 @@ LISTS_RELEASE = "0.13.0"
 LISTS_VERSION = 20
 # Measured on a new validator: see "Repair" in docs/contribute/benchmarks.md.
 _REBUILD_S_PER_ENTRY = 0.000183
-_UNASSIGNED_IMPORTS = (
-    'A cancelled import leaves every truck of its lot "not yet" in order. '
-    "`declaration` 5 settles that: once it is active, the importing side's queue asks for the import's trucks."
-)
+# From this version on, an approved proposal gets its blocks even without traffic.
+_GOVERNANCE_WITH_IDLE_BLOCKS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,17 +77,20 @@ class UpgradePlan:
             if each["code"] == "backup_stale"
         ]
         self.notes = [] if status.get(certificate_evidence.SETTING) else [certificate_evidence.UPGRADE_NOTE]
-        in_force = {each["name"]: each["version"] for each in governance["contracts"]}
-        if in_force.get("declaration", 5) < 5:
-            self.warnings.append(_UNASSIGNED_IMPORTS)
-        self.contracts: list[dict[str, Any]] = [
+        self._in_force = versions_in_force(governance)
+        self._outdated = [each for each in self.nodes if release_number(each["release"]) < release_number(self.release)]
+        self.contracts = self._changes_to(newest_versions())
+
+    def _changes_to(self, versions: Mapping[str, int]) -> list[dict[str, Any]]:
+        in_force = self._in_force
+        return [
             {
                 "name": name,
                 "from": in_force.get(name, 0),
                 "to": to,
-                "obstacles": [*activation_obstacles(status, name, to)],
+                "obstacles": [*activation_obstacles(self._status, name, to)],
             }
-            for name, to in newest_versions().items()
+            for name, to in versions.items()
             if in_force.get(name, 0) < to and (name in in_force or name not in EXAMPLES)
         ]
 
@@ -98,7 +102,9 @@ class UpgradePlan:
         return f"this upgrade rebuilds none (at this ledger's size, a validator would need {span})"
 
     def next_step(self) -> Step:
-        return next(self._outgrown(), None) or next(self._installing(), None) or next(self._activating())
+        return next(
+            chain(self._outgrown(), self._skipping(), self._preparing(), self._installing(), self._completing())
+        )
 
     def _outgrown(self) -> Iterator[Step]:
         """Yield a step if the network has decided on a version that this release lacks, so that its plan is no use."""
@@ -111,7 +117,10 @@ class UpgradePlan:
                 halt = f"It is approved: validators without it halt before height {each['effect_height']}"
                 yield Step("wait", f"{needs}. {halt}. Get that release now, and ask it for the plan.")
 
-    def _finishing(self) -> Iterator[Step]:
+    def _completing(self) -> Iterator[Step]:
+        if self.contracts:
+            warning = "Upgrade your other gateways, auditors and connectors first: after this, nobody can go back."
+            yield from self._activating(self.contracts, self.release, warning)
         # An open proposal comes last, so that it cannot hold up the upgrade to this release.
         for each in self._governance["open"]:
             for needs in _unknown_versions(each):
@@ -122,7 +131,7 @@ class UpgradePlan:
             yield Step("wait", "Wait until the network is ready. comity status says why it is not.")
         yield Step("none", "Nothing is left to do.")
 
-    def _installing(self) -> Iterator[Step]:
+    def _skipping(self) -> Iterator[Step]:
         target, previous = release_number(self.release), previous_release()
         for each in self.nodes:
             runs, number = f"{each['name']} runs {each['release']}", release_number(each["release"])
@@ -130,7 +139,20 @@ class UpgradePlan:
                 yield Step("wait", f"{runs}. Get that release, and ask it for the plan.")
             if () < number < release_number(previous):
                 yield Step("wait", f"{runs}. No release may be skipped, so first bring all nodes to {previous}.")
-        outdated = [each for each in self.nodes if release_number(each["release"]) < target]
+
+    def _preparing(self) -> Iterator[Step]:
+        """Yield the steps that activate the previous release's versions, without which this one moves no freight."""
+        if not self._outdated or not missing_versions(self._in_force):
+            return
+        own_nodes = {each["name"] for each in self._outdated if each["party"] == self._own} - self._programs.keys()
+        if own_nodes and self._status.get("ready") is False:
+            return  # nothing can be activated now, and this release may be the repair
+        previous = previous_release()
+        reason = f"The lanes, connectors and forms of {self.release} need the contract versions of {previous}."
+        yield from self._activating(self._changes_to(versions_of(previous)), previous, reason)
+
+    def _installing(self) -> Iterator[Step]:
+        outdated = self._outdated
         if own := [each["name"] for each in outdated if each["party"] == self._own]:
             halted = [each["name"] for each in self._status["validators"] if each["halted"] and each["name"] in own]
             node = (halted or own)[0]
@@ -159,20 +181,25 @@ class UpgradePlan:
         if self._membership.get("key_history_stale"):
             yield Step("wait", "Wait until the last change of keys is signed. comity status says what is missing.")
 
-    def _activating(self) -> Iterator[Step]:
+    def _activating(self, contracts: list[dict[str, Any]], release: str, warning: str) -> Iterator[Step]:
         governance, height = self._governance, self._status["height"]
-        if not self.contracts:
-            yield from self._finishing()
         if not governance["authorities"]:
-            yield Step("none", "This network has no governance, so its contracts cannot change.")
+            text = "This network has no governance, so its contracts cannot change."
+            if missing_versions(self._in_force):
+                text += (
+                    f" Release {self.release} reads and audits it, but its lanes, connectors and forms sign nothing."
+                )
+            yield Step("none", text)
         for each in governance["approved"]:
             if versions_in(each["changes"]):
                 left = max(1, each["effect_height"] - height)
-                yield Step("wait", f"Wait: {each['id']} is approved, and takes effect in {left} blocks.")
-        for contract in self.contracts:
+                text = f"Wait: {each['id']} is approved, and takes effect in {left} blocks."
+                if self._in_force["governance"] < _GOVERNANCE_WITH_IDLE_BLOCKS:
+                    text += " Only statements make blocks: without traffic, propose something else and withdraw it."
+                yield Step("wait", text)
+        for contract in contracts:
             yield from (Step("wait", f"Wait: {each}.") for each in contract["obstacles"])
-        warning = "Upgrade your other gateways, auditors and connectors first: after this, nobody can go back."
-        wanted = [(each["name"], each["from"], each["to"]) for each in self.contracts]
+        wanted = [(each["name"], each["from"], each["to"]) for each in contracts]
         # A proposal that also changes something else is not recommended for signing as if it were the upgrade.
         proposals = [
             each for each in governance["open"] if all(_version_change(one) in wanted for one in each["changes"])
@@ -184,7 +211,7 @@ class UpgradePlan:
         for each in proposals:
             yield Step("wait", f"Wait until the other side has approved {each['id']}. Its own plan has the command.")
         options = [word for name, _, to in wanted for word in ("--contract", f"{name}={to}")]
-        proposal, title = f"{self._own}/upgrade-{height}", f"The contracts of release {self.release}"
+        proposal, title = f"{self._own}/upgrade-{height}", f"The contracts of release {release}"
         line = command("governance", "propose", proposal, *self._signing, "--title", title, *options)
         yield Step("propose", f"Have your registrar propose the new versions. {warning}", command=line)
 

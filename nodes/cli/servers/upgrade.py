@@ -49,8 +49,7 @@ def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> N
     for each in sorted(
         plan.nodes, key=lambda each: (each["party"] != status["authority"], each["party"], each["name"])
     ):
-        unknown = "before 0.6.0" if each["name"] == status["gateway"] else "unknown"
-        click.echo(f"  {each['party']:<12} {each['name']:<22} {each['release'] or unknown}")
+        click.echo(f"  {each['party']:<12} {each['name']:<22} {each['release'] or 'unknown'}")
     click.echo(f"\nLists: {plan.describe_rebuild()}")
     for warning in plan.warnings:
         click.echo(f"Warning: {warning}")

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from comity._api.client.errors import NotFound
 from comity._api.client.sdk.blocking_connection import Connection
 from comity._api.protocol.conditions import Condition
+from comity._api.protocol.required_versions import versions_in_force
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.escort.summary.witnesses import BORDER_STEPS
 from comity._contracts.kernel.schema import PayloadError
@@ -65,10 +66,8 @@ class LedgerView:
 
     def __init__(self, registrar: Connection) -> None:
         self.registrar = registrar
-        contracts = registrar.client.governance()["contracts"]
-        self.has_steps = any(
-            each["name"] == "registry" and each["version"] >= _REGISTRY_WITH_STEPS for each in contracts
-        )
+        self.contracts = versions_in_force(registrar.client.governance())
+        self.has_steps = self.contracts.get("registry", 0) >= _REGISTRY_WITH_STEPS
         self.members = {each["name"]: each for each in registrar.client.membership()["members"]}
         parameters = registrar.client.parameters()["parameters"]
         self._corridor = corridor_of({parameter["name"]: parameter["value"] for parameter in parameters})

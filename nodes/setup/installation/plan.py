@@ -15,6 +15,11 @@ ledger in those, you get a warning. You also get one for a participant or a vali
 file, but that is still on the ledger. On a new installation, `apply` signs `registry.require_steps` once, so that
 terminals may sign only their own steps.
 
+A machine with a lane or a connector gets this release only once the ledger has
+[the contract versions that they need](docs/guides/upgrade.md#contract-versions). Until then its folder is left as it
+is, and both commands exit with 3. If no gateway is ready to tell, only a machine that also has a validator or a gateway
+gets a new bundle, because that may be the repair.
+
 Neither command connects to your machines. `apply` rewrites their folders under `machines`, and you copy each to its
 machine whenever it has changed. A key that you have replaced is kept in `replaced`, and `applied.toml` records what
 your file has said before.
@@ -65,7 +70,9 @@ from typing import Any
 import tomlkit
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._api.protocol.required_versions import missing_versions, refusal_text
 from comity._api.runtime.store_record import RECORDS
+from comity._contracts.catalogue import MANDATORY_CONTRACTS
 from comity._contracts.release_history import current_release
 from comity._ledger.folders import is_vacant
 from comity._ledger.tlog.entry import Genesis, parse_entry
@@ -232,6 +239,9 @@ class Planner:
             before = earlier.get("programs", {}).get(program.folder, {}).get("settings", settings)
             if names := changed_settings(before, settings):
                 changes.note("set", f"{program.folder}: {names}")
+        if obstacle := self._senders_obstacle(name, bundle_sha256):
+            changes.failures.append(f"{folder} is left as it is, because it has a lane or a connector, and {obstacle}")
+            return False
         manifest["sha256"] = {
             path: hashlib.sha256(files[path]).hexdigest() for path in sorted(files) if not path.endswith(FIRST_START)
         }
@@ -250,6 +260,24 @@ class Planner:
             elif path.endswith((FIRST_START, ".key")) or path in earlier.get("sha256", ()) or path == BUNDLE:
                 changes.add("remove", present[path], present[path].unlink)
         return any(written)
+
+    def _senders_obstacle(self, machine: str, bundle_sha256: str) -> str:
+        """Return why this release would stop a machine's lanes or connectors, or an empty string."""
+        site = self._site
+        kinds = {each.kind for each in site.programs if each.machine == machine}
+        if kinds.isdisjoint(("lanes", "connectors")):
+            return ""
+        if self._ledger is not None:
+            return refusal_text(self._ledger.contracts)
+        # No version is ever deactivated, so the genesis record may show that the ledger has them.
+        founded_with = dict.fromkeys(MANDATORY_CONTRACTS, 1) | _read_genesis(site).contracts
+        bundle = site.folder / "machines" / machine / BUNDLE
+        is_upgrade = bool(bundle_sha256) and not (bundle.exists() and _sha256(bundle) == bundle_sha256)
+        # If the machine has a node, this release may be the repair without which no gateway becomes ready.
+        has_node = not kinds.isdisjoint(("validators", "gateways"))
+        if is_upgrade and missing_versions(founded_with) and not has_node:
+            return "only a gateway can tell whether the ledger has the contract versions for this release"
+        return ""
 
     def _program_files(
         self, program: Program, initial: dict[str, Any], managed: dict[str, Any]
@@ -408,11 +436,16 @@ class Planner:
             changes.add("remove", marker, marker.unlink)
 
 
-def _check_sources(site: Installation) -> None:
+def _read_genesis(site: Installation) -> Genesis:
     path = site.folder / "genesis.cbor"
     genesis = parse_entry(path.read_bytes())
     if not isinstance(genesis, Genesis):
         raise ConfigError(f"{path}: is not a genesis record: restore it from the backup")
+    return genesis
+
+
+def _check_sources(site: Installation) -> None:
+    genesis = _read_genesis(site)
     for source in parse_sources(site.copy_from):
         if source["authority"] not in [authority.name for authority in genesis.authorities]:
             raise ConfigError(f"{site.path}: copy_from: {source['authority']} is no authority of this network")

@@ -54,20 +54,20 @@ async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch)
     [([], [2, "traffic", "clerks"]), (["--no-clerks", "--validators", "1"], [1, "traffic"])],
 )
 def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options, expected):
-    started, without_lanes = [], SimpleNamespace(contracts=("escort:7",))
+    started = []
 
     def task(name):
         async def run():
             started.append(name)
             await asyncio.sleep(0)  # the other tasks start meanwhile
 
-        return SimpleNamespace(run=run, pace=SimpleNamespace(trucks=8))
+        return SimpleNamespace(run=run, pace=SimpleNamespace(trucks=0))
 
     @asynccontextmanager
     async def demonstration(*_, validators, **__):
         started.append(validators)
         yield SimpleNamespace(
-            clients={}, traffic=task("traffic"), scenario=without_lanes, running=None, _bridge_processes=()
+            clients={}, traffic=task("traffic"), scenario=None, obstacle="", running=None, _bridge_processes=()
         )
 
     monkeypatch.setattr(up, "demonstration", demonstration)

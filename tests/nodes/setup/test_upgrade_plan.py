@@ -13,7 +13,7 @@ from tests.support.releases.history import CONTRACTS as RECORDED
 from tests.support.releases.history import RELEASES
 
 NEW, OLD = current_release(), max(PAST_RELEASES, key=release_number)
-UPGRADE = {"contract": {"name": "trip", "from": 1, "to": default_versions()["trip"]}}
+UPGRADE = {"contract": {"name": "registry", "from": 4, "to": default_versions()["registry"]}}
 UNKNOWN = {"contract": {"name": "trip", "from": 1, "to": 99, "release": "9.0.0"}}
 
 
@@ -39,20 +39,26 @@ def status_of(releases, needed=1, down=()):
     }
 
 
-def step(down=(), proposed=(), by="b", **releases):
+def next_step(down=(), proposed=(), by="b", contracts=None, status=None, governance=None, **releases):
     releases = dict.fromkeys(("a1", "a2", "b1"), NEW) | releases
     members = [
         {"name": each, "party": each[0], "role": "voter", "reachable": each not in down, "leader": each == "a1"}
         for each in releases
     ]
-    governance = {
+    in_force = default_versions() | (contracts or {"registry": 4})
+    usual = {
         "authorities": ["a", "b"],
-        "contracts": [{"name": name, "version": to} for name, to in (default_versions() | {"trip": 1}).items()],
+        "contracts": [{"name": name, "version": to} for name, to in in_force.items()],
         "approved": [],
         "open": [{"id": f"{by}/1", "proposal": "ab", "changes": proposed, "approvals": [{"authority": by}]}]
         * bool(proposed),
     }
-    found = UpgradePlan(status_of(releases, down=down), {"members": members}, governance, []).next_step()
+    status = status_of(releases, down=down) | (status or {})
+    return UpgradePlan(status, {"members": members}, usual | (governance or {}), []).next_step()
+
+
+def step(**network):
+    found = next_step(**network)
     return found.node or found.action
 
 
@@ -90,6 +96,44 @@ def test_a_version_waits_for_as_many_validators_as_the_policy_needs(reported, ne
 )
 def test_the_next_step(network, expected):
     assert step(**network) == expected
+
+
+OLD_ESCORT = {"escort": 10}
+OLD_LANE = {"programs": [{"name": "exit", "reachable": True, "release": OLD}]}
+
+
+@pytest.mark.parametrize(
+    ("network", "expected"),
+    [
+        ({"a1": OLD, "a2": OLD, "b1": OLD}, "propose"),
+        ({"status": OLD_LANE}, "propose"),
+        ({"b1": OLD}, "propose"),
+        ({"status": OLD_LANE, "proposed": [{"contract": {"name": "escort", "from": 10, "to": 11}}]}, "approve"),
+        ({"a1": OLD, "status": {"ready": False}}, "a1"),
+        ({"down": ["b1"], "status": OLD_LANE | {"ready": False}}, "wait"),
+        ({"status": OLD_LANE, "governance": {"authorities": []}}, "none"),
+    ],
+)
+def test_the_previous_contracts_are_activated_before_anything_but_a_repair_is_installed(network, expected):
+    assert step(contracts=OLD_ESCORT, **network) == expected
+
+
+def test_that_activation_names_only_versions_that_the_previous_release_has(monkeypatch):
+    monkeypatch.setattr("comity._nodes.setup.upgrade_plan.newest_versions", lambda: default_versions() | {"escort": 99})
+
+    found = next_step(contracts=OLD_ESCORT, b1=OLD, status=OLD_LANE)
+
+    assert found.command.endswith("--contract escort=11")
+    assert f"need the contract versions of {OLD}" in found.text
+
+
+@pytest.mark.parametrize(("version", "is_explained"), [(4, True), (5, False)])
+def test_a_ledger_that_makes_no_blocks_by_itself_is_told_how_to_get_them(version, is_explained):
+    approved = [{"id": "b/1", "changes": [UPGRADE], "effect_height": 9}]
+
+    found = next_step(contracts={"registry": 4, "governance": version}, governance={"approved": approved})
+
+    assert ("propose something else" in found.text) == is_explained
 
 
 @pytest.mark.parametrize(
