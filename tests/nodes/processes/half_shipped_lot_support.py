@@ -24,12 +24,12 @@ def fields_of(kind, payload):
 class PostOnNetwork(TripScript):
     """Sends the statements of `TripScript` to a gateway, which raises if it rejects one."""
 
-    def __init__(self, network, url):
+    def __init__(self, network, url, trust=None):
         super().__init__(itertools.count(700_001))
         self.acknowledged = []
         self._url = url
         self._folder = network.directory
-        self._trust = network.authorities[0].policy.with_suffix(".trust")
+        self._trust = trust or network.authorities[0].policy.with_suffix(".trust")
         self.keys = {
             f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
         }
