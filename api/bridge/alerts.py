@@ -37,16 +37,15 @@ class LaneAlert:
 
     def document(self) -> dict[str, Any]:
         """Return the body for `PUT /v1/gates/{lane}`, without secrets, and cut to what a gateway accepts."""
-        document = {
+        return {
             "since_ms": self.since_ms,
             "why": self.why,
             "detail": redact(self.detail)[:_DETAIL_CHARS],
             "movement": self.movement,
             "there": [each[:_WORD_CHARS] for each in self.there[:_WORDS]],
             "missing": [each[:_WORD_CHARS] for each in self.missing[:_WORDS]],
+            "device": self.device[:_WORD_CHARS],
         }
-        # Gateways of earlier releases refuse the key.
-        return document | {"device": self.device[:_WORD_CHARS]} if self.device else document
 
 
 class Reason(StrEnum):
@@ -60,7 +59,6 @@ class Reason(StrEnum):
     OBJECTION = auto()
     ALREADY_PASSED = auto()
     INCOMPLETE = auto()
-    TRUCK_SILENT = auto()
     OTHER_STATE = auto()
     REFUSED = auto()
     REFUSED_LATER = auto()
@@ -70,6 +68,7 @@ class Reason(StrEnum):
     USED_PASS = auto()
     NO_OFFER = auto()
     STOPPED = auto()
+    OUTDATED_LEDGER = auto()
     NO_KEY = auto()
     BARRIER = auto()
     NOT_PASSED = auto()
@@ -93,7 +92,6 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.OBJECTION: "another system objects",
     Reason.ALREADY_PASSED: "a vehicle with this movement has passed already",
     Reason.INCOMPLETE: "not everything could be read",
-    Reason.TRUCK_SILENT: "the truck has not reported the border",
     Reason.OTHER_STATE: "the movement waits for something else",
     Reason.REFUSED: "the ledger has refused what was read",
     Reason.REFUSED_LATER: "the vehicle has passed without a connection, and the ledger has refused it since",
@@ -103,6 +101,7 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.USED_PASS: "the ledger cannot be asked, and a vehicle has passed with this crossing pass",
     Reason.NO_OFFER: "the ledger cannot be asked, and no offer of the exit lane has come",
     Reason.STOPPED: "an officer has stopped the vehicle at this lane",
+    Reason.OUTDATED_LEDGER: "the ledger is outdated",
     Reason.NO_KEY: "the token with the key of this lane cannot be reached",
     Reason.BARRIER: "the barrier does not open",
     Reason.NOT_PASSED: "the barrier was told to open, and the vehicle is still in the lane",
@@ -115,12 +114,6 @@ HALT_REASONS: Final[Mapping[str, str]] = {
     Reason.NOT_LEFT: "the vehicle was sent out of the lane, and still blocks it",
     Reason.NOT_RETURNED: "the vehicle was sent out of the lane, and has not come back",
     Reason.FINDING: "a finding blocks the vehicle until an officer decides",
-}
-# The reasons of an alert about a device.
-DEVICE_REASONS: Final[Mapping[str, str]] = {
-    "device_silent": "the device has stopped reporting",
-    "device_fault": "the device cannot be reached or understood",
-    "session_lost": "the broker has lost the bridge's session, so messages may be missing",
 }
 
 

@@ -31,7 +31,7 @@ from comity._api.bridge.alerts import ALERT_INTERVAL_S, LaneAlert, with_timeout
 from comity._api.client.exchange import ClientError
 from comity._ledger.keys.token import KeyUnavailable
 
-# The keys of `api.bridge.alerts.DEVICE_REASONS`.
+# The reasons of an alert about a device. The console has a translation of each.
 DEVICE_SILENT, DEVICE_FAULT, SESSION_LOST = "device_silent", "device_fault", "session_lost"
 CHECK_INTERVAL_S: Final = 1.0
 # How long to wait after the gateway has refused an alert or could not be reached.

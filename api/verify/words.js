@@ -450,6 +450,7 @@ export const WORDS = {
   "gate.why.not_returned": ["The truck has not come back to the lane.", "Машина не вернулась на полосу.", "Көлік жолаққа оралмады.", "车辆未返回车道。"],
   "gate.why.stopped": ["An officer holds this truck.", "Инспектор задержал эту машину.", "Инспектор бұл көлікті ұстады.", "关员已暂扣该车辆。"],
   "gate.why.used_pass": ["No connection, and this crossing pass was used before.", "Связи нет, и этот пропуск уже использован.", "Байланыс жоқ, бұл рұқсаттама бұрын қолданылған.", "无连接，且该通行证已被使用。"],
+  "gate.why.outdated_ledger": ["The lane stays shut until the registrars activate newer contracts on the ledger.", "Полоса закрыта, пока регистраторы не введут в действие более новые контракты в реестре.", "Тіркеушілер тізілімде жаңарақ келісімшарттарды қолданысқа енгізгенше жолақ жабық тұрады.", "登记员在账本上启用更新的合约之前，本车道保持关闭。"],
   "gate.why.no_key": ["The hardware key of this lane cannot be reached.", "Аппаратный ключ этой полосы недоступен.", "Бұл жолақтың аппараттық кілтіне қол жетпейді.", "无法访问本车道的硬件密钥。"],
   "gate.why.barrier": ["The barrier does not open.", "Шлагбаум не открывается.", "Шлагбаум ашылмайды.", "道闸无法打开。"],
   "gate.why.finding": ["A finding blocks the vehicle until an officer decides.", "Расхождение задерживает транспорт до решения инспектора.", "Сәйкессіздік көлікті инспектор шешім қабылдағанша ұстап тұр.", "发现异常，车辆须待关员处理后放行。"],

@@ -34,9 +34,6 @@ GATEWAY = ("--gateway", "http://127.0.0.1")  # never dialled
 class SharedLedger(PassPost, IndexedPost):
     """The lanes read it directly, and the gateway through a validator's indexes."""
 
-    def __init__(self):
-        super().__init__(8)
-
 
 class SiteLink(PassLink):
     is_down = False  # for this lane alone

@@ -8,10 +8,10 @@ import pytest
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.state import Hold
-from comity._api.bridge.lane.core.visit import READING
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.client.exchange import Unreachable, error_of
+from comity._api.protocol.lanes import READING
 from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ, grams
 from tests.support.lanes.single_trucks import (

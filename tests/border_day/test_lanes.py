@@ -5,6 +5,7 @@ import pytest
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._contracts.queries.figures.crossings import traffic_of, traffic_report
 from tests.support.contracts.freight import EMPTY
+from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.lane_on_contracts import ENTRY, EXIT, YARD, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import CN, KZ, KZ_SYSTEM, MINUTE, WHY, box, grams
 from tests.support.lanes.single_trucks import PLATE, TRAILER, drives_in, opens, trip
@@ -20,19 +21,18 @@ def gate(p, tmp_path):
     return lambda signs, name="", **rules: LaneOnContracts(p, tmp_path, signs, name, **rules)
 
 
-@pytest.mark.parametrize("version", [6, 7])
-async def test_a_swapped_container_without_a_seal_is_held(tmp_path, version):
-    p = LanePost(version)
+async def test_a_swapped_container_without_a_seal_is_held(p, tmp_path):
     mrn = trip(p, "started", containers=[box(1)], seals=[])
     assert not await drives_in(LaneOnContracts(p, tmp_path, EXIT), mrn, containers=[box(9)])
     assert p.open(mrn) == ["container_missing", "container_unknown"]
 
 
 async def test_a_running_lane_and_a_truck_under_way_follow_the_changeover(tmp_path):
-    p = LanePost(6)
+    p = LanePost()
+    p.under("escort", 6)
     mrn, lane = trip(p, "started"), LaneOnContracts(p, tmp_path, EXIT)
     assert not await drives_in(lane, mrn, plate=["KZ/778A8C18"])
-    p.under("escort", 7)
+    p.under("escort", NEWEST_ESCORT)
     assert await drives_in(lane, mrn, plate=["KZ/778A8C18"])
 
 

@@ -24,6 +24,7 @@ from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds
 from tests.border_day.gateway_site import GATEWAY, gateway_site
 from tests.support.commands import run_command
+from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import POLICY, IndexedPost
 from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, STEPPE, WHY
@@ -57,6 +58,12 @@ def mrn(site):
     hold_for_alarm(site, PLATE)
     site.answer_findings(mrn)
     return mrn
+
+
+def note_under_escort_9(site, who, mrn, note):
+    """Records may have a lift's note in another's name, which later versions reject."""
+    site.ledger.under("escort", 9).do("note", who, mrn, note)
+    site.ledger.under("escort", NEWEST_ESCORT)
 
 
 def listed(site):
@@ -129,8 +136,8 @@ def test_a_released_programs_lifting_is_a_task_that_only_its_own_note_ends(site,
     site.ledger.do("note", KZ, mrn, lifting_note(KZ))
     site.wait(120)
     site.gateway.set_hold(mrn, False)
-    site.ledger.do("note", CN, mrn, lifting_note(KZ))
-    site.ledger.do("note", KZ, mrn, lifting_note(GATE))
+    note_under_escort_9(site, CN, mrn, lifting_note(KZ))
+    note_under_escort_9(site, KZ, mrn, lifting_note(GATE))
     site.ledger.do("note", KZ, mrn, {"kind": "reference", "record": f"registry/{KZ}"})
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
     movement(site, "holds", "--sign-notes")
@@ -225,7 +232,7 @@ def test_a_repeated_order_gets_its_first_receipt_after_the_lane_has_closed_the_a
 
 def test_a_programs_note_ends_no_task(site, mrn):
     site.gateway.set_hold(mrn, False)
-    site.ledger.do("note", KZ_SYSTEM, mrn, lifting_note(KZ))
+    note_under_escort_9(site, KZ_SYSTEM, mrn, lifting_note(KZ))
     assert [task["movement"] for task in listed(site)["unrecorded"]] == [mrn]
 
 

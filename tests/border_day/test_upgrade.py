@@ -5,6 +5,7 @@ import pickle
 import shutil
 
 from comity._api.bridge.lane.core.events import OfficersOrder
+from comity._api.protocol.required_versions import required_versions
 from tests.border_day.gateway_site import gateway_site
 from tests.border_day.outage import PassGate
 from tests.support.harnesses.lane_on_contracts import EXIT, PassPost
@@ -53,6 +54,8 @@ async def test_the_truck_on_the_scale_the_one_aside_and_the_unsent_statements_ar
     their_mrns, ledger.now_ms, records = pickle.loads((old / "ledger").read_bytes())
     assert their_mrns == mrns
     ledger.state.records.update(records)
+    for name, version in required_versions().items():  # they are activated before a lane is upgraded
+        ledger.under(name, version)
     ledger.is_down = True
     lane.device.close()
     lane.device = None

@@ -41,17 +41,15 @@ def test_the_table_counts_a_mass_only_on_the_scale_and_never_gives_a_load_to_ano
         assert all(Effect.COUNT_MASS not in each for each in TRANSITIONS[state].values())
 
 
-@pytest.mark.parametrize("version", [6, 7, None])
 @pytest.mark.parametrize("behind", [BEHIND, NEAR])
-async def test_the_plate_of_the_truck_behind_opens_nothing_for_a_held_one(tmp_path, version, behind):
-    p = LanePost(version)
+async def test_the_plate_of_the_truck_behind_opens_nothing_for_a_held_one(p, tmp_path, behind):
     held, other, lane = empty(p, PLATE), empty(p, behind), LaneOnContracts(p, tmp_path, EXIT)
     p.do("incident", KZ, held, {"code": "customs_hold"})
     assert not await drives_in(lane, held, 15)
-    for why in ("ambiguous", "incomplete" if (behind, version) == (NEAR, 6) else "ambiguous"):
+    for _ in range(2):
         lane.see(plate=[behind])
         assert not await opens(lane)
-        assert (lane.alert.why, p.view(other)["readings"]) == (why, [])
+        assert (lane.alert.why, p.view(other)["readings"]) == ("ambiguous", [])
         lane.start()
         weigh(lane, 15)
     assert await drives_in(lane, other, 15)

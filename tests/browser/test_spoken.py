@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from comity._api.bridge.alerts import DEVICE_REASONS, HALT_REASONS
+from comity._api.bridge.alerts import HALT_REASONS
+from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, SESSION_LOST
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.protocol.problems import PROBLEMS
 from comity._contracts.catalogue import CONTRACTS
@@ -103,7 +104,7 @@ def test_gate_messages_are_translated_into_every_language(call: Any) -> None:
     )
     parts = [*seen.there(), "seal HS0000184", "container CSQU3054383", "seals", "vehicle", "pass"]
     calls = [[each, "screens/queue/gates", "readingText", text] for each in OTHERS for text in parts]
-    reasons = [*HALT_REASONS, *DEVICE_REASONS]
+    reasons = [*HALT_REASONS, DEVICE_FAULT, DEVICE_SILENT, SESSION_LOST]
     calls += [[each, "core/i18n", "word", "gate.why", why] for each in OTHERS for why in reasons]
     about = ["held", "at_border", "mass_out_of_tolerance", "seal_readings_differ", "mass, seal_broken"]
     about.append("the proof of the movement does not hold")

@@ -19,7 +19,7 @@ from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink
+from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink, ledger_at
 from tests.support.nodes.lane_config import written
 from tests.support.proofs.proving import POLICY
 from tests.support.waiting import PATIENCE_S, until
@@ -73,7 +73,7 @@ def set_up(folder: Path, monkeypatch: pytest.MonkeyPatch, link: ScriptedLink) ->
 
 
 async def test_a_dry_run_sends_no_photo(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    link, said = ScriptedLink(c.at("started", 3)), Said()
+    link, said = ScriptedLink(ledger_at("started")), Said()
     async with (
         lane(set_up(tmp_path, monkeypatch, link), said, dry_run=True) as address,
         httpx.AsyncClient(base_url=address, trust_env=False, timeout=PATIENCE_S) as device,
@@ -89,7 +89,7 @@ async def test_two_lanes_do_not_keep_their_vehicles_in_one_folder(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """After a power cut, each would open its barrier for the vehicle of the other."""
-    file = set_up(tmp_path, monkeypatch, ScriptedLink(c.at("started", 3)))
+    file = set_up(tmp_path, monkeypatch, ScriptedLink(ledger_at("started")))
     other = tmp_path / "other.toml"
     other.write_text(file.read_text().replace(GATE, f"{GATE}-3"))
     told = asyncio.Event()

@@ -6,8 +6,7 @@ import asyncio
 from dataclasses import dataclass
 from typing import Any, Final, Protocol
 
-from comity._api.bridge.drivers.command_errors import AnswerLost
-from comity._api.bridge.drivers.command_errors import BarrierFailed as BarrierFailed
+from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._api.bridge.drivers.http_device import RESPONSE_TIMEOUT_S, HttpCommand
 from comity._api.bridge.drivers.mqtt import Broker, BrokerRefused, MqttListener, publish_once
 from comity._api.bridge.drivers.mqtt_connection import Unacknowledged

@@ -8,10 +8,11 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import tempfile
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.runtime.redaction import redact
@@ -144,7 +145,8 @@ def check_devices(devices: LaneDevices, *, is_in_use: bool = False) -> list[Brid
 
 def try_commands(devices: LaneDevices) -> list[BridgeCheckResult]:
     """Command each barrier and the trigger once, and set the sign to `wait`."""
-    from comity._api.bridge.drivers.barrier import BarrierFailed, MqttBarrier
+    from comity._api.bridge.drivers.barrier import MqttBarrier
+    from comity._api.bridge.drivers.command_errors import BarrierFailed
 
     commands, found = {}, []
     for name, output in (("barrier", devices.barrier), ("side exit", devices.side_exit), ("trigger", devices.trigger)):
@@ -182,7 +184,8 @@ def _check_listening(host: str, port: int) -> BridgeCheckResult:
 
 def _check_output(name: str, device: object, is_in_use: bool) -> BridgeCheckResult:
     """Try as much of a barrier or a sign as moves nothing, and say how much that was."""
-    from comity._api.bridge.drivers.barrier import BarrierFailed, MqttBarrier, OpcUaBarrier
+    from comity._api.bridge.drivers.barrier import MqttBarrier, OpcUaBarrier
+    from comity._api.bridge.drivers.command_errors import BarrierFailed
     from comity._api.bridge.drivers.http_device import HttpCommand
     from comity._api.bridge.drivers.mqtt import BrokerRefused, try_broker
     from comity._api.bridge.drivers.mqtt_connection import MQTT_5
@@ -220,7 +223,10 @@ async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
 def check_ledger(
     ledger: LedgerConfig, keys: dict[str, PrivateKey], steps: tuple[str, ...] = ()
 ) -> list[BridgeCheckResult]:
-    """Check that each gateway serves the configured authority and log, and that the keys are enrolled."""
+    """Check that each gateway serves the configured authority and log, and that the keys are enrolled.
+
+    `steps` are those of a lane, which also needs the required contract versions.
+    """
     return [each for url in ledger._gateways for each in _check_gateway(replace(ledger, gateway=url), keys, steps)]
 
 
@@ -234,6 +240,7 @@ def _check_gateway(
     try:
         with http.Client(ledger.gateway, verify=ledger._gateway_ca or True, retry=http.Retry(attempts=1)) as client:
             status = client.status()
+            governance = client.governance() if steps else None
     except http.ClientError as error:
         return [BridgeCheckResult(what, str(error), unavailable=True), unchecked]
     for name, expected, got in (
@@ -259,11 +266,21 @@ def _check_gateway(
             progress(number, len(keys))
             if trouble := _enrolment_problem(ledger, name, key, steps):
                 troubles.setdefault(trouble, []).append(name)
-    found = [BridgeCheckResult(what)]
+    found = [BridgeCheckResult(what, _versions_problem(governance) if governance else "")]
     for trouble, names in troubles.items():
         more = f" and {len(names) - LISTED_NAMES} more" if len(names) > LISTED_NAMES else ""
         found.append(BridgeCheckResult(f"enrolled: {', '.join(names[:LISTED_NAMES])}{more}", trouble))
     return found if troubles else [*found, BridgeCheckResult(f"enrolled: all {len(keys)} keys")]
+
+
+def _versions_problem(governance: Mapping[str, Any]) -> str:
+    from comity._api.protocol.required_versions import OutdatedLedger, check_required_versions, versions_in_force
+
+    try:
+        check_required_versions(versions_in_force(governance))
+    except OutdatedLedger as error:
+        return str(error.args[0])
+    return ""
 
 
 def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey, steps: tuple[str, ...]) -> str:

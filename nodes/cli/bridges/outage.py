@@ -195,8 +195,8 @@ def _is_about(hold: Hold, *names: str) -> bool:
 def _stops(config: LaneConfig) -> dict[str, str]:
     """Return the reason for each name that a lane stops, whether by this command or by its side's holds."""
     from comity._api.bridge.lane.core.holds import describe
-    from comity._api.bridge.lane.core.visit import READING
     from comity._api.bridge.lane.shell.stops import Stops
+    from comity._api.protocol.lanes import READING
 
     held = {name: describe(hold_id, hold) for hold_id, hold in _holds(config).items() for name in hold.names}
     stopped = {_as_argument(name): reason for name, reason in Stops(config.data).reasons().items()}
@@ -238,13 +238,14 @@ def passes(file: Path, as_json: bool) -> None:
     config, now_s = local_lane(file), int(time.time())
     with using_data(config):
         store = PassStore(config.data, now_s, lambda text: click.echo(text, err=True))
-        stops = _stops(config)
+        stops, refusal = _stops(config), saved_state(config).ledger_refusal
         rules, trucks = config.rules, [*_trucks(store, config, now_s)]
     unknown = ", ".join(each for each in rules.exit_lanes if each not in store.lanes)
     faults = {
         "it signs neither offer nor accept": not rules.border_step,
         "opens_offline is false": not rules.opens_offline,
-        "it has not reached a ledger with version 7 of escort yet": not store.lanes,
+        refusal: refusal,
+        "it has not reached its gateway yet": not store.lanes,
         "it has no exit_lanes": rules.border_step == "accept" and not rules.exit_lanes,
         f"it has no key of {unknown}": unknown,
         "passes have expired": any(each["state"] == "expired" for each in trucks),

@@ -12,7 +12,7 @@ from comity._api.bridge.health import DEVICE_FAULT, RETRY_DELAY_S, SESSION_LOST,
 from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.routes.records.gates import Need
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import ScriptedLane, ScriptedLink
+from tests.support.harnesses.scripted_lane import ScriptedLane, ScriptedLink, ledger_at
 
 
 class Queue:
@@ -101,7 +101,7 @@ async def test_only_a_driving_truck_counts_as_silent_and_only_while_the_broker_i
 
 
 async def test_a_barrier_that_does_not_open_is_logged_once_and_shown_until_it_does(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     gate.barrier.stuck = True
     gate.see_all()
     await gate.go()
@@ -115,7 +115,7 @@ async def test_a_barrier_that_does_not_open_is_logged_once_and_shown_until_it_do
 
 
 async def test_a_statement_that_never_becomes_final_calls_an_officer(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3), final=False), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border"), final=False), ("offer",))
     gate.see_all()
     await gate.go()
     gate.now_ms += 91_000

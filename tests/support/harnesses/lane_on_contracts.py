@@ -29,7 +29,6 @@ from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.exchange import RejectedStatement, Unreachable, error_of
 from comity._api.gateway.access.access import named_by_movement, principal_of
-from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.lane_steps import is_for_figures
 from comity._contracts.escort.record import decode_movement
@@ -175,8 +174,7 @@ class LaneOnContracts:
         self.side = side
         self.cameras = cameras
         self.who = ledger.enrol(f"{side}/lane/{name}", "terminal")
-        if version_in_force({"contracts": contracts_view(ledger.state.records)}, "escort") >= 8:
-            customs.lane(ledger, self.who, *signs)
+        customs.lane(ledger, self.who, *signs)
         self.link, self.folder = PostLink(ledger, self.who), folder / name
         self.folder.mkdir()
         usual = {"settle_s": 0, "reads_trailers": True, "devices": ("containers", "seals", "weighbridge")}

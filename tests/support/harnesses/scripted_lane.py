@@ -3,7 +3,7 @@
 The contracts are real. Use `LaneOnContracts` for what a lane decides about trucks.
 
     async def test_the_barrier_waits_for_finality(tmp_path):
-        link = ScriptedLink(c.at("at_border", 3), final=False)
+        link = ScriptedLink(ledger_at("at_border"), final=False)
         lane = ScriptedLane(tmp_path, link, ("offer",))
 
         lane.see_all()
@@ -24,19 +24,21 @@ from pathlib import Path
 from typing import Any
 
 from comity._api.bridge.alerts import LaneAlert
-from comity._api.bridge.drivers.barrier import BarrierFailed
+from comity._api.bridge.drivers.command_errors import BarrierFailed
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read
 from comity._api.bridge.lane.shell.lane import Lane
-from comity._api.client.exchange import ClientError, RejectedStatement, Unreachable
+from comity._api.client.exchange import ClientError, RejectedStatement, Unreachable, error_of
 from comity._api.client.onboard import OnboardDevice
 from comity._api.gateway.access.access import named_by_movement, principal_of
+from comity._contracts.escort.lane_steps import is_for_figures
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.governed_settings import contracts_view
 from comity._contracts.views import movement_view
 from comity._ledger.algorithms import PrivateKey, PublicKey
 from comity._ledger.statement import parse_statement
 from tests.support.contracts import corridor as c
+from tests.support.contracts import today
 from tests.support.proofs.proving import POLICY, SIGNERS, Proven
 
 VEHICLE = "fleet/BKT-0001"
@@ -45,6 +47,11 @@ GATE, FAR_GATE = "kz/terminal/bakhty", "cn/terminal/baketu"
 PLATE = ReaderConfig("lpr", "vehicle", "plate")
 SEALS = ReaderConfig("rfid", "seals", "tags")
 PHOTO = ReaderConfig("camera", "photo")
+
+
+def ledger_at(state: str) -> c.MemoryLedger:
+    """Return a ledger with the newest contracts, whose one movement is in this state."""
+    return c.to_movement(today.to("recognise", today.NEWEST_ESCORT), state)
 
 
 @dataclass
@@ -77,6 +84,11 @@ class ScriptedLink:
     def __post_init__(self) -> None:
         self.proven = dict(self.ledger.state.records)
 
+    @property
+    def steps(self) -> list[str]:
+        """What was said, without the mere readings, which a lane signs again after a restart."""
+        return [event for event in self.said if event != "read"]
+
     def _there(self) -> None:
         if self.away:
             raise self.without
@@ -88,7 +100,7 @@ class ScriptedLink:
     def _there_to_see(self) -> None:
         self._there()
         if not self._sees():
-            raise ClientError("there is no such movement")
+            raise error_of({"type": "urn:comity:problem:not-found", "status": 404})
 
     def trying_once(self) -> ScriptedLink:
         return self
@@ -106,7 +118,8 @@ class ScriptedLink:
         )
         if outcome is not Outcome.ACCEPTED:
             raise RejectedStatement("rejected", {"outcome": outcome.fact, "outcome_code": int(outcome)})
-        self.said.append(statement.kind.removeprefix("escort."))
+        if not is_for_figures(statement.payload):
+            self.said.append(statement.kind.removeprefix("escort."))
         return SubmitAnswer()
 
     async def put_attachment(self, media_type: str, data: bytes) -> bool:
@@ -194,6 +207,12 @@ class ScriptedLane:
     async def go(self, rounds: int = 6) -> None:
         for _ in range(rounds):
             await self.lane.step()
+
+    async def go_on_reading(self) -> None:
+        """Let the lane work through the time for which it reads again what differs from the record."""
+        await self.go()
+        self.now_ms += round(self.rules.reread_s * 1000)
+        await self.go()
 
     def see_all(self, mass_g: int = c.MASS) -> None:
         self.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))

@@ -6,7 +6,8 @@ from typing import Final
 
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings
-from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.lanes import READING
 from comity._api.protocol.plates import fitting, may_be_misread
 
 # An answer that is heard in an empty lane counts as heard during the next visit.

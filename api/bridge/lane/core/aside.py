@@ -92,7 +92,7 @@ def look_up(lane: LaneContext) -> None:
 
 def _has_passed_elsewhere(lane: LaneContext, view: MovementView) -> bool:
     step = lane.rules.signs[-1]
-    lanes = {clearance["lane"] for clearance in view.get("clearances", ()) if clearance["step"] == step}
+    lanes = {clearance["lane"] for clearance in view["clearances"] if clearance["step"] == step}
     return bool(lanes - {lane.terminal}) and has_taken(step, view)
 
 

@@ -46,7 +46,7 @@ from comity._contracts.view_types.movement import MovementView
 def _rests_on_one_reading(rules: LaneRules, visit: Visit, view: MovementView) -> bool:
     """Return whether a single camera names the movement, although the lane has the means to confirm it."""
     own = plates_of(view)
-    if not (rules.confirms_plates or (rules.reads_trailers and view.get("trailer"))):
+    if not (rules.confirms_plates or (rules.reads_trailers and view["trailer"])):
         return False
     matched = identifiers_of(view).intersection(identifiers_read(visit))
     is_tagged = any(each in own for each in visit.identity.tagged.values())
@@ -77,7 +77,7 @@ class _Evidence:
 
     @property
     def read(self) -> set[Identifier]:
-        has_new_seals = self.view.get("milestone") in ("planned", "loaded")  # they are on no record yet
+        has_new_seals = self.view["milestone"] in ("planned", "loaded")  # they are on no record yet
         return {(kind, text) for kind, text in identifiers_read(self.visit) if not (has_new_seals and kind == "seal")}
 
     @property
@@ -200,8 +200,8 @@ def doubt(rules: LaneRules, visit: Visit, view: MovementView, in_use: Collection
 
 
 def _has_readable_rear(rules: LaneRules, view: MovementView) -> bool:
-    has_containers = rules.has_container_camera and view["containers"] and not view.get("by_crane")
-    return bool(has_containers or (rules.reads_trailers and view.get("trailer")))
+    has_containers = rules.has_container_camera and view["containers"] and not view["by_crane"]
+    return bool(has_containers or (rules.reads_trailers and view["trailer"]))
 
 
 def _has_own_trailer(evidence: _Evidence) -> bool:
@@ -230,7 +230,7 @@ def _unconfirmed_partial_plate(evidence: _Evidence) -> PlateReading | None:
 def _has_second_identifier(evidence: _Evidence) -> bool:
     """A radio also hears the tag and the seal of the truck behind, so they do not outweigh a foreign trailer."""
     visit = evidence.visit
-    if visit.seen.trailer and evidence.view.get("trailer") and not _has_own_trailer(evidence):
+    if visit.seen.trailer and evidence.view["trailer"] and not _has_own_trailer(evidence):
         return False
     return evidence.support > 1 or any(plate in evidence.own for plate in evidence.tagged)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Final
 
 from comity._api.bridge.lane.core.events import LaneEffect, Local, Log, PlatesInUse
 from comity._api.bridge.lane.core.rules import LaneRules
@@ -13,8 +12,6 @@ from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.core.visit import Visit, has_lasted
 from comity._api.protocol.plates import Relation
 from comity._contracts.view_types.movement import MovementView
-
-_ESCORT_WITH_CLEARANCES: Final = 7
 
 
 @dataclass(slots=True)
@@ -31,10 +28,6 @@ class LaneContext:
     is_offline: bool = False
     effects: list[LaneEffect] = field(default_factory=list)
 
-    @property
-    def has_clearances(self) -> bool:
-        return self.state.escort_version >= _ESCORT_WITH_CLEARANCES
-
     def has_lasted(self, since_ms: int, seconds: float) -> bool:
         return has_lasted(since_ms, self.now_ms, seconds)
 
@@ -47,7 +40,7 @@ class LaneContext:
     def expect_passage(self, visit: Visit) -> None:
         """Note that the record may say that this truck has crossed, which the lane must correct if it does not."""
         pending = (visit.movement, visit.ticket)
-        if self.rules.border_step and self.has_clearances and pending not in self.state.pending:
+        if self.rules.border_step and pending not in self.state.pending:
             self.state.pending.append(pending)
 
     def log(self, text: str) -> None:

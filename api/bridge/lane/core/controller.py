@@ -13,6 +13,11 @@ The barrier opens once, when a proof that both authorities have cosigned shows
 | [a hold](docs/reference/holds.md) or `comity bridge stop` names the truck | that is lifted. It also applies offline |
 | the ledger has rejected the lane's statement | a retry succeeds, on a new reading or after 60 seconds |
 | the lane's hardware token is unavailable | the token is back |
+| the ledger lacks the previous release's contract versions | registrars [activate them](docs/guides/upgrade.md) |
+
+A lane that finds its ledger outdated signs nothing, and says so in its log and in the officers' queue. It still obeys
+holds, and sends what it had signed before. Neither an outage nor a restart lifts the refusal, and the lane resumes by
+itself after the activation. A lane that has not yet been able to ask [decides by passes](#offline).
 
 A stopped truck is on [the lanes' screen](docs/guides/officer.md#settle-a-stopped-truck) at once, and in the work queue
 after `patience_s` (90) seconds. Officers are also called if a truck still stands there `patience_s` after its barrier
@@ -65,7 +70,7 @@ from comity._api.bridge.lane.core.events import (
     Sign,
     Signal,
     Signed,
-    Version,
+    Versions,
 )
 from comity._api.bridge.lane.core.holds import halt_by_officer, take_holds
 from comity._api.bridge.lane.core.matching import identifiers_to_look_up
@@ -106,7 +111,8 @@ class LaneCore:
         self._clocks = DeviceClocks(state.clocks)
         # The vehicle may drive off before a barrier confirms its command, so these wait for the answer.
         self._deferred: list[DeviceReading | Signal] = []
-        self._barrier_error = self._outage_error = ""
+        self._barrier_error = self._outage_error = self._logged_refusal = ""
+        self._started_ms = now_ms
         self._offline_since_ms = self._last_offline_ms = self._triggered_ms = 0
         # The last time that the lane was empty, open, signing, or blocked for a known reason.
         self.accounted_ms = now_ms
@@ -142,8 +148,12 @@ class LaneCore:
 
     def alerts(self) -> dict[str, LaneAlert]:
         """Return what the officers' queue should show of this lane now."""
-        unrecorded = reports.alert(self.lane)
-        return self.director.alerts() | alarms.alerts(self.lane) | ({unrecorded.why: unrecorded} if unrecorded else {})
+        alerts = self.director.alerts() | alarms.alerts(self.lane)
+        if unrecorded := reports.alert(self.lane):
+            alerts[unrecorded.why] = unrecorded
+        if refusal := self.state.ledger_refusal:
+            alerts[Reason.OUTDATED_LEDGER] = LaneAlert(self._started_ms, Reason.OUTDATED_LEDGER, refusal, "", ())
+        return alerts
 
     def _dispatch(self, event: LaneEvent) -> None:
         lane = self.lane
@@ -170,8 +180,8 @@ class LaneCore:
             case PlatesInUse():
                 lane.in_use = event
                 self._online.plates_ms = lane.now_ms
-            case Version(escort):
-                state.escort_version = escort
+            case Versions():
+                self._take_versions(event)
             case OfficersOrder():
                 self.director.obey(event)
             case SideHolds():
@@ -187,6 +197,15 @@ class LaneCore:
                 self._take_commanded(event)
             case _:
                 self._advance(event)
+
+    def _take_versions(self, versions: Versions) -> None:
+        state = self.state
+        if versions.refusal and versions.refusal != self._logged_refusal:
+            self.lane.log(f"the lane signs nothing and stays shut: {versions.refusal}")
+        elif state.ledger_refusal and not versions.refusal:
+            self.lane.log("the ledger now has the contract versions that the lane needs")
+        state.ledger_refusal = self._logged_refusal = versions.refusal
+        state.escort_version = versions.escort
 
     def _take_records_of(self, news: Notice | Suspicion, found: Found) -> None:
         reports.take_records(self.lane, news, found)
@@ -274,7 +293,7 @@ class LaneCore:
             else:  # it may only have backed off the scale
                 is_over = lane.has_lasted(self._waited_ms[mrn, ticket], lane.rules.patience_s)
             # While its statements wait for the link, the truck may still cross on its pass.
-            if is_over and lane.rules.border_step and not lane.has_backlog(mrn):
+            if is_over and lane.rules.border_step and not (lane.has_backlog(mrn) or self.state.ledger_refusal):
                 about = {"step": lane.rules.border_step, "ticket": ticket, "opened": False, "kept_back": True}
                 lane.effects.append(Sign(READ, mrn, {"passage": about}))
 
@@ -290,6 +309,13 @@ class LaneCore:
     def _judge(self, visit: Visit, event: LaneEvent) -> Decision:
         lane = self.lane
         match event:
+            case Refused(step, outcome):
+                marks = visit.signing.marks_before
+                visit.signing = Signing(visit.signing.movement, marks, marks, outcome, step, lane.now_ms)
+            case Failed(halt):
+                return halt
+            case _ if self.state.ledger_refusal:
+                return Halt(Reason.OUTDATED_LEDGER, self.state.ledger_refusal)
             case Poll():
                 self._online.poll = event
                 return self._online.look_up(visit)
@@ -300,17 +326,12 @@ class LaneCore:
                 return self._online.take_records(visit, event)
             case Proven(view):
                 return self._online.take_proof(visit, view)
-            case Refused(step, outcome):
-                marks = visit.signing.marks_before
-                visit.signing = Signing(visit.signing.movement, marks, marks, outcome, step, lane.now_ms)
             case Outage():
                 return self._judge_outage(visit, event)
             case Passes(known, shown_fault):
                 if known is None:
                     return offline.decide_on_shown_pass(lane, visit, event, self._outage_error)
                 return offline.decide(lane, visit, known, shown_fault)
-            case Failed(halt):
-                return halt
         return None
 
     def _judge_outage(self, visit: Visit, outage: Outage) -> Decision:

@@ -58,7 +58,7 @@ from comity._api.bridge.lane.core.identification import (
     is_sent_here,
     last_changes,
 )
-from comity._api.bridge.lane.core.movement_status import READ
+from comity._api.bridge.lane.core.movement_status import READ, open_findings
 from comity._api.bridge.lane.core.readings import INTACT
 from comity._api.bridge.lane.core.sensors import AXLE_G
 from comity._api.bridge.lane.core.statements import CARRY_READINGS, lane_payload
@@ -158,14 +158,14 @@ class Case:
         return NO_MASS if self.lacks_mass() else None
 
     def _seal_the_load(self, turn: _Turn) -> Decision | _Rule:
-        if turn.due == "seal" and (not self._is_blocked() or self._open_findings() == ["seal_count"]):
+        if turn.due == "seal" and (not self._is_blocked() or open_findings(self.view) == ("seal_count",)):
             return self._seal(turn.last)
         return _Rule.DOES_NOT_APPLY
 
     def _stop_if_blocked(self, turn: _Turn) -> Decision | _Rule:
         if not self._is_blocked():
             return _Rule.DOES_NOT_APPLY
-        findings = ", ".join(self._open_findings())
+        findings = ", ".join(open_findings(self.view))
         halt = Halt(Reason.FINDING, findings) if findings else Halt(Reason.OTHER_STATE, self.view["state"])
         return self._report(turn.last, halt)
 
@@ -186,9 +186,6 @@ class Case:
 
     def _is_blocked(self) -> bool:
         return not BLOCKING_FLAGS.isdisjoint(self.view["flags"])
-
-    def _open_findings(self) -> list[str]:
-        return [*dict.fromkeys(each["kind"] for each in self.view["finding_details"] if each["open"])]
 
     def may_open(self) -> bool:
         """Return whether the record clears this very visit, and has all that the lane has read."""
@@ -221,7 +218,7 @@ class Case:
             return False
         if view["empty"] and self._clearance(WEIGH_IN):
             return True
-        aboard = () if view.get("by_crane") else view["containers"]
+        aboard = () if view["by_crane"] else view["containers"]
         return view["milestone"] == "planned" and could_be_empty(self.visit.seen.mass_g or 0, view["tare_g"], aboard)
 
     def _comes_to_weigh_out(self, loaded: tuple[str, ...]) -> bool:
@@ -244,9 +241,9 @@ class Case:
         for reading in self.view["readings"]:
             if reading["authority"] == self.view["destination"]:  # the record may not show that it is an officer's
                 readable -= {reading["trailer"], *(reading["containers"] or ())}
-        # Before `escort` 8, which sets the basis, the record does not show the exit lane's role either.
-        trusted = BY_CUSTOMS if self.view.get("tare_basis") else (*BY_CUSTOMS, NOT_SHOWN)
-        facts = self.view.get("summary", {}).get("witnessed", ())  # an earlier gateway does not say
+        # A record from before `escort` 8, which sets the basis, does not show the exit lane's role either.
+        trusted = BY_CUSTOMS if self.view["tare_basis"] else (*BY_CUSTOMS, NOT_SHOWN)
+        facts = self.view["summary"]["witnessed"]
         unwitnessed = (fact["subject"] for fact in facts if fact["witness"] not in trusted)
         return [subject for subject in unwitnessed if subject and subject in readable]
 
@@ -281,7 +278,7 @@ class Case:
         """Return the movement's identifiers that the lane has no camera for, or that are not aboard on this visit."""
         rules = self.lane.rules
         unreadable: set[Identifier] = set()
-        is_bare = self.view.get("by_crane") and last in (WEIGH_IN, WEIGH_OUT)
+        is_bare = self.view["by_crane"] and last in (WEIGH_IN, WEIGH_OUT)
         if is_bare or not rules.has_container_camera:
             unreadable.update(("container", each) for each in self.view["containers"])
         if self.view["trailer"] and not rules.reads_trailers:

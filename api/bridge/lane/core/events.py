@@ -95,8 +95,11 @@ class Local(NamedTuple):
     unsent: Collection[tuple[str, str]]  # movements and events
 
 
-class Version(NamedTuple):
+class Versions(NamedTuple):
+    """The lane has asked the ledger for its contract versions."""
+
     escort: int
+    refusal: str = ""  # which versions must be activated before the lane can work
 
 
 class Poll(NamedTuple):
@@ -193,5 +196,5 @@ class SideHolds(NamedTuple):
     lifted: Collection[str]
 
 
-_FromGateway = Version | Poll | PlatesInUse | Found | Proven | Refused | Outage | OfficersOrder | SideHolds
+_FromGateway = Versions | Poll | PlatesInUse | Found | Proven | Refused | Outage | OfficersOrder | SideHolds
 LaneEvent = DeviceReading | Signal | Local | Passes | PassRenewed | Signed | Queued | Commanded | Failed | _FromGateway

@@ -42,7 +42,7 @@ def identifiers_read(visit: Visit) -> list[Identifier]:
 
 
 def plates_of(view: MovementView) -> list[str]:
-    return [plate for plate in (view["vehicle"], view.get("trailer")) if plate]
+    return [plate for plate in (view["vehicle"], view["trailer"]) if plate]
 
 
 def identifiers_of(view: MovementView) -> set[Identifier]:
@@ -71,7 +71,7 @@ def is_closed(view: MovementView) -> bool:
 
 
 def is_expected(rules: LaneRules, view: MovementView) -> bool:
-    return any(view.get("milestone") in LANE_STEPS[step].due for step in rules.signs)
+    return any(view["milestone"] in LANE_STEPS[step].due for step in rules.signs)
 
 
 def is_sent_here(terminal: str, view: MovementView, now_ms: int) -> bool:
@@ -93,15 +93,15 @@ def stood_in_for(
     terminal: str, view: MovementView, now_ms: int, after_ms: Mapping[str, int] | None = None
 ) -> tuple[str, ...]:
     """Return the systems in whose place an officer has just said yes at this lane, each after its `after_ms`."""
-    here = (each for each in view.get("stand_ins", ()) if each["lane"] == terminal)
+    here = (each for each in view["stand_ins"] if each["lane"] == terminal)
     later = (each for each in here if each["recorded_ms"] > (after_ms or {}).get(each["system"], 0))
     return tuple(each["system"] for each in later if now_ms - each["recorded_ms"] < VOUCHED_MS)
 
 
 def was_sealed(view: MovementView, time_ms: int) -> bool:
     """Return whether the seals had to be closed then. They may be open before the sealing and after the arrival."""
-    steps = {each["what"]: each["recorded_ms"] for each in view.get("steps", ()) if not each["void"]}
-    has_arrived = view.get("milestone") in ("arrived", "unloaded", "discharged")
+    steps = {each["what"]: each["recorded_ms"] for each in view["steps"] if not each["void"]}
+    has_arrived = view["milestone"] in ("arrived", "unloaded", "discharged")
     return bool(steps.get("sealed", 0) <= time_ms and not (has_arrived and steps.get("arrived", time_ms) < time_ms))
 
 
@@ -111,7 +111,7 @@ def may_be_here(rules: LaneRules, view: MovementView) -> bool:
 
 
 def has_ticket(view: MovementView, ticket: int) -> bool:
-    return any(clearance["ticket"] == ticket for clearance in view.get("clearances", ()))
+    return any(clearance["ticket"] == ticket for clearance in view["clearances"])
 
 
 def last_changes(view: MovementView) -> list[int]:

@@ -35,6 +35,7 @@ _NOT_THE_TRUCKS_FAULT: Final = (
     Reason.INCOMPLETE,
     Reason.POSITION,
     Reason.NO_ANSWER,
+    Reason.OUTDATED_LEDGER,
     Reason.NO_KEY,
     Reason.BARRIER,
     Reason.STOPPED,

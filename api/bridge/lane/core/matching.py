@@ -24,7 +24,7 @@ from comity._api.bridge.lane.core.readings import worst_states
 from comity._api.bridge.lane.core.tracker import CLEARANCE_S
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.bridge.lane.core.visit_table import State
-from comity._api.protocol.plates import Relation, compare, complete, fitting, plates_are_alike
+from comity._api.protocol.plates import complete, fitting, plates_are_alike
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.view_types.movement import MovementView
@@ -151,20 +151,6 @@ def _leave_unbound(visit: Visit, *, is_in_doubt: bool) -> None:
         visit.seen = attributed_plates(visit, "", "")
 
 
-def choose_by_plate(lane: LaneContext, views: Sequence[MovementView]) -> MovementView | Halt | None:
-    """Do the same on a ledger that records no clearances, where only an exact front plate finds a movement."""
-    visit = cast(Visit, lane.state.waiting)
-    if visit.gap_ms:
-        return Halt(Reason.INCOMPLETE, missing=("vehicle",))
-    if not views:
-        return None
-    # These gateways may not list the plates in use, and hide a held truck. So a near plate may be another truck's.
-    near = [plate for plate in visit.plates_read() if compare(plate, views[0]["vehicle"]) is Relation.NEAR]
-    if halt := doubt(lane.rules, visit, views[0], [*(view["vehicle"] for view in views), *near]):
-        return halt
-    return _bind(lane, visit, views[0], ())
-
-
 def identify(lane: LaneContext, visit: Visit, mrn: str, plates: Sequence[str], names: Iterable[str]) -> None:
     """Record whose truck this is, and give it what was heard of that movement."""
     if visit.movement != mrn:
@@ -188,7 +174,7 @@ def _complete_misread_plates(visit: Visit, view: MovementView) -> None:
 def _bind(lane: LaneContext, visit: Visit, view: MovementView, known: Sequence[MovementView]) -> MovementView:
     _complete_misread_plates(visit, view)
     visit.identity.foreign = foreign_identifiers(lane.rules, visit, view, known)
-    seen = attributed_plates(visit, view["vehicle"], view.get("trailer") or "").without(visit.identity.foreign)
+    seen = attributed_plates(visit, view["vehicle"], view["trailer"] or "").without(visit.identity.foreign)
     own = identifiers_of(view)
     heard = (notice for notice in lane.state.notices if notice.kind == "seal" and ("seal", notice.subject) in own)
     broken = {notice.subject: notice.what for notice in heard if was_sealed(view, notice.heard_ms)}

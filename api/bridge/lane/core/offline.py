@@ -39,7 +39,6 @@ from dataclasses import replace
 from typing import Final
 
 from comity._api.bridge.alerts import Halt, Reason
-from comity._api.bridge.lane.core import superseded
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import NO_MASS, Case, Decision, not_ready
 from comity._api.bridge.lane.core.events import Action, Fields, KnownPass, LogPassage, Passes, Sign
@@ -49,7 +48,6 @@ from comity._api.bridge.lane.core.movement_status import (
     READ,
     MovementStatus,
     has_passed_lane,
-    missing_readings,
     next_event,
     reads_seals,
 )
@@ -195,20 +193,15 @@ def _check_shown_pass(lane: LaneContext, visit: Visit, policy: bytes) -> Movemen
     facts = found.facts
     ucrs = (declaration["ucr"] for declaration in facts["declarations"])
     identify(lane, visit, facts["mrn"], [expected], (expected, *facts["containers"], *facts["seals"], *ucrs))
-    return MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+    return MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]))
 
 
 def _steps_on_shown_pass(lane: LaneContext, visit: Visit, status: MovementStatus, first: str) -> Iterator[Sign]:
     """Yield the lane's steps. The ledger judges their readings when it is reachable again."""
     rules = lane.rules
     events = rules.signs[rules.signs.index(first) :]
-    if lane.has_clearances and events in (("reach_border",), ("arrive",)):
+    if events in (("reach_border",), ("arrive",)):
         events = (READ, *events)  # these steps have no fields for readings
     for event in events:
-        if lane.has_clearances:
-            with_seals = event != "load" and (rules.has_seal_reader or bool(visit.seen.seals))
-            yield Sign(event, status.mrn, lane_payload(lane, visit, event, rules.signs[-1], with_seals=with_seals))
-        elif missing_readings(event, visit.seen, status, weighs=not rules.not_weighed):
-            return  # earlier versions cannot be told that something was unread
-        else:
-            yield superseded.statement(lane, event, visit.seen, status)
+        with_seals = event != "load" and (rules.has_seal_reader or bool(visit.seen.seals))
+        yield Sign(event, status.mrn, lane_payload(lane, visit, event, rules.signs[-1], with_seals=with_seals))

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from typing import Final
 
 from comity._api.bridge.alerts import Halt, Reason
-from comity._api.bridge.lane.core import notices, superseded
+from comity._api.bridge.lane.core import notices
 from comity._api.bridge.lane.core.attribution import needs_plates_in_use
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.decisions import Case, Decision, not_ready
@@ -19,11 +19,12 @@ from comity._api.bridge.lane.core.identification import (
     plates_of,
     stood_in_for,
 )
-from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, choose_by_plate, identifiers_to_look_up
-from comity._api.bridge.lane.core.movement_status import MovementStatus, has_passed_lane
+from comity._api.bridge.lane.core.matching import NOTHING_READ, choose, identifiers_to_look_up
+from comity._api.bridge.lane.core.movement_status import open_findings
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.suspicion_table import Suspicion
-from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.lanes import READING
 from comity._contracts.view_types.movement import MovementView
 
 # Retry a refused statement after this time, since an officer may have fixed the cause.
@@ -58,23 +59,17 @@ class OnlineJudge:
         self.asked: tuple[str, tuple[Identifier, ...]] | None = None
 
     def _has_old_plates(self, visit: Visit) -> bool:
-        is_old = self.plates_ms < visit.began_ms <= self._lane.now_ms or self._lane.has_lasted(
-            self.plates_ms, _PLATES_VALID_S
-        )
-        return is_old and self._lane.has_clearances
+        lane = self._lane
+        return self.plates_ms < visit.began_ms <= lane.now_ms or lane.has_lasted(self.plates_ms, _PLATES_VALID_S)
 
     def look_up(self, visit: Visit) -> Decision:
         lane = self._lane
-        if not lane.has_clearances and lane.rules.weighs_empty_vehicles:
-            return Halt(Reason.REFUSED, "weighing in or out needs version 7 of escort")
         if not visit.shows_vehicle:
             return NOTHING_READ
         if self._has_old_plates(visit) and (visit.gap_ms or _needs_completion(visit)):
             return Action.FETCH_PLATES
         identifiers = identifiers_to_look_up(lane, visit)
         self.asked = (visit.name, identifiers)
-        if not lane.has_clearances:
-            return LookUp(visit.movement, tuple(("vehicle", plate) for plate in visit.front_plates))
         return LookUp(visit.movement, () if _is_settled(visit, identifiers) else identifiers)
 
     def _is_outdated(self, visit: Visit) -> bool:
@@ -105,7 +100,7 @@ class OnlineJudge:
             return LookUp(visit.movement, identifiers_to_look_up(lane, visit))
         if self._has_old_plates(visit) and self._needs_plates(visit, found.views):
             return Action.FETCH_PLATES
-        view = (choose if lane.has_clearances else choose_by_plate)(lane, found.views)
+        view = choose(lane, found.views)
         if visit is not lane.state.waiting:
             return None
         if view is None:
@@ -119,7 +114,7 @@ class OnlineJudge:
     def _may_be_planned_anew(self, visit: Visit, found: Found) -> bool:
         lane = self._lane
         is_current = any(is_expected(lane.rules, view) or has_ticket(view, visit.ticket) for view in found.views)
-        return lane.has_clearances and not found.request.identifiers and not is_current
+        return not found.request.identifiers and not is_current
 
     def _next_effect(self, visit: Visit, decision: Decision) -> Decision:
         """Nothing is signed twice, and nothing opens without a proof or while the outbox is stuck."""
@@ -131,15 +126,12 @@ class OnlineJudge:
 
     def _decide(self, visit: Visit, view: MovementView, suspended: Collection[str]) -> Decision:
         lane = self._lane
-        status = MovementStatus.of_view(view)
-        findings = ", ".join(status.findings)
+        findings = ", ".join(open_findings(view))
         has_backlog = lane.has_backlog(visit.movement)
         if findings or not has_backlog:
             lane.state.remember(visit.movement, findings=findings)
         if halt := self._not_ready(visit, view):
             return Halt(Reason.FINDING, findings) if findings else halt
-        if not lane.has_clearances:
-            return superseded.decide(lane, visit, status)
         if has_backlog:
             return None  # the record does not show yet what the contract makes of it
         decision = Case(lane, visit, view).decide()
@@ -153,8 +145,6 @@ class OnlineJudge:
         is_paused = signing.refused and not self._lane.has_lasted(signing.refused_ms, REFUSAL_RETRY_S)
         if is_paused and statement.event == signing.refused_event:
             return Halt(Reason.REFUSED, signing.refused)
-        if (statement.movement, statement.event) in self._lane.local.unsent:
-            return Halt(Reason.NO_ANSWER, self.poll.send_error) if self.poll.send_error else None
         return statement
 
     def _not_ready(self, visit: Visit, view: MovementView) -> Halt | None:
@@ -168,8 +158,4 @@ class OnlineJudge:
             return None
         if halt := halt_by_officer(lane, visit) or self._not_ready(visit, view):
             return halt
-        if lane.has_clearances:
-            may_open = Case(lane, visit, view).may_open()
-        else:
-            may_open = has_passed_lane(lane.rules.signs, MovementStatus.of_view(view))
-        return Action.OPEN_BARRIER if may_open else None
+        return Action.OPEN_BARRIER if Case(lane, visit, view).may_open() else None

@@ -11,8 +11,6 @@ from comity._contracts.escort.base.fields import MAX_SEALS
 from comity._contracts.escort.lane_steps import NORMAL, STRICTNESS, WEIGH_IN, WEIGH_OUT
 
 SEAL_CLASSES: Final = ("I", "S", "H")
-# From this version on, the ledger also takes a lane's tags, calls and approvals.
-ESCORT_WITH_TAGS: Final = 8
 
 
 @dataclass(frozen=True, slots=True)

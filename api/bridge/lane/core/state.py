@@ -134,7 +134,10 @@ class LaneState:
     recent_plates: list[str] = field(default_factory=list)  # to complete the plate of a movement that has closed
     results: dict[str, OrderResult] = field(default_factory=dict)
     clocks: dict[str, ClockOffset] = field(default_factory=dict)
-    escort_version: int = 0  # it decides the fields of the statements; 0 if unknown
+    # Why the lane refused its ledger when it last asked for the versions. A restart in an outage must not lift that.
+    ledger_refusal: str = ""
+    # Only a lane of 0.13.0 reads this, after going back. That release stops updating it at 8, so it may be too low.
+    escort_version: int = 0
 
     def memory_of(self, mrn: str) -> Memory:
         return self.memory.get(mrn, Memory())

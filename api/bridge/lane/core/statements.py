@@ -11,7 +11,6 @@ from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.events import Fields
 from comity._api.bridge.lane.core.movement_status import READ
 from comity._api.bridge.lane.core.readings import INTACT, YES
-from comity._api.bridge.lane.core.rules import ESCORT_WITH_TAGS
 from comity._api.bridge.lane.core.visit import Visit
 from comity._contracts.escort.base.fields import MAX_CONTAINERS, MAX_SEALS, MAX_TARE_G
 from comity._contracts.escort.lane_steps import NORMAL, WEIGH_IN, WEIGH_OUT
@@ -101,8 +100,6 @@ def _what_was_not_read(draft: _Draft) -> Fields:
 
 def _tags_and_approvals(draft: _Draft) -> Fields:
     visit = draft.visit
-    if draft.lane.state.escort_version < ESCORT_WITH_TAGS:
-        return {}
     return {
         "tags": [each for each in visit.seen.tags if each in visit.identity.tagged][:MAX_TAGS] or None,
         "approved_by": notices.systems_saying(draft.lane, visit, YES) or None,

@@ -37,7 +37,8 @@ from comity._api.bridge.lane.core.answer_subjects import (
 from comity._api.bridge.lane.core.context import LaneContext
 from comity._api.bridge.lane.core.readings import ALARM, YES
 from comity._api.bridge.lane.core.suspicion_table import ON_MOVEMENT, Event, Stage, Suspicion
-from comity._api.bridge.lane.core.visit import READING, Visit
+from comity._api.bridge.lane.core.visit import Visit
+from comity._api.protocol.lanes import READING
 from comity._api.protocol.plates import Relation, fitting
 
 _KEPT: Final = 1000

@@ -45,8 +45,9 @@ from comity._api.bridge.lane.core.readings import (
 from comity._api.bridge.lane.core.rules import LaneRules
 from comity._api.bridge.lane.core.sensors import AXLE_G, WAVERING_G, Sensors, StableMass
 from comity._api.bridge.lane.core.state import LaneState, UsedMass
-from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, READING, Outcome, Visit, has_lasted
+from comity._api.bridge.lane.core.visit import MAX_IDENTIFIERS, Outcome, Visit, has_lasted
 from comity._api.bridge.lane.core.visit_table import TRANSITIONS, Effect, Event, State
+from comity._api.protocol.lanes import READING
 from comity._api.protocol.plates import Relation, fitting, has_province, plates_are_alike, plates_are_similar
 
 # How long a vehicle that was let through may remain in front of the readers.

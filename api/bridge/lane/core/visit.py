@@ -7,8 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final, Literal, NamedTuple, TypeVar
 
 from comity._api.bridge.lane.core.readings import INTACT, DeviceReading, LaneReadings, merge_readings
-from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT
-from comity._api.protocol.lanes import READING as READING
+from comity._api.protocol.lanes import MAX_PHOTOS_PER_VISIT, READING
 from comity._api.protocol.plates import Relation, compare, fitting
 
 _T = TypeVar("_T")

@@ -16,11 +16,19 @@ from typing import Annotated, Any, Final
 
 from comity._api.bridge.drivers.cameras import CAMERAS
 from comity._api.bridge.drivers.cameras.capture import MAX_POST_BYTES, Capture
-from comity._api.bridge.lane.core.readings import INTACT, NO, YES, LaneReadings, merge_readings, weighing, worst_states
-from comity._api.bridge.lane.core.readings import DeviceReading as DeviceReading
+from comity._api.bridge.lane.core.readings import (
+    INTACT,
+    NO,
+    YES,
+    DeviceReading,
+    LaneReadings,
+    merge_readings,
+    weighing,
+    worst_states,
+)
 from comity._api.bridge.lane.devices import message
 from comity._api.bridge.lane.devices.mapping import ReaderMap
-from comity._api.bridge.lane.devices.message import SEAL_STATES as SEAL_STATES
+from comity._api.bridge.lane.devices.message import SEAL_STATES
 from comity._api.bridge.lane.devices.plate_text import (
     MISDECODED_PROVINCES,
     bare_plate,

@@ -9,16 +9,13 @@ from itertools import chain
 from typing import Any, Final, cast
 
 from comity._api.bridge.alerts import T
-from comity._api.bridge.lane.core import superseded
 from comity._api.bridge.lane.core.events import LookUp, PlatesInUse
 from comity._api.bridge.lane.core.identification import CLOSED_STATES
-from comity._api.bridge.lane.core.movement_status import EXPECTING_STATES
 from comity._api.client.errors import NotFound
 from comity._api.client.http import AsyncClient
-from comity._contracts.escort.record import DISPUTED, HELD
 from comity._contracts.view_types.movement import MovementView
 
-# A gateway of an earlier release returns every movement that a truck has ever made, newest first.
+# The newest movements come first, so a long list need not be read to its end.
 _RESULTS_READ: Final = 20
 
 
@@ -63,30 +60,3 @@ async def _view(link: AsyncClient, mrn: str) -> MovementView | None:
     with suppress(NotFound):  # it has moved on, and this lane may not read it any more
         return cast(MovementView, (await link.movement(mrn))["record"])
     return None
-
-
-async def find_by_plate(link: AsyncClient, signs: tuple[str, ...], request: LookUp) -> list[MovementView]:
-    """Before `escort` 7: return the movement of each front plate, in the order in which they were read."""
-    known: MovementView | None = (await link.movement(request.movement))["record"] if request.movement else None
-    views = []
-    for _, plate in request.identifiers:
-        view = known if known and known["vehicle"] == plate else None
-        if not (view and superseded.is_here(signs, view)):  # another movement may have been planned meanwhile
-            view = await _movement_of(link, signs, plate) or view
-        views += [view] if view else []
-    return views
-
-
-async def _movement_of(link: AsyncClient, signs: tuple[str, ...], vehicle: str) -> MovementView | None:
-    """Return the vehicle's newest movement that waits for this lane, or else a held one."""
-    states = {state for event in signs for state in EXPECTING_STATES[event]} | {DISPUTED, HELD}
-    held = None
-    async for found in link.find(vehicle, kind="vehicle"):
-        if found["contract"] == "escort" and found["state"] in states:
-            view: MovementView = (await link.movement(found["subject"]))["record"]
-            if view["vehicle"] != vehicle:  # the search also finds movements that have changed vehicle
-                continue
-            if found["state"] != HELD:
-                return view
-            held = held or view
-    return held

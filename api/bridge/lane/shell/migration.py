@@ -14,10 +14,11 @@ from comity._api.bridge.lane.core.holds import HELD_BY
 from comity._api.bridge.lane.core.instruction import Instruction
 from comity._api.bridge.lane.core.readings import ALARM, YES, LaneReadings
 from comity._api.bridge.lane.core.state import AsideTruck, Hold, LaneState, Notice, Opening
-from comity._api.bridge.lane.core.visit import READING, Identity, Photo, PlateReading, Signing, Stop, Visit
+from comity._api.bridge.lane.core.visit import Identity, Photo, PlateReading, Signing, Stop, Visit
 from comity._api.bridge.lane.core.visit_table import State
 from comity._api.bridge.lane.shell import stored_suspicions
 from comity._api.bridge.lane.shell.stops import Stops
+from comity._api.protocol.lanes import READING
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._ledger import cbor
 from comity._ledger.errors import Malformed

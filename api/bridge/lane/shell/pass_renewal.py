@@ -13,7 +13,6 @@ from comity._api.bridge.lane.shell.lookup import fetch_list, plates_in_use
 from comity._api.bridge.lane.shell.pass_store import ExpectedTruck
 from comity._api.client.errors import ClientError, NotFound, ProblemError, UntrueAnswer
 from comity._api.client.http import AsyncClient
-from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.proofs.crossing_pass import MAX_PASS_MINUTES
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
@@ -22,7 +21,7 @@ from comity._ledger.state.status_proof import parse_status_proof
 LIST_INTERVAL_S: Final = 10
 POST_INTERVAL_S: Final = 60
 RENEWAL_S: Final = 300
-_FORM, _ESCORT_WITH_FORM = 3, 7
+_FORM: Final = 3
 _AT_ONCE: Final = 8
 _REFUSALS: Final = ("may_not_pass", "not_found", "bad_request")
 
@@ -60,8 +59,6 @@ class PassRenewal:
         """Bring the store up to date. Raises ClientError, OSError or KeyUnavailable."""
         store, now_s = self._store, self._gate.now_s
         if not store.lanes:
-            if version_in_force(await with_timeout(self._link.governance()), "escort") < _ESCORT_WITH_FORM:
-                return
             await self._renew_post()
         rows, is_complete = await with_timeout(fetch_list(self._link, "trucks", self._gate.step))
         listed = {row["mrn"]: row for row in rows}
@@ -133,7 +130,7 @@ class PassRenewal:
         names = (self._gate.terminal, *self._lane.rules.exit_lanes)
         lanes = {name: found for name in names if (found := await with_timeout(self._terminal(name))) is not None}
         if self._gate.terminal not in lanes:
-            raise ClientError("the gateway must run release 0.6 or later, and know this lane as a terminal")
+            raise ClientError("the gateway does not know this lane as a terminal: have its registrar enrol it")
         plates, tags = await with_timeout(plates_in_use(self._link, self._gate.in_use()))
         self._store.update_post(lanes, plates)
         self._store.update_tags(dict(tags))

@@ -19,7 +19,7 @@ from comity._api.bridge.lane.core.state import Alarm, Hold
 from comity._api.bridge.lane.core.visit import has_lasted
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.client.errors import ProblemError, Unreachable
-from comity._api.client.exchange import ClientError, NotFound
+from comity._api.client.exchange import ClientError
 from comity._api.client.http import AsyncClient
 from comity._api.protocol.lanes import (
     MAX_HOLDS,
@@ -41,8 +41,6 @@ _WITHOUT_HOLDS: Final = ("not_found", "bad_request", "too_large", "storage_unava
 _POLL_S: Final = 0.25
 # Orders come with the answer to a report, so a lane with a stopped truck reports more often.
 _STOPPED_INTERVAL_S, _INTERVAL_S = 1.0, 3.0
-# A gateway of an earlier release has no such route.
-_UNSUPPORTED_PAUSE_S: Final = 60.0
 # A gateway forgets a lift after a year, and would then take it for a new one.
 _LIFT_REPORTED_S: Final = 300 * 86_400
 # The limits of `api.gateway.models.lanes`.
@@ -271,7 +269,7 @@ class StatusReporter:
                             self._log(f"the lanes' screen cannot show this lane: {error}")
                         self.error = error
                         offline.set(all(isinstance(peer.error, Unreachable) for peer in self.peers))
-                        pause_s = _UNSUPPORTED_PAUSE_S if isinstance(error, NotFound) else _INTERVAL_S
+                        pause_s = _INTERVAL_S
                 await asyncio.sleep(pause_s)
         finally:
             if self._uploading is not None:

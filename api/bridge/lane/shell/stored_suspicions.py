@@ -15,7 +15,7 @@ from comity._api.bridge.lane.core.alarm_closing import holds_for
 from comity._api.bridge.lane.core.readings import ALARM
 from comity._api.bridge.lane.core.state import ClosedAlarm, LaneState
 from comity._api.bridge.lane.core.suspicion_table import Stage, Suspicion
-from comity._api.bridge.lane.core.visit import READING
+from comity._api.protocol.lanes import READING
 
 Row = dict[str, Any]
 _SUSPICION: Final = TypeAdapter(Suspicion)

@@ -33,7 +33,7 @@ import { Readings } from "./readings.js";
 const RECORD_POLL_MS = 2_000;
 const MOVING_MS = 500;
 // Their details repeat the plate, or are a program's English message.
-const WITHOUT_DETAIL = ["no_movement", "no_pass", "bad_pass", "no_answer", "no_key", "barrier"];
+const WITHOUT_DETAIL = ["no_movement", "no_pass", "bad_pass", "no_answer", "outdated_ledger", "no_key", "barrier"];
 const UNIDENTIFIED = ["unknown_vehicle", "no_movement", "ambiguous", "position", "not_passed"];
 // The officer's own steps that let a stopped truck continue. The others are on the truck's page.
 const OWN_STEPS = ["escort.answer", "escort.resume", "escort.start", "escort.seal", "escort.resolve_overdue"];

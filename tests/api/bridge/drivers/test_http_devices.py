@@ -9,8 +9,7 @@ from urllib.request import parse_http_list, parse_keqv_list
 
 import pytest
 
-from comity._api.bridge.drivers.barrier import BarrierFailed
-from comity._api.bridge.drivers.command_errors import AnswerLost, LoginRefused
+from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed, LoginRefused
 from comity._api.bridge.health import DeviceHealth
 from comity._api.bridge.lane.core.instruction import Instruction
 from comity._api.bridge.lane.devices.outputs import SupervisedBarrier, drive_sign

@@ -20,8 +20,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from comity._api.bridge.config import LaneConfig
 from comity._api.bridge.drivers import barrier as barriers
 from comity._api.bridge.drivers import weighbridge
-from comity._api.bridge.drivers.barrier import BarrierFailed
-from comity._api.bridge.drivers.command_errors import AnswerLost
+from comity._api.bridge.drivers.command_errors import AnswerLost, BarrierFailed
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.support.harnesses.scripted_lane import LANE_FILE

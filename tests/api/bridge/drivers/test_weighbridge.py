@@ -14,7 +14,8 @@ import pytest
 from asyncua import Server, ua
 
 from comity._api.bridge.drivers import weighbridge
-from comity._api.bridge.drivers.barrier import BarrierFailed, HttpBarrier, OpcUaBarrier
+from comity._api.bridge.drivers.barrier import HttpBarrier, OpcUaBarrier
+from comity._api.bridge.drivers.command_errors import BarrierFailed
 from comity._api.bridge.drivers.indicators import FrameReader
 from comity._api.bridge.drivers.indicators.driver import Weighing
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource, Weighbridge, try_weighbridge

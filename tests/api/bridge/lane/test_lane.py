@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.bridge import alerts
+from comity._api.bridge import alerts, health
 from comity._api.bridge.drivers.indicators.driver import Weighing
 from comity._api.bridge.drivers.weighbridge import TcpLineSource, Weighbridge
 from comity._api.bridge.lane.core.readings import weighing
@@ -29,13 +29,14 @@ from tests.support.harnesses.scripted_lane import (
     ScriptedLane,
     ScriptedLink,
     SubmitAnswer,
+    ledger_at,
 )
 from tests.support.proofs.proving import Proven, signed
 from tests.support.waiting import PATIENCE_S, until
 
 
 async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("at_border", 3), final=False)
+    link = ScriptedLink(ledger_at("at_border"), final=False)
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
@@ -47,7 +48,7 @@ async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_p
 
 
 async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3), signers=("kz-kgd-1",)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border"), signers=("kz-kgd-1",)), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
     await gate.go()
@@ -56,7 +57,7 @@ async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_pa
 
 
 async def test_the_gate_reports_the_border_and_waits_for_the_truck_to_do_so(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("started", 3))
+    link = ScriptedLink(ledger_at("started"))
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
@@ -66,25 +67,34 @@ async def test_the_gate_reports_the_border_and_waits_for_the_truck_to_do_so(tmp_
     assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
 
 
-async def test_the_destination_accepts_and_a_difference_becomes_a_dispute(tmp_path: Path) -> None:
-    for folder, mass_g, said, opened in (
-        ("same", c.MASS, ["accept"], 1),
-        ("less", c.MASS // 2, ["accept_with_differences"], 0),
-    ):
-        (tmp_path / folder).mkdir()
-        link = ScriptedLink(c.at("offered", 3))
-        gate = ScriptedLane(tmp_path / folder, link, ("accept",), FAR_GATE)
-        gate.see_all(mass_g)
-        await gate.go()
-        assert (link.said, gate.barrier.opened) == (said, opened)
+async def test_the_destination_accepts_a_truck_that_matches(tmp_path: Path) -> None:
+    link = ScriptedLink(ledger_at("offered"))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
+
+    gate.see_all()
+    await gate.go()
+
+    assert link.said == ["accept"]
+    assert gate.barrier.opened == 1
+
+
+async def test_a_difference_at_the_destination_is_a_dispute_until_both_sides_resolve_it(tmp_path: Path) -> None:
+    link = ScriptedLink(ledger_at("offered"))
+    gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
+    gate.see_all(c.MASS // 2)
+    await gate.go()
+    assert link.ledger.movement(c.MRN).state == "disputed"
+    assert gate.barrier.opened == 0
+
     for officer in ("kz-kgd/officer", "cn-gacc/officer"):
         link.ledger.must("escort.resolve", officer, c.MRN, {"decision": "handed_over", "reason": "weighed again"})
     await gate.go()
+
     assert gate.barrier.opened == 1
 
 
 async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_missing(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
     await gate.go()
@@ -93,18 +103,18 @@ async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_mi
     await gate.go()
     (row,) = gate.rows
     assert row is not None
-    assert row.missing == (f"seal {c.ESEAL_ID}", "mass")
+    assert row.missing == ("mass",)
     assert row.there == (f"vehicle {VEHICLE}", f"seals {c.SEAL}", "photo")
-    assert (row.movement, link.said) == (c.MRN, [])
+    assert (row.movement, link.said) == (c.MRN, ["read"])
     # It comes after all: the lane goes on, and nobody is needed.
     gate.see((SEALS, {"tags": [c.ESEAL_ID]}))
     gate.lane.weighed(c.MASS)
     await gate.go()
-    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer"], 1, None)
+    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["read", "offer"], 1, None)
 
 
 async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("planned", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("planned")), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
     await gate.go()
@@ -114,8 +124,9 @@ async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -
     assert gate.barrier.opened == 0
 
 
-async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("started", 3))
+@pytest.mark.parametrize("kills", range(1, 5))
+async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Path, kills: int) -> None:
+    link = ScriptedLink(ledger_at("started"))
     link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     steps = [
@@ -126,14 +137,16 @@ async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Pa
     for step in steps:
         step()
         gate.restart()
-    for _ in range(8):
+    for _ in range(kills):
         await gate.lane.step()
         gate.restart()
-    assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
+    await gate.go()
+    assert link.steps == ["reach_border", "offer"]
+    assert gate.barrier.opened == 1
 
 
 async def test_a_barrier_that_is_stuck_is_tried_again(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     gate.barrier.stuck = True
     gate.see_all()
     await gate.go()
@@ -147,7 +160,7 @@ async def test_a_barrier_that_is_stuck_is_tried_again(tmp_path: Path) -> None:
 async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
     tmp_path: Path, without: ClientError
 ) -> None:
-    ledger = c.at("at_border", 3)
+    ledger = ledger_at("at_border")
     link = ScriptedLink(ledger, away=True, without=without)
     now_s = int(time.time())
     crossing_pass = signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()
@@ -190,7 +203,7 @@ async def test_the_lane_stays_shut_while_its_key_is_unavailable_and_then_resumes
     async def away(*_: object) -> None:
         away_now()
 
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     with monkeypatch.context() as without_key:
         without_key.setattr(gate.device, "make", away_now)
@@ -212,7 +225,7 @@ async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, mon
     async def away(*_: object, **__: object) -> None:
         raise KeyUnavailable("the token is not there")
 
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     gate.device.sign("escort.reach_border", c.MRN, {})
     stop = asyncio.Event()
 
@@ -230,7 +243,7 @@ async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, mon
 
 async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
-    ledger = c.at("at_border", 3)
+    ledger = ledger_at("at_border")
     link = ScriptedLink(ledger, cut=True)
     now_s = int(time.time())
     gate = ScriptedLane(tmp_path, link, ("offer",))
@@ -257,7 +270,7 @@ async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_pat
     for empty_again, said in ((False, ["offer"]), (True, [])):
         folder = tmp_path / str(empty_again)
         folder.mkdir()
-        link = ScriptedLink(c.at("at_border", 3))
+        link = ScriptedLink(ledger_at("at_border"))
         gate = ScriptedLane(folder, link, ("offer",))
         gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
         passage = gate.lane.core.state.waiting
@@ -277,7 +290,7 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
-    ledger = c.at("at_border", 3)
+    ledger = ledger_at("at_border")
     link = ScriptedLink(ledger)
     gate = ScriptedLane(tmp_path, link, ("offer",))
     for number in (7, 8):  # the ledger refuses these for good, so the backlog shrinks
@@ -304,7 +317,7 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
 
 
 async def test_an_early_statement_about_another_vehicle_keeps_no_barrier_shut(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     gate.device.sign("escort.reach_border", c.make_mrn(7), {})
     gate.see_all()
     await gate.go()
@@ -318,7 +331,7 @@ def on_scale(mass_g: int | None) -> Weighing:
 
 @pytest.mark.parametrize("lingers_ms", [0, 11_000])
 async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path: Path, lingers_ms: int) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     bridge = Weighbridge(
         TcpLineSource("127.0.0.1", 1),
@@ -345,7 +358,7 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
 
 
 def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) -> None:
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
     bridge._take(on_scale(c.MASS))
@@ -359,7 +372,7 @@ def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) ->
 
 async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity._api.bridge.lane.shell.lane.POLL_INTERVAL_S", 0.01)
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     stop = asyncio.Event()
     running = asyncio.create_task(gate.lane.run(stop))
     gate.see_all()
@@ -418,4 +431,6 @@ def test_invalid_readings_are_refused(reading: ReaderConfig, payload: bytes) -> 
 
 
 def test_the_console_has_a_sentence_for_each_reason() -> None:
-    assert [why for why in (*alerts.HALT_REASONS, *alerts.DEVICE_REASONS) if f"gate.why.{why}" not in catalogue()] == []
+    reasons = (*alerts.HALT_REASONS, health.DEVICE_FAULT, health.DEVICE_SILENT, health.SESSION_LOST)
+
+    assert [why for why in reasons if f"gate.why.{why}" not in catalogue()] == []

@@ -1,4 +1,4 @@
-"""What a lane does without an officer under `escort` 5: a faulty scale, no scale, no link, a vehicle without a key."""
+"""What a lane does without an officer: a faulty scale, no scale, no link, a vehicle without a key."""
 
 import pytest
 
@@ -6,6 +6,8 @@ from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._nodes.config import ConfigError
 from comity._nodes.config.lane import load_lane_config
 from tests.support.contracts import corridor as c
+from tests.support.contracts import today
+from tests.support.harnesses.memory_post import DAY
 from tests.support.harnesses.scripted_lane import (
     FAR_GATE,
     GATE,
@@ -15,6 +17,7 @@ from tests.support.harnesses.scripted_lane import (
     VEHICLE,
     ScriptedLane,
     ScriptedLink,
+    ledger_at,
 )
 from tests.support.proofs.proving import POLICY, Proven, signed
 
@@ -22,10 +25,10 @@ LIGHT_G = c.MASS - 5_000_000
 LANES = {"offer": ("at_border", GATE), "accept": ("offered", FAR_GATE)}
 
 
-async def weighed_twice(tmp_path, event, second_g, version=5, same_key=False):
+async def weighed_twice(tmp_path, event, second_g, same_key=False):
     """One lane finds the truck too light. It drives to another lane of that side."""
     state, first = LANES[event]
-    ledger, second = c.at(state, version), first if same_key else f"{first}-2"
+    ledger, second = ledger_at(state), first if same_key else f"{first}-2"
     registrar = c.CAST[first][0]
     ledger.send("registry.enrol", registrar, f"{first}-2", {"key": c.key_of("2").cose_key, "roles": ["terminal"]})
     gates = []
@@ -54,35 +57,31 @@ async def test_a_second_scale_that_differs_too_signs_once_and_stays_shut(tmp_pat
     assert (gate.link.said, gate.barrier.opened, movement.custody.authority) == (["read"], 0, "kz-kgd")
 
 
-@pytest.mark.parametrize("why", [{"version": 4}, {"same_key": True}])
-async def test_a_weighing_that_could_close_nothing_is_not_signed(tmp_path, why):
-    gate, _ = await weighed_twice(tmp_path, "accept", c.MASS, **why)
-    assert (gate.link.said, gate.barrier.opened) == ([], 0)
+async def test_a_second_weighing_under_the_same_key_closes_nothing(tmp_path):
+    gate, movement = await weighed_twice(tmp_path, "accept", c.MASS, same_key=True)
+    assert gate.barrier.opened == 0
+    assert [each.kind for each in movement.timeline.open_findings()] == ["mass"]
 
 
-@pytest.mark.parametrize(("version", "said"), [(5, []), (6, ["read", "accept"])])
-async def test_a_second_camera_that_reads_the_trailer_on_record_opens_its_barrier(tmp_path, version, said):
-    ledger, second = c.at("at_border", version), f"{FAR_GATE}-2"
+async def test_a_second_camera_that_reads_the_trailer_on_record_opens_its_barrier(tmp_path):
+    ledger, second = ledger_at("at_border"), f"{FAR_GATE}-2"
     ledger.must("escort.amend", "kz-kgd/officer", c.MRN, {"trailer": "KZ/12ABC16", "reason_code": "data_error"})
     ledger.must("escort.offer", GATE, c.MRN, {"seals": c.readings(c.SEAL, c.ESEAL_ID)})
     ledger.must("registry.enrol", "cn-gacc/registrar", second, {"key": c.key_of("2").cose_key, "roles": ["terminal"]})
-    for name, who, plate in (("a", FAR_GATE, "12ABC18"), ("b", second, "12ABC16")):
+    for name, who, plate in (("a", FAR_GATE, "77XYZ18"), ("b", second, "12ABC16")):
         (tmp_path / name).mkdir()
         gate = ScriptedLane(
             tmp_path / name, ScriptedLink(ledger, key=c.key_of("2") if who == second else None), ("accept",), who
         )
         gate.see((ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True), {"plate": plate}))
         gate.see_all(c.MASS)
-        await gate.go(10)
-    assert [(each.kind, bool(each.verdict)) for each in ledger.movement(c.MRN).timeline.findings] == [
-        ("trailer", bool(said))
-    ]
-    assert (gate.link.said, gate.barrier.opened) == (said, len(said) // 2)
+        await gate.go_on_reading()
+    assert [(each.kind, each.answered_by) for each in ledger.movement(c.MRN).timeline.findings] == [("trailer", "rule")]
+    assert (gate.link.said, gate.barrier.opened) == (["read", "accept"], 1)
 
 
-@pytest.mark.parametrize("version", [3, 4, 5])
-async def test_a_lane_without_a_scale_signs_why(tmp_path, version):
-    link = ScriptedLink(c.at("offered", version))
+async def test_a_lane_without_a_scale_signs_why(tmp_path):
+    link = ScriptedLink(ledger_at("offered"))
     gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE, not_weighed="lane 2 has no scale")
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}))
     await gate.go()
@@ -100,7 +99,7 @@ def test_only_a_lane_without_a_weighbridge_may_say_that_it_does_not_weigh(tmp_pa
 
 
 async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_has_lapsed_since(tmp_path):
-    link = ScriptedLink(c.at("offered", 5), away=True)
+    link = ScriptedLink(ledger_at("offered"), away=True)
     gate, crossed_s = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE), link.ledger.now_ms // 1000
     gate.now_ms = crossed_s * 1000
     gate.see_all()
@@ -109,8 +108,8 @@ async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_ha
         await gate.go()
         gate.now_ms += 6_000
     assert (link.said, gate.barrier.opened) == ([], 1)
-    link.ledger.now_ms += 7_200_000
-    link.away, link.age_s = False, 7_200
+    link.ledger.now_ms += DAY * 1000
+    link.away, link.age_s = False, DAY
     await gate.go()
     movement = link.ledger.movement(c.MRN)
     assert "offer_lapsed" in [step.what for step in movement.timeline.steps]
@@ -118,7 +117,7 @@ async def test_an_acceptance_from_an_outage_passes_custody_although_the_offer_ha
 
 
 async def test_a_lane_offers_an_unmanned_vehicle_that_has_no_key(tmp_path):
-    ledger = c.to_declaration(c.MemoryLedger.of_corridor().under("escort", 5), "recognise")
+    ledger = today.to("recognise", today.NEWEST_ESCORT)
     for _, event, who, payload in c.ESCORT_STEPS:
         if event == "plan":
             payload = {name: value for name, value in payload.items() if name != "truck"} | {"manned": False}

@@ -1,19 +1,27 @@
-"""Under `escort` 4 the ledger records every reading, so the lane itself must respect the findings."""
+"""The ledger records every reading, so the lane itself must respect the findings."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, KZ, WHY
-from tests.support.harnesses.scripted_lane import FAR_GATE, JPEG, PHOTO, PLATE, VEHICLE, ScriptedLane, ScriptedLink
+from tests.support.harnesses.scripted_lane import (
+    FAR_GATE,
+    JPEG,
+    PHOTO,
+    PLATE,
+    VEHICLE,
+    ScriptedLane,
+    ScriptedLink,
+    ledger_at,
+)
 from tests.support.proofs.proving import Proven, signed
 
 REAR = ReaderConfig("rear", "vehicle", "plate", "KZ", of_trailer=True)
 LIGHT_G = c.MASS - 5_000_000
+TARE_G = 15_000_000
 
 
 def answer(link: ScriptedLink, officer: str, verdict: str) -> None:
@@ -25,7 +33,7 @@ def answer(link: ScriptedLink, officer: str, verdict: str) -> None:
 
 
 async def test_a_finding_keeps_the_barrier_shut_until_an_officer_answers(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("at_border", 4))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all(LIGHT_G)
     await gate.go()
@@ -35,11 +43,11 @@ async def test_a_finding_keeps_the_barrier_shut_until_an_officer_answers(tmp_pat
     assert (gate.rows[-1].why, gate.rows[-1].detail) == ("finding", "mass")
     answer(link, KZ, "confirmed")
     await gate.go()
-    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer"], 1, None)
+    assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer", "read"], 1, None)
 
 
 async def test_an_older_pass_does_not_open_for_a_blocked_truck_during_an_outage(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("at_border", 4))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     now_s = link.ledger.now_ms // 1000
     gate.now_ms = now_s * 1000
@@ -58,49 +66,52 @@ async def test_an_older_pass_does_not_open_for_a_blocked_truck_during_an_outage(
 
 
 async def test_an_overloaded_truck_does_not_leave_the_loading_lane(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("planned", 4))
+    link = ScriptedLink(ledger_at("planned"))
     gate = ScriptedLane(tmp_path, link, ("load",))
     containers = list(link.ledger.movement(c.MRN).plan.containers)
     gate.see((PLATE, {"plate": VEHICLE}), (ReaderConfig("ocr", "containers", "boxes"), {"boxes": containers}))
-    gate.lane.weighed(c.MASS * 2)
+    gate.lane.weighed(c.MASS * 2, TARE_G)
     await gate.go()
-    assert (link.said, link.ledger.movement(c.MRN).state, gate.barrier.opened) == (["load"], "loaded", 0)
+    assert (link.said, gate.barrier.opened) == (["load"], 0)
+    assert [each.kind for each in link.ledger.movement(c.MRN).timeline.open_findings()] == ["excess"]
 
 
 async def test_a_border_lane_stays_shut_for_a_truck_held_after_its_report(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("started", 4), final=False)
+    link = ScriptedLink(ledger_at("started"), final=False)
     gate = ScriptedLane(tmp_path, link, ("reach_border",))
     gate.see((PLATE, {"plate": VEHICLE}), (PHOTO, JPEG))
     await gate.go()
     link.ledger.send("escort.read", KZ, c.MRN, {"found": ["a cut tarpaulin"]})
     link.final = True
     await gate.go()
-    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    assert (link.said, gate.barrier.opened) == (["read", "reach_border"], 0)
 
 
-async def test_a_misreading_is_not_signed_again(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("offered", 4))
+async def test_a_reading_that_an_officer_has_dismissed_opens_no_second_finding(tmp_path: Path) -> None:
+    link = ScriptedLink(ledger_at("offered"))
     gate = ScriptedLane(tmp_path, link, ("accept",), FAR_GATE)
     gate.see_all(LIGHT_G)
     await gate.go()
+
     answer(link, CN, "misread")
     await gate.go()
-    assert (link.said, gate.barrier.opened) == (["accept"], 0)
-    gate.lane.weighed(c.MASS)
-    await gate.go()
-    assert (link.said, gate.barrier.opened) == (["accept", "accept"], 1)
+
+    view = (await link.movement(c.MRN))["record"]
+    assert [each["verdict"] for each in view["finding_details"]] == ["misread"]
+    assert view["goods_g"] == c.MASS
+    assert gate.barrier.opened == 1
 
 
-@pytest.mark.parametrize("version", [3, 4])
-async def test_tare_and_trailer_are_signed_where_the_contract_takes_them(tmp_path: Path, version: int) -> None:
-    link = ScriptedLink(c.at("at_border", version))
+async def test_tare_and_trailer_are_signed_after_a_restart(tmp_path: Path) -> None:
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see_all()
     gate.see((REAR, {"plate": "12ABC02"}))
     gate.lane.weighed(c.MASS, 1000)
+
     gate.restart()
-    await gate.go()
+    await gate.go_on_reading()
+
     assert link.said == ["offer"]
-    if version == 4:
-        last = link.ledger.movement(c.MRN).timeline.readings[-1]
-        assert (last.mass_g, last.tare_g, last.trailer) == (c.MASS, 1000, "KZ/12ABC02")
+    last = link.ledger.movement(c.MRN).timeline.readings[-1]
+    assert (last.mass_g, last.tare_g, last.trailer) == (c.MASS, 1000, "KZ/12ABC02")

@@ -18,7 +18,8 @@ import pytest
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity._api.bridge.drivers.barrier import BarrierFailed, MqttBarrier
+from comity._api.bridge.drivers.barrier import MqttBarrier
+from comity._api.bridge.drivers.command_errors import BarrierFailed
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.client import failover
 from comity._ledger.algorithms import PrivateKey
@@ -26,7 +27,7 @@ from comity._nodes.cli.bridges.lane import run_lane
 from comity._nodes.config.lane import load_lane_config
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink
+from tests.support.harnesses.scripted_lane import GATE, JPEG, VEHICLE, ScriptedLink, ledger_at
 from tests.support.lanes.fleets import Mosquitto, held_port, mosquitto
 from tests.support.proofs.proving import POLICY
 from tests.support.waiting import PATIENCE_S, until, wait_until
@@ -137,7 +138,7 @@ async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
 
     indicator = await asyncio.start_server(weigh, "127.0.0.1", 0)
     port = indicator.sockets[0].getsockname()[1]
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     with mosquitto(tmp_path) as broker, device(broker) as (client, heard):
         file = written(tmp_path, broker)
         file.write_text(file.read_text() + f'[weighbridge]\nlines = "127.0.0.1:{port}"\n')
@@ -160,7 +161,7 @@ async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest
     """A broker hands retained messages to everybody who subscribes, hours later."""
     with mosquitto(tmp_path) as broker, device(broker) as (client, _):
         publish(client, PLATE, retain=True)
-        async with lane(written(tmp_path, broker), ScriptedLink(c.at("at_border", 3)), monkeypatch):
+        async with lane(written(tmp_path, broker), ScriptedLink(ledger_at("at_border")), monkeypatch):
             await asyncio.to_thread(publish, client, SEALS)
             kept = tmp_path / "lane" / "state.json"
             await until(lambda: c.SEAL in kept.read_text())
@@ -193,14 +194,14 @@ async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -
 async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    link: Any = ScriptedLink(c.at("offered", 3))
+    link: Any = ScriptedLink(ledger_at("offered"))
     alerts: dict[str, Any] = {}
 
     async def ask_for_person(name: str, need: dict[str, Any] | None) -> None:
         alerts[name] = need
 
     link.ask_for_person = ask_for_person
-    (tmp_path / "acl").write_text("topic readwrite gate/2/plate\ntopic read gate/2/#\n")
+    (tmp_path / "acl").write_text("topic readwrite gate/2/plate\ntopic readwrite gate/2/seals\ntopic read gate/2/#\n")
     with (
         mosquitto(tmp_path, f"acl_file {tmp_path}/acl\n") as broker,
         device(broker) as (client, _),
@@ -217,7 +218,7 @@ async def test_a_dropped_command_and_a_dead_weighbridge_reach_the_officers(
         waiting |= {"began_ms": now_ms, "seen_ms": now_ms, "opened_ms": 0}
         (tmp_path / "lane" / "passage.json").write_text(json.dumps(waiting))
         async with lane(file, link, monkeypatch) as said:
-            await asyncio.to_thread(publish, client, PLATE)
+            await asyncio.to_thread(publish, client, SEALS, PLATE)
             refusal = f"refused the message to {BARRIER}: Not authorized"
             await until(lambda: refusal in str(alerts.get("2")) and "2: weighbridge" in alerts, lambda: said.troubles)
             assert alerts["2"]["why"] == "barrier"

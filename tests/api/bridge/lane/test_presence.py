@@ -18,6 +18,7 @@ from tests.support.harnesses.scripted_lane import (
     VEHICLE,
     ScriptedLane,
     ScriptedLink,
+    ledger_at,
 )
 
 READ = ((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))
@@ -32,7 +33,7 @@ def truck_reports(link: ScriptedLink) -> None:
 async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let_through(
     tmp_path: Path, next_g: int | None
 ) -> None:
-    link = ScriptedLink(c.at("started", 3))
+    link = ScriptedLink(ledger_at("started"))
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
@@ -43,11 +44,11 @@ async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let
         gate.lane.weighed(next_g)  # its plate is not read yet
     truck_reports(link)
     await gate.go()
-    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    assert (link.steps, gate.barrier.opened) == (["reach_border"], 0)
     assert gate.told[0] == f"{VEHICLE} has left the weighbridge; the barrier was not opened for it by this bridge"
     gate.restart()
     await gate.go()
-    assert (link.said, gate.barrier.opened) == (["reach_border"], 0)
+    assert (link.steps, gate.barrier.opened) == (["reach_border"], 0)
     # It comes back, and everything is read anew.
     gate.lane.weighed(0)
     gate.see((PLATE, {"plate": VEHICLE}), *READ)
@@ -60,7 +61,7 @@ async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let
 
 @pytest.mark.parametrize("how", ["restart", "line"])
 async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnected(tmp_path: Path, how: str) -> None:
-    link = ScriptedLink(c.at("started", 3))
+    link = ScriptedLink(ledger_at("started"))
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     await gate.go()
@@ -75,24 +76,25 @@ async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnect
 
 
 async def test_a_vehicle_may_wait_on_the_weighbridge_for_as_long_as_it_takes(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("started", 3))
+    link = ScriptedLink(ledger_at("started"), final=False)
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
     for _ in range(30):
         gate.now_ms += MINUTE_MS
         await gate.go(1)
+    assert gate.barrier.opened == 0
     gate.restart()
     gate.lane.weighed(c.MASS)
-    truck_reports(link)
+    link.final = True
     await gate.go()
-    assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
+    assert (link.steps, gate.barrier.opened) == (["reach_border", "offer"], 1)
 
 
 @pytest.mark.parametrize(("read_again", "opened"), [(False, 0), (True, 1)])
 async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_read(
     tmp_path: Path, read_again: bool, opened: int
 ) -> None:
-    link = ScriptedLink(c.at("offered", 3))
+    link = ScriptedLink(ledger_at("offered"))
     gate = ScriptedLane(tmp_path, link, ("arrive",), FAR_GATE)
     gate.see((PLATE, {"plate": VEHICLE}))
     for _ in range(3):
@@ -104,13 +106,13 @@ async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_rea
     reading = {"seals": [{"id": each, "state": "intact"} for each in sorted((c.SEAL, c.ESEAL_ID))], "mass_g": c.MASS}
     link.ledger.must("escort.accept", FAR_GATE, c.MRN, reading)
     await gate.go()
-    assert (len(link.said), gate.barrier.opened) == (opened, opened)
+    assert (len(link.steps), gate.barrier.opened) == (opened, opened)
 
 
 @pytest.mark.parametrize("first", ["fleet/BKT-000I", "KZ/45AB02"])
 @pytest.mark.parametrize("looked_up", [False, True])
 async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: str, looked_up: bool) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": first}))
     gate.lane.weighed(c.MASS)
@@ -124,7 +126,7 @@ async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: s
 @pytest.mark.parametrize("other", ["fleet/BKT-000I", "KZ/45AB02"])
 async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Path, other: str) -> None:
     """A camera reads the trailer, or reads worse than before."""
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), *READ)
     gate.lane.weighed(8_000_000)  # its first axles
@@ -138,7 +140,7 @@ async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Pat
 
 
 async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_previous_mass(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": "KZ/45AB02"}))
     gate.lane.weighed(c.MASS - 10_000)
@@ -151,7 +153,7 @@ async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_pre
 
 
 async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove_on(tmp_path: Path) -> None:
-    link = ScriptedLink(c.at("started", 3))
+    link = ScriptedLink(ledger_at("started"))
     gate = ScriptedLane(tmp_path, link, ("reach_border", "offer"), weighed_until_open=False)
     gate.lane.weighed(c.MASS)
     gate.lane.weighed(0)
@@ -174,7 +176,7 @@ async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove
 async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     asked = link.movement
 
@@ -192,7 +194,7 @@ async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
 async def test_a_vehicle_that_leaves_while_the_barrier_opens_counts_as_let_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stuck: bool
 ) -> None:
-    link = ScriptedLink(c.at("at_border", 3))
+    link = ScriptedLink(ledger_at("at_border"))
     gate = ScriptedLane(tmp_path, link, ("offer",))
     opens = gate.barrier.open
 
@@ -214,7 +216,7 @@ async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monke
     def full(*_: object) -> None:
         raise OSError("no space left on device")
 
-    gate = ScriptedLane(tmp_path, ScriptedLink(c.at("at_border", 3)), ("offer",))
+    gate = ScriptedLane(tmp_path, ScriptedLink(ledger_at("at_border")), ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), READ[0])
     gate.lane.weighed(c.MASS)
     with monkeypatch.context() as patched:

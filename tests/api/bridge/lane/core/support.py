@@ -61,9 +61,9 @@ def blocked_by(kind):
     return {"flags": ["finding"], "finding_details": [finding(kind), finding("route", open=False)]}
 
 
-def empty_lane(signs=EXIT, escort=9, **rules):
+def empty_lane(signs=EXIT, **rules):
     usual = {"settle_s": 0, "reads_trailers": True, "devices": ("vehicle", "containers", "seals", "weighbridge")}
-    state = LaneState(ticket=TICKET, escort_version=escort)
+    state = LaneState(ticket=TICKET)
     lane = LaneCore(LaneRules("1", signs, **usual | rules), TERMINAL, state, facts("arrived").as_of_s * 1000).lane
     lane.tracker.take(weighing(0))
     return lane

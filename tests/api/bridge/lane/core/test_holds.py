@@ -9,7 +9,7 @@ from comity._api.bridge.lane.core.events import (
 )
 from comity._api.bridge.lane.core.holds import halt_by_officer, names_to_hold, take_holds
 from comity._api.bridge.lane.core.state import Hold
-from comity._api.bridge.lane.core.visit import READING
+from comity._api.protocol.lanes import READING
 from tests.api.bridge.lane.core.support import (
     CONTAINER,
     arrive,

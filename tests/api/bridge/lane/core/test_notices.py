@@ -10,7 +10,7 @@ from comity._api.bridge.lane.core.events import OfficersOrder
 from comity._api.bridge.lane.core.readings import DeviceReading, LaneReadings, weighing
 from comity._api.bridge.lane.core.state import Notice
 from comity._api.bridge.lane.core.suspicion_table import ON_MOVEMENT, Stage, Suspicion
-from comity._api.bridge.lane.core.visit import READING
+from comity._api.protocol.lanes import READING
 from tests.api.bridge.lane.core.support import (
     NOTHING,
     ONLY_PLATE,

@@ -213,16 +213,10 @@ def test_a_step_in_the_outbox_is_not_signed_again(lane):
 
 
 @pytest.mark.parametrize(
-    ("signs", "escort", "expected"),
-    [
-        (("reach_border",), 9, ["read", "reach_border"]),
-        (("reach_border",), 6, ["reach_border"]),
-        (EXIT, 9, ["reach_border", "offer"]),
-        (EXIT, 6, ["reach_border"]),
-    ],
+    ("signs", "expected"), [(("reach_border",), ["read", "reach_border"]), (EXIT, ["reach_border", "offer"])]
 )
-def test_an_unweighed_truck_gets_the_steps_that_the_contract_can_take(signs, escort, expected):
-    lane = empty_lane(signs, escort)
+def test_an_unweighed_truck_gets_the_steps_that_the_contract_can_take(signs, expected):
+    lane = empty_lane(signs)
     arrive(lane, tonnes=0)
     show(lane, "started")
     assert events(lane) == expected

@@ -17,7 +17,8 @@ from comity._api.bridge.lane.core.events import (
 from comity._api.bridge.lane.core.online import OnlineJudge
 from comity._api.bridge.lane.core.readings import weighing
 from comity._api.bridge.lane.core.state import Hold, Notice
-from comity._api.bridge.lane.core.visit import READING, Signing
+from comity._api.bridge.lane.core.visit import Signing
+from comity._api.protocol.lanes import READING
 from tests.api.bridge.lane.core.support import (
     NOTHING,
     OTHER_MRN,
@@ -39,8 +40,8 @@ from tests.support.lanes.single_trucks import BEHIND, NEAR, PLATE
 class Truck:
     """A truck in a lane that has just fetched the plates in use."""
 
-    def __init__(self, escort=9, **read):
-        self.lane = empty_lane(escort=escort)
+    def __init__(self, **read):
+        self.lane = empty_lane()
         self.visit = arrive(self.lane, **read)
         self.judge = OnlineJudge(self.lane)
         self.judge.plates_ms = self.lane.now_ms
@@ -83,17 +84,6 @@ def test_a_partial_plate_needs_recent_plates_in_use_from_this_visit():
     truck.judge.plates_ms += 1
     wait(truck.lane, 30)
     assert truck.look_up() is Action.FETCH_PLATES
-
-
-def test_an_earlier_ledger_is_asked_only_for_the_front_plate():
-    truck = Truck(escort=6, reported="778ABC18")
-    wait(truck.lane, 30)
-    assert truck.look_up() == LookUp("", (("vehicle", PLATE),))
-    assert Truck(escort=6, vehicle="").find() == Reason.NO_MOVEMENT
-
-
-def test_an_earlier_ledger_opens_without_a_clearance():
-    assert Truck(escort=6).find(record("offered")) == FetchProof(own_mrn())
 
 
 def test_other_records_are_sought_only_if_something_foreign_is_read(signed_for):
@@ -229,8 +219,8 @@ def test_a_refused_step_is_tried_again_on_a_new_reading(refused):
 
 
 @pytest.mark.parametrize(("error", "expected"), [("", None), ("refused", Reason.NO_ANSWER)])
-def test_a_step_in_the_outbox_is_not_signed_again_on_an_earlier_ledger(error, expected):
-    truck = Truck(escort=6)
+def test_a_step_in_the_outbox_is_not_signed_again(error, expected):
+    truck = Truck()
     truck.lane.local = Local({}, (), [(own_mrn(), "offer")])
     truck.judge.poll = Poll(error)
     assert truck.find(record()) == expected
