@@ -5,8 +5,8 @@ these reports. `docs/model/Comity.tla` specifies this as `Countable`. The condit
 
 - The entry is of the current term (thesis section 3.6.2).
 - The leader has reported it. The leader sends entries before it persists them, so an append proves nothing about its
-  disk. Its report is also a promise to make linearizable reads wait for that entry (`consensus.reads`); a leader of an
-  earlier release sends no reports, so its followers wait for its notice.
+  disk. Its report is also a promise to make linearizable reads wait for that entry (`consensus.reads`). If the
+  leader sends no reports, its followers wait for its notice.
 - No membership change is in progress, so the membership is the one at that entry.
 
 A statement is then final after one round trip from the leader's side, and two from the other. One for both would need a

@@ -87,7 +87,7 @@ class Tuning:
     order_tail_entries: Annotated[int, Range(16, 10**9)] = 100_000
     #: The largest total size of those blocks. The limit that is reached first applies.
     order_tail_bytes: Annotated[int, Range(64 * 1024, 1024**4)] = 512 * 1024 * 1024
-    #: After this many blocks, an admitted observer that has never connected no longer delays anything.
+    #: After this many blocks, an admitted observer that has never connected no longer holds back the protocol version.
     unheard_observer_entries: Annotated[int, Range(1, 10**9)] = 10_000
     #: Python's interval for switching between threads.
     switch_interval_us: Annotated[int, Range(50, 100_000)] = 5000

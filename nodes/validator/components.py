@@ -67,12 +67,7 @@ from comity._nodes.validator.storage.signing_watermark import SigningWatermark
 from comity._nodes.validator.transport.certificates import PeerDirectory
 from comity._nodes.validator.transport.misbehaviour import MisbehaviourTracker
 from comity._nodes.validator.transport.peers import MembershipExchange
-from comity._nodes.validator.transport.protocol_versions import (
-    FEATURE_VERSIONS,
-    ProtocolFeature,
-    ProtocolVersions,
-    VersionRange,
-)
+from comity._nodes.validator.transport.protocol_versions import ProtocolVersions, VersionRange
 
 
 class ValidatorComponents(ABC):
@@ -274,7 +269,6 @@ class ValidatorComponents(ABC):
                 voters=self.roster.voters,
                 policy=self.participation.policy,
                 reachable=self.transport.reachable,
-                speaks=lambda name: self.versions.peer_speaks(name, ProtocolFeature.ATTESTATIONS),
                 send=self.transport.send,
                 objection=lambda: self.halted,
             ),
@@ -322,7 +316,6 @@ class ValidatorComponents(ABC):
                 name=config.name,
                 ordering=self.ordering,
                 transport=self.transport,
-                versions=self.versions,
                 offences=self.offences,
                 ledger_size=lambda: self.chain.size,
                 lacks_entries=lambda: (
@@ -385,10 +378,6 @@ class ValidatorComponents(ABC):
             self.roster,
             lambda: self.execution.applied,
             self._ends,
-            dates_by_clock=lambda: any(
-                self.versions.said(name) and not self.versions.peer_speaks(name, ProtocolFeature.PERIOD_ENDS)
-                for name in self.roster.voters()
-            ),
             estimate_up_to=config.estimate_ends_up_to,
         )
         self.key_history = HistoryKeeper(
@@ -399,9 +388,7 @@ class ValidatorComponents(ABC):
                 config.name,
                 self.attesting.sign_history,
                 self.attesting.ask_history,
-                lambda name: (
-                    self.transport.reachable(name) and self.versions.peer_speaks(name, ProtocolFeature.ATTESTATIONS)
-                ),
+                self.transport.reachable,
             ),
             self.clock,
             environment.files,
@@ -607,13 +594,7 @@ class ValidatorComponents(ABC):
 
     def _why_reads_unavailable(self) -> str | None:
         """Return why linearizable reads cannot be confirmed now, or None if they can."""
-        if self.halted is not None:
-            return "this validator has halted"
-        leader = self.ordering.leader
-        announced = self.versions.said(leader) if leader is not None else None
-        if announced is not None and announced.versions.highest < FEATURE_VERSIONS[ProtocolFeature.LINEARIZABLE_READS]:
-            return f"{leader}, the leader, does not support linearizable reads: upgrade it"
-        return None
+        return None if self.halted is None else "this validator has halted"
 
     # --- membership ---------------------------------------------------------------------------------------------------
 

@@ -62,7 +62,7 @@ from comity._nodes.validator.components import ValidatorComponents
 from comity._nodes.validator.environment import Environment
 from comity._nodes.validator.membership.identity import ValidatorIdentity
 from comity._nodes.validator.monitoring.health_server import HealthServer
-from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
+from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, VersionRange
 
 EXIT_STOPPED = 0
 EXIT_CONFIG = 2
@@ -266,9 +266,8 @@ class Validator(ValidatorComponents):
             self.concluding.retry()
             self._ends.record()
             self._signers.refresh()
-            if self.versions.speak(ProtocolFeature.SNAPSHOTS):
-                with contextlib.suppress(StoreUnavailable):  # compaction is retried in the next round
-                    self.ordering.compact(self.snapshots.compactable())
+            with contextlib.suppress(StoreUnavailable):  # compaction is retried in the next round
+                self.ordering.compact(self.snapshots.compactable())
             self.clock.follow_machine(self.ordering.objection_to)
             self.clock_doubt()  # also polled here, to notice when a clock fault has cleared
             self.handing_over.transfer_if_unhealthy()

@@ -46,7 +46,6 @@ class Attester:
                 voters=lambda: network.voters,
                 policy=lambda: network.policy,
                 reachable=lambda peer: peer in network.up,
-                speaks=lambda peer: peer in network.speaking,
                 send=lambda peer, envelope: network.send(name, peer, envelope),
                 objection=lambda: self.halted,
             ),
@@ -88,7 +87,6 @@ class Network:
         }
         self.policy: Policy = self.world.policy()
         self.up = set(NAMES)
-        self.speaking = set(NAMES)
         self.sent: list[tuple[str, str, peer_pb2.Envelope]] = []
         self.tamper: Callable[[str, str, peer_pb2.Envelope], peer_pb2.Envelope | None] = lambda _, __, envelope: (
             envelope

@@ -346,7 +346,7 @@ class SimulatedTransport:
         for name in self.connected() if network.border_link is not None else ():
             crossing, other = network.crossings.get((self.name, name)), network.ends.get(name)
             if crossing is None:
-                found[name] = LinkStatus(self.party, True, False, 0.001, 1024 * 1024)
+                found[name] = LinkStatus(self.party, False, 0.001, 1024 * 1024)
             elif other is not None:
                 found[name] = crossing.sender.status(other.party)
         return found

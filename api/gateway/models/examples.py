@@ -80,7 +80,7 @@ EXAMPLE_STATUS: dict[str, Any] = {
             ],
         }
     ],
-    "protocol_effective": 1,
+    "protocol_effective": 7,
     "protocols": [{"validator": "cn-gacc-1", "lowest": 1, "highest": 1, "release": "", "refusal": ""}],
     "endings": [
         {

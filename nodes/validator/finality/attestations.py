@@ -90,8 +90,6 @@ class AttesterContext:
     voters: Callable[[], dict[str, Member]]
     policy: Callable[[], Policy]
     reachable: Callable[[str], bool]
-    # Returns whether a peer's protocol version supports attestation queries.
-    speaks: Callable[[str], bool]
     send: Callable[[str, peer_pb2.Envelope], bool]
     # Returns why nothing may be signed now, or None.
     objection: Callable[[], str | None]
@@ -388,11 +386,7 @@ class AttestationService:
         left = [
             name
             for name in wanted
-            if name not in having
-            and name not in failed
-            and name != self._name
-            and self._context.reachable(name)
-            and self._context.speaks(name)
+            if name not in having and name not in failed and name != self._name and self._context.reachable(name)
         ]
         if not self._enough([*having, *left], party):
             return left

@@ -22,7 +22,7 @@ from comity._nodes.validator.finality.history_ends import PeriodEnds, size_befor
 from comity._nodes.validator.membership.retired_signers import RetiredSigners
 from comity._nodes.validator.membership.roster import Roster
 
-# How far an end that is dated by a clock may be from the signer's clock.
+# How far an estimated end may be ahead of the signer's clock.
 MAX_APART_S = 30
 
 
@@ -40,12 +40,10 @@ class HistoryDrafter:
         applied: Callable[[], int],
         ends: PeriodEnds,
         *,
-        dates_by_clock: Callable[[], bool],
         estimate_up_to: int = 0,
     ) -> None:
         """Create the drafter. `applied` returns the last Raft index that was executed.
 
-        `dates_by_clock` returns whether a voter runs a release that signs a new end only if it is dated now.
         `estimate_up_to` is the last change whose end the operator allows us to take from the other authority.
         """
         self._chain = chain
@@ -53,7 +51,6 @@ class HistoryDrafter:
         self._applied = applied
         self._ends = ends
         self._signers = RetiredSigners(chain, roster)
-        self._dates_by_clock = dates_by_clock
         self._estimate_up_to = estimate_up_to
         self._authorities = [authority.name for authority in chain.genesis.authorities]
         self._decided_by: list[bytes | None] | None = None
@@ -93,8 +90,7 @@ class HistoryDrafter:
     def _may_differ(self, number: int, ours: Pin, theirs: Pin, now_s: int) -> bool:
         if self._ends.size(number) is None:
             return 1 <= theirs.size <= ours.size and theirs.time_s <= now_s + MAX_APART_S
-        is_now = self._dates_by_clock() and abs(theirs.time_s - now_s) <= MAX_APART_S
-        return theirs == self._ends.end(number) or (is_now and theirs.size == ours.size)
+        return theirs == self._ends.end(number)
 
     def _end(self, number: int, known: KeyHistory, now_s: int) -> Pin:
         subject = voters_subject(number)
@@ -108,11 +104,10 @@ class HistoryDrafter:
                     "on: set `policy` to your authority's updated trust file, and restart"
                 )
             size = self._ends.size_at(self._roster.completed_at(number)[0])
-        elif not self._dates_by_clock():
-            if pin is None:
-                raise HistoryBlocked(f"the leader has proposed no block since membership change {number}")
-            return pin
-        return Pin(subject, size, self._chain.root_at(size), now_s)
+            return Pin(subject, size, self._chain.root_at(size), now_s)
+        if pin is None:
+            raise HistoryBlocked(f"the leader has proposed no block since membership change {number}")
+        return pin
 
     def _check_signers(self, after: int) -> None:
         """Raise HistoryBlocked if a change that no signed history has yet rests on a retired key."""

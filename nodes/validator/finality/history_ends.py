@@ -5,7 +5,7 @@ the Raft log, which the leader proposes even without statements. So every valida
 end, whatever its clock says. The ledger's last block would be too early: passes are signed while no block is written.
 
 Ends are stored with the Raft log, because compaction deletes those entries, and a validator cannot outlive that store.
-An entry on the ledger would survive even that, but earlier auditors could not execute it.
+An entry on the ledger would survive even that, but it would need a new form of entry.
 """
 
 from __future__ import annotations

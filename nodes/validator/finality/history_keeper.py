@@ -57,7 +57,7 @@ from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.roster import Roster
 
-# A second copy, which is the only one that release 0.3.0 reads and writes.
+# A second copy, which is the only one in a folder that release 0.3.0 wrote.
 FILE_NAME = "key-history"
 _RECORD = b"h/note"
 MAX_RETRY_S = 30.0
@@ -128,7 +128,7 @@ class HistoryKeeper:
         self._load()
 
     def _load(self) -> None:
-        """Adopt the better of the two stored copies. The file is the newer one after a return to an earlier release."""
+        """Adopt the better of the two stored copies."""
         notes = [self._store.get(_RECORD)]
         with suppress(OSError):
             notes.append(self._files.read(self._path))

@@ -274,7 +274,7 @@ class StatementQueue:
         if leader is None or leader == self._name:
             return  # the next leader gets everything that is pending
         link, now_s = self._links().get(leader), self._clock.monotonic_s()
-        room = link.room_bytes if link is not None and link.distant and link.flow_control else None
+        room = link.room_bytes if link is not None and link.distant else None
         while batch := self._to_forward.take(len(self._to_forward), FORWARD_MAX_BYTES, room):
             if room is not None:
                 room -= sum(len(pending.raw) for pending in batch)

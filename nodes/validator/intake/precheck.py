@@ -90,7 +90,7 @@ def _refusal_of_mistyped_mass(chain: Chain, statement: Statement) -> Rejected | 
 
 
 def _refusal_if_new(chain: Chain, statement: Statement, fault: tuple[Outcome, str] | None) -> Rejected | None:
-    # A validator of an earlier release may have admitted it. Its sender must then get the original result.
+    # The ledger may have it from before this check existed. Its sender must then get the original result.
     if fault is None or chain.find_cti(statement.iss, statement.cti) is not None:
         return None
     return Rejected(*fault)

@@ -37,7 +37,6 @@ from comity._nodes.validator.membership.retired_signers import RetiredSigners
 from comity._nodes.validator.membership.roster import Roster, change_of
 from comity._nodes.validator.transport.interface import Transport
 from comity._nodes.validator.transport.misbehaviour import MisbehaviourTracker
-from comity._nodes.validator.transport.protocol_versions import FeatureNotSupported, ProtocolFeature, ProtocolVersions
 
 # A leader responds immediately, so a timeout means that it has failed or just changed.
 ANSWER_TIMEOUT_S = 3.0
@@ -92,7 +91,6 @@ class ChangeDependencies:
     name: str
     ordering: _RaftReconfigurer
     transport: Transport
-    versions: ProtocolVersions
     offences: MisbehaviourTracker
     ledger_size: Callable[[], int]
     reachable: Callable[[], set[str]]
@@ -268,16 +266,11 @@ class MembershipCoordinator:
                 "not_lost",
                 f"{', '.join(there)} can be reached: stop every validator that the recovery declares lost",
             )
-        members = self._roster.members()
-        silent = [name for name in members if self._node.versions.said(name) is None]
         try:
-            self._node.versions.require(ProtocolFeature.RECOVERY, leaving=[*lost, *silent])
             if self._roster.learn_recovery(note):
                 self._log.warning("recovery", number=change.number, lost=lost)
                 self.take_effect()
                 self.remind()
-        except FeatureNotSupported as error:
-            return _refused(change.number, "not_spoken_by_all", str(error))
         except LedgerError as error:
             return _refused(change.number, getattr(error, "code", "unavailable"), str(error))
         return None
@@ -356,14 +349,6 @@ class MembershipCoordinator:
             verify_change(register, note)
             self._check_new(register, change, note)
             proposal = change_of(register, change, note)
-            # Ignore the versions of members that are leaving, and of those that have never announced one.
-            leaving = [step.name for step in change.steps if step.verb is StepAction.REMOVE]
-            silent = [name for name in self._roster.members() if self._node.versions.said(name) is None]
-            self._node.versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
-            if any(step.signer is not None for step in change.steps):
-                self._node.versions.require(ProtocolFeature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
-            if all(step.signer is not None for step in change.steps):
-                self._node.versions.require(ProtocolFeature.SIGNER_CHANGES, leaving=silent)
             self._node.ordering.propose_change(proposal)
         except (Malformed, Untrue) as error:
             answer.refused, answer.detail = error.code, str(error.args[0])
@@ -372,8 +357,6 @@ class MembershipCoordinator:
         except ProposalDropped as error:
             answer.refused = error.reason.value
             answer.detail = f"{error}: submit it again"
-        except FeatureNotSupported as error:
-            answer.refused, answer.detail = "not_spoken_by_all", str(error)
         return answer
 
     # --- peers -------------------------------------------------------------------------------------------------------

@@ -197,7 +197,7 @@ def _peers(sources: StatusSources) -> Iterator[Observation]:
 
 
 def _outdated_peers(sources: StatusSources) -> Iterator[Observation]:
-    """Yield the peers that cannot execute the contracts in force. Before release 0.6.0, they halt without saying so."""
+    """Yield the peers that cannot execute the contracts in force, even if they are offline."""
     for peer in sorted(sources.roster.members()):
         said = sources.versions.said(peer)
         if said is not None and () < release_number(said.release) < release_number(current_release()):

@@ -16,7 +16,7 @@ class PeerCollector(Collector):
 
     def describe(self) -> Iterator[Metric]:
         """Return the metrics with one sample each, so that their labels can be listed."""
-        return self._metrics([PeerStatus("", "", "none", 0.0, 0, 0, False, None)])
+        return self._metrics([PeerStatus("", "", "none", 0.0, 0, 0, None)])
 
     def collect(self) -> Iterator[Metric]:
         return self._metrics(self._statuses())

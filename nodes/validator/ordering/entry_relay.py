@@ -92,13 +92,13 @@ class ReferenceSender:
     def _source_for(self, follower: str, index: int) -> str | None:
         links = self._links()
         link = links.get(follower)
-        if link is None or not (link.distant and link.flow_control):
+        if link is None or not link.distant:
             return None
         if self._clock.monotonic_s() < self._whole_until_s.get(follower, 0.0):
             return None
         for name, progress in self._node.status().followers.items():
             other = links.get(name)
-            if name == follower or other is None or other.party != link.party or not other.flow_control:
+            if name == follower or other is None or other.party != link.party:
                 continue
             healthy = progress.state is ProgressState.REPLICATE and progress.silent_ticks <= self._silent_ticks
             if healthy and index <= max(progress.match, self._sent_whole.get(name, 0)):

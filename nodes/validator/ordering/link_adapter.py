@@ -43,7 +43,7 @@ class LinkAdapter:
         distant = {name: link for name, link in links.items() if link.distant}
         round_trips = [link.round_trip_s or 0.0 for name, link in distant.items() if name in membership.electors]
         self.round_trip_s = min(max(round_trips, default=0.0), _LONGEST_ROUND_TRIP_S)
-        self._node.report_stored_to([name for name, link in links.items() if link.flow_control and round_trips])
+        self._node.report_stored_to(list(links) if round_trips else [])
         self._node.limit_appends(
             {name: _APPEND_WINDOWS * link.window_bytes for name, link in distant.items() if name not in relayed}
         )
@@ -54,7 +54,7 @@ class LinkAdapter:
             return None
         rooms = {self._name: _UNLIMITED}
         for name, link in self.links().items():
-            rooms[name] = link.room_bytes if link.distant and link.flow_control else _UNLIMITED
+            rooms[name] = link.room_bytes if link.distant else _UNLIMITED
         for name, source in relayed.items():
             if name in rooms and source in rooms:
                 rooms[name] = min(rooms[name], rooms[source])

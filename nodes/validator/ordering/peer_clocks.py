@@ -4,8 +4,8 @@ A leader checks these estimates before timestamping a block, so that it does not
 refuse, and hands over instead. Raft cannot forget a stored block, so one clock that is ahead could stall both sides. A
 validator that watched only its own clock could not tell a fault from its correction.
 
-It cannot tell whose clock is right. A delayed message makes the sender's clock look slow. A peer that has sent no time,
-such as one running an earlier release, is assumed to agree.
+It cannot tell whose clock is right. A delayed message makes the sender's clock look slow. A peer that has sent no time
+yet is assumed to agree.
 """
 
 from __future__ import annotations

@@ -126,7 +126,7 @@ class Backfill:
 
 
 async def _next_bundles(pieces: AsyncGenerator[peer_pb2.FetchPiece, None], most: int) -> list[bytes]:
-    """Return the next batch. Other pieces are skipped: an older release sends the bundles within a snapshot."""
+    """Return the next batch of bundles. Other pieces are skipped."""
     bundles: list[bytes] = []
     bundle = bytearray()
     async for piece in pieces:

@@ -24,8 +24,7 @@ _PATIENCE = 12
 
 
 def summary_request(query: peer_pb2.SummaryQuery) -> peer_pb2.FetchRequest:
-    """Return the request for a query. A release without summaries responds to the position, and starts no snapshot."""
-    return peer_pb2.FetchRequest(summaries=query, position=peer_pb2.PositionQuery())
+    return peer_pb2.FetchRequest(summaries=query)
 
 
 class SummaryDownload:

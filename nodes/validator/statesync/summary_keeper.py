@@ -33,7 +33,7 @@ _INTERVAL_S = 1.0
 _SLICE_BUNDLES = 8
 # The pause after each slice, as a multiple of its duration.
 _REST_FACTOR = 3
-# The longest pause between attempts to collect a note, for example while peers run an older release.
+# The longest pause between attempts to collect a note, for example while the other side is unreachable.
 _LONGEST_RETRY_S = 30.0
 
 

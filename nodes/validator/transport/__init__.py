@@ -9,7 +9,7 @@ A validator could try to exhaust its peers' memory or time. So the size of a mes
 checked before it is decoded. Each peer has its own queue and a fair share of processing. A peer that keeps sending
 invalid messages is disconnected, for up to a minute at a time. A dishonest validator can still:
 
-- announce an old protocol version, which blocks new features. The status names it.
+- announce the oldest supported protocol version, which keeps a newer one out of use. The status names it.
 - claim to be catching up. The leader keeps at most 200,000 Raft entries for it.
 - cosign old tree sizes. Each costs the receiver one tile for each level of the tree.
 - start from an old copy of its disk, and so vote twice in one election. It is noticed only when peers show it a later

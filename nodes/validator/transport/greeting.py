@@ -7,12 +7,7 @@ from dataclasses import dataclass
 
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.transport.certificates import PeerAuthenticationFailed
-from comity._nodes.validator.transport.protocol_versions import (
-    FEATURE_VERSIONS,
-    ProtocolFeature,
-    VersionAnnouncement,
-    announcement_of,
-)
+from comity._nodes.validator.transport.protocol_versions import VersionAnnouncement, announcement_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,8 +60,8 @@ class Greeting:
             signed=signed,
         )
 
-    def hear(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> bool:
-        """Process a peer's protocol versions, and return whether the stream will carry frames.
+    def hear(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
+        """Process a peer's protocol versions.
 
         Raises PeerAuthenticationFailed if they are invalid, and IncompatibleVersions if none matches ours.
         """
@@ -75,7 +70,6 @@ class Greeting:
         except ValueError as error:
             raise PeerAuthenticationFailed(f"{name}: {error}") from error
         self.on_announced(name, theirs)
-        return min(theirs.versions.highest, self.own.versions.highest) >= FEATURE_VERSIONS[ProtocolFeature.SLOW_LINKS]
 
     def refusal(self, name: str, batch: peer_pb2.Batch, *, first: bool) -> str | None:
         """Return why a batch from the peer with this certified name is refused, or None."""

@@ -53,8 +53,6 @@ class LinkStatus:
     """The state of the connection on which a validator sends to one peer."""
 
     party: str
-    # False for a peer of an earlier release. Its round trip is that of the handshake, and its window is a guess.
-    flow_control: bool
     distant: bool
     round_trip_s: float | None
     window_bytes: int
@@ -160,7 +158,7 @@ class Link:
     def status(self, party: str) -> LinkStatus:
         window, backlog_bytes = self.window, self._lanes[Lane.LOG].size_bytes
         return LinkStatus(
-            party, True, self.distant, window.round_trip_s, window.size_bytes, backlog_bytes, self._in_flight_bytes
+            party, self.distant, window.round_trip_s, window.size_bytes, backlog_bytes, self._in_flight_bytes
         )
 
     def put(self, envelope: peer_pb2.Envelope) -> bool:

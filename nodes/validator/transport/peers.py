@@ -19,7 +19,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Mapping
 from typing import Any
 
 import grpc
@@ -69,8 +69,7 @@ from comity._nodes.validator.transport.protocol_versions import (
     own_announcement,
 )
 from comity._nodes.validator.transport.stream_runner import StreamRunner
-from comity._nodes.validator.transport.streams import BATCH_MAX_BYTES as BATCH_MAX_BYTES
-from comity._nodes.validator.transport.streams import CHECK_S, Peer, PeerStatus, PlainQueue, Stream
+from comity._nodes.validator.transport.streams import CHECK_S, Peer, PeerStatus, Stream
 
 BACKOFF_FIRST_S = 0.05
 BACKOFF_LAST_S = 2.0
@@ -82,7 +81,6 @@ SILENCE_S = 5.0
 CANCELLED_WITHIN_S = 1.0
 
 _NOT_DIALLED = "it has not connected, and this validator does not dial other parties (line.dial)"
-_ONE_WAY = "we reach it, but it does not connect to us: its release needs both directions, so upgrade it or let it in"
 
 
 class _Refusal(Exception):
@@ -252,12 +250,8 @@ class PeerTransport:
         """Return, by peer name, why we cannot exchange messages with it. The reasons are safe to show publicly."""
         reasons = {}
         for name, peer in self._outgoing.items():
-            if peer.active is None:
-                why = self._unreachable.reasons.get(name) if self._dials(peer) else _NOT_DIALLED
-            else:
-                one_way = isinstance(peer.active.queue, PlainQueue) and not peer.calls_us
-                why = _ONE_WAY if one_way and self._clock.monotonic_s() - peer.connected_s > SILENCE_S else None
-            if why is not None:
+            why = self._unreachable.reasons.get(name) if self._dials(peer) else _NOT_DIALLED
+            if peer.active is None and why is not None:
                 reasons[name] = why
         return reasons
 
@@ -286,8 +280,7 @@ class PeerTransport:
         peer = self._outgoing.get(name)
         if peer is None:
             raise PeerFailed(f"{name} is no longer a member")
-        queue = peer.active.queue if peer.active is not None else None
-        if isinstance(queue, Link) and (queue.distant or peer.dialled is None):
+        if peer.active is not None and (peer.active.queue.distant or peer.dialled is None):
             pieces = self._tunnel.fetch(name, request)
         else:
             pieces = fetch_directly(lambda: self._channel(peer.entry), request)
@@ -350,9 +343,9 @@ class PeerTransport:
         """Greet a peer that we have dialled, and run the stream until it ends."""
         call = open_exchange(channel)
         try:
-            stream_queue = await self._greet(peer, call)
+            await self._greet(peer, call)
             self._unreachable.reached(peer.entry.name)
-            await self._run_stream(peer, stream_queue, call)
+            await self._run_stream(peer, call)
         except (grpc.aio.UsageError, asyncio.InvalidStateError):
             # A write noticed the end of the stream before the concurrent read did.
             if not call.done():
@@ -361,7 +354,7 @@ class PeerTransport:
         finally:
             call.cancel()
 
-    async def _greet(self, peer: Peer, call: Any) -> Link | PlainQueue:
+    async def _greet(self, peer: Peer, call: Any) -> None:
         name, membership = peer.entry.name, self._membership
         notes = membership.notes(0) if peer.unknown_there else ()
         try:
@@ -369,28 +362,25 @@ class PeerTransport:
                 await call.wait_for_connection()
             async with asyncio.timeout(WELCOME_TIMEOUT_S):
                 await call.write(self._greeting.first_batch(membership.number(), notes, self.last_signed(name)))
-                written_s = self._clock.monotonic_s()
                 welcome = await call.read()
         except grpc.aio.AioRpcError as error:
             if error.code() is not grpc.StatusCode.UNAVAILABLE:  # only the peer can say whether it knows us
                 peer.unknown_there = error.code() is grpc.StatusCode.UNAUTHENTICATED
             raise
-        now_s = self._clock.monotonic_s()
         peer.unknown_there = False
         if welcome is grpc.aio.EOF:
             raise PeerAuthenticationFailed(f"{name} refuses the stream: {await status_of(call)}")
         if welcome.name != name or welcome.network != self._network:
             raise PeerAuthenticationFailed(f"expected {name} of this network, got {welcome.name!r}")
-        framed = self._greeting.hear(name, welcome)
+        self._greeting.hear(name, welcome)
         if welcome.HasField("signed"):
             self._deliver(name, peer_pb2.Envelope(cosignatures=welcome.signed))
         if welcome.membership:
             membership.learn(name, list(welcome.membership))
-        return Link(now_s) if framed else PlainQueue(now_s - written_s)
 
-    async def _run_stream(self, peer: Peer, queue: Link | PlainQueue, call: Any) -> None:
-        async def write(frame: peer_pb2.Frame | None, envelopes: Sequence[peer_pb2.Envelope]) -> int:
-            batch = peer_pb2.Batch(sender=self._config.name, frame=frame, envelopes=envelopes)
+    async def _run_stream(self, peer: Peer, call: Any) -> None:
+        async def write(frame: peer_pb2.Frame) -> int:
+            batch = peer_pb2.Batch(sender=self._config.name, frame=frame)
             await call.write(batch)
             return batch.ByteSize()
 
@@ -403,7 +393,7 @@ class PeerTransport:
                 await self._runner.take_frame(peer, stream, welcome.frame)
             raise ConnectionError(f"the peer closed the stream: {await status_of(call)}")
 
-        stream = peer.dialled = Stream(queue)
+        stream = peer.dialled = Stream(Link(self._clock.monotonic_s()))
         await self._runner.run(peer, stream, write, read)
 
     # --- both directions ------------------------------------------------------------------------------------------
@@ -456,8 +446,6 @@ class PeerTransport:
         finally:
             if self._receiving.get(name) is task:
                 del self._receiving[name]
-                if name in self._outgoing:
-                    self._outgoing[name].calls_us = False
 
     async def _introduced(self, batches: AsyncIterator[peer_pb2.Batch], context: Any) -> bool:
         """Return whether an unknown node presented signed changes that updated our membership.
@@ -529,7 +517,7 @@ class PeerTransport:
         if first is None:
             return
         try:
-            framed = self._greeting.hear(name, first)
+            self._greeting.hear(name, first)
         except (PeerAuthenticationFailed, IncompatibleVersions) as error:
             self.refused += 1
             raise _Refusal(grpc.StatusCode.FAILED_PRECONDITION, str(error)) from error
@@ -539,14 +527,8 @@ class PeerTransport:
             self._deliver(name, peer_pb2.Envelope(cosignatures=first.signed))
         await self._runner.deliver_all(name, first.envelopes)
         peer = self._member(name)
-        peer.calls_us = True
-        if not framed:
-            async for batch in batches:
-                self._member(name).calls_us = True
-                await self._runner.deliver_all(name, batch.envelopes)
-            return
 
-        async def write(frame: peer_pb2.Frame | None, _: Sequence[peer_pb2.Envelope]) -> int:
+        async def write(frame: peer_pb2.Frame) -> int:
             welcome = peer_pb2.Welcome(frame=frame)
             await context.write(welcome)
             return welcome.ByteSize()

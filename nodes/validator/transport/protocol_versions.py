@@ -1,29 +1,27 @@
 """Tracks which protocol versions each validator supports, and which version the whole network uses.
 
-A *protocol version* defines what validators may send each other and put into the Raft log. Each release supports
-several versions, so two consecutive releases can run together (docs/contribute/design.md#versions-and-upgrades). Each
-validator announces its versions when a stream opens. A feature is used only if the *effective* version has it. Each
-member's last announcement is stored, so an offline member does not switch features off.
+A *protocol version* defines what validators may send each other and put into the Raft log. Two consecutive releases
+have a version in common, so they can run together (docs/contribute/design.md#versions-and-upgrades). Each validator
+announces its versions when a stream opens. A feature of a new version may be used only once the *effective* version has
+it. Each member's last announcement is stored, so an offline member does not lower that version.
 
-Announcements are not verified. A member that announces too low a version can block features, as it could by staying
-offline.
+Announcements are not verified. A member that announces too low a version can hold the others back, as it could by
+staying offline.
 
 ## Protocol versions
 
-The network uses the highest protocol version that every member supports. During an [upgrade](docs/guides/upgrade.md),
-`comity_protocol_effective` is therefore below `comity_protocol_highest` until the last validator has the new release.
-Two validators without a common version refuse each other, and report which one to upgrade.
+The network uses the highest protocol version that every member supports. If an [upgrade](docs/guides/upgrade.md)
+brings a new one, `comity_protocol_effective` is therefore below `comity_protocol_highest` until the last validator has
+the new release. Two validators without a common version refuse each other, and report which one to upgrade.
 
-If a validator was added but has never responded, the others assume that it runs the oldest protocol version. They then
-cannot discard old entries of the Raft log. Start it or remove it. For an observer, this lasts only
-`unheard_observer_entries` blocks.
+If a validator was added but has never responded, the others assume that it runs their oldest protocol version. For an
+observer, this lasts only `unheard_observer_entries` blocks.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from enum import Enum
 
 import structlog
 
@@ -46,16 +44,6 @@ class IncompatibleVersions(Exception):
     """Two validators have no protocol version in common; the message says which of them to upgrade first."""
 
 
-class FeatureNotSupported(Exception):
-    """Some members do not support a feature yet. `members` names those to upgrade."""
-
-    def __init__(self, feature: ProtocolFeature, members: Collection[str]) -> None:
-        self.feature = feature
-        self.members = tuple(sorted(members))
-        needed = FEATURE_VERSIONS[feature]
-        super().__init__(f"{feature.value} need protocol version {needed}: upgrade {', '.join(self.members)} first")
-
-
 @dataclass(frozen=True, slots=True)
 class VersionRange:
     lowest: int
@@ -69,38 +57,7 @@ class VersionRange:
         return str(self.lowest) if self.lowest == self.highest else f"{self.lowest} to {self.highest}"
 
 
-# Version 1 predates announcements: a peer that announces nothing supports only that version.
-UNANNOUNCED = VersionRange(1, 1)
-SUPPORTED_VERSIONS = VersionRange(1, 7)
-
-
-class ProtocolFeature(Enum):
-    """A feature that only some protocol versions have. The value is its name in messages."""
-
-    MEMBERSHIP_CHANGES = "membership changes"
-    LINEARIZABLE_READS = "linearizable reads"
-    SNAPSHOTS = "snapshots"
-    REGISTRAR_KEYS = "registrar keys in a membership change"
-    ATTESTATIONS = "receipts and crossing passes"
-    RECOVERY = "recoveries of an authority that lost all its validators"
-    SLOW_LINKS = "flow control, relayed entries and early commits"
-    SLOW_LINES = SLOW_LINKS  # its released name
-    SIGNER_CHANGES = "membership changes that only trust or distrust keys"
-    PERIOD_ENDS = "ends of periods that are dated by the Raft log"
-
-
-# The first version that has each feature. An entry never changes once it is released.
-FEATURE_VERSIONS = {
-    ProtocolFeature.MEMBERSHIP_CHANGES: 2,
-    ProtocolFeature.LINEARIZABLE_READS: 2,
-    ProtocolFeature.SNAPSHOTS: 2,
-    ProtocolFeature.REGISTRAR_KEYS: 3,
-    ProtocolFeature.ATTESTATIONS: 4,
-    ProtocolFeature.RECOVERY: 5,
-    ProtocolFeature.SLOW_LINKS: 6,
-    ProtocolFeature.SIGNER_CHANGES: 7,
-    ProtocolFeature.PERIOD_ENDS: 7,
-}
+SUPPORTED_VERSIONS = VersionRange(7, 7)
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,9 +69,7 @@ class VersionAnnouncement:
 
 
 def announcement_of(lowest: int, highest: int, release: str) -> VersionAnnouncement:
-    """Parse a received announcement; an empty one means version 1. Raises ValueError for an invalid range."""
-    if lowest == highest == 0:
-        return VersionAnnouncement(UNANNOUNCED)
+    """Parse a received or stored announcement. Raises ValueError for an invalid range."""
     shown = "".join(char for char in release[:MAX_RELEASE_CHARS] if char.isascii() and char.isprintable())
     return VersionAnnouncement(VersionRange(lowest, highest), shown)
 
@@ -197,25 +152,6 @@ class ProtocolVersions:
         """The highest version that every member supports."""
         return min(self._highest(member) for member in self._counted())
 
-    def speak(self, feature: ProtocolFeature) -> bool:
-        """Return whether every member supports the feature, so that it may be used."""
-        return not self.lacking(feature)
-
-    def lacking(self, feature: ProtocolFeature, *, leaving: Collection[str] = ()) -> list[str]:
-        """Return the members that do not support a feature, except those in `leaving`."""
-        members = self._counted().difference(leaving)
-        return sorted(member for member in members if self._highest(member) < FEATURE_VERSIONS[feature])
-
-    def peer_speaks(self, peer: str, feature: ProtocolFeature) -> bool:
-        """Return whether one peer supports a feature. Use it for messages that go only to that peer."""
-        return self._highest(peer) >= FEATURE_VERSIONS[feature]
-
-    def require(self, feature: ProtocolFeature, *, leaving: Collection[str] = ()) -> None:
-        """Check that all members, except those in `leaving`, support a feature. Raises FeatureNotSupported."""
-        lacking = self.lacking(feature, leaving=leaving)
-        if lacking:
-            raise FeatureNotSupported(feature, lacking)
-
     def ignore(self, peer: str, kind: str) -> None:
         """Count a message of a type that this release does not know, and log it once per type and peer."""
         self.unknown[peer] = self.unknown.get(peer, 0) + 1
@@ -238,9 +174,7 @@ class ProtocolVersions:
         self._announced = {peer: said for peer, said in self._announced.items() if peer in members}
 
     def _persist(self) -> None:
-        """Store the announcements without a sync. If they are lost, fewer features are used until peers announce
-        again.
-        """
+        """Store the announcements without a sync. If they are lost, peers announce again."""
         try:
             self._store.write({VERSIONS_KEY: _encode(self._announced)}, sync=False)
         except StoreUnavailable as error:

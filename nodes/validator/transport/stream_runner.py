@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable
 from typing import Any
 
 import structlog
@@ -11,14 +11,14 @@ import structlog
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.transport.fetch_tunnel import FetchTunnel
-from comity._nodes.validator.transport.link import Link, LinkBroken
-from comity._nodes.validator.transport.streams import Peer, PlainQueue, Stream
+from comity._nodes.validator.transport.link import LinkBroken
+from comity._nodes.validator.transport.streams import Peer, Stream
 
 # How long one peer's batch is processed before yielding to the event loop.
 TIME_SLICE_S = 0.01
 
-# Writes a frame or plain envelopes to a stream, and returns their size.
-Write = Callable[[peer_pb2.Frame | None, Sequence[peer_pb2.Envelope]], Awaitable[int]]
+# Writes a frame to a stream, and returns its size.
+Write = Callable[[peer_pb2.Frame], Awaitable[int]]
 
 
 class StreamRunner:
@@ -61,7 +61,7 @@ class StreamRunner:
 
     def _choose_stream(self, peer: Peer) -> None:
         if peer.active is None and peer.streams() and not self.stopping:
-            peer.active, peer.connected_s = peer.streams()[0], self._clock.monotonic_s()
+            peer.active = peer.streams()[0]
             self._log.info("peer_connected", peer=peer.entry.name)
             self._on_connected(peer.entry.name)
 
@@ -80,25 +80,22 @@ class StreamRunner:
                 self._choose_stream(peer)
 
     async def _pump(self, peer: Peer, stream: Stream, write: Write) -> None:
-        queue = stream.queue
         while True:
             stream.wake.clear()
-            frame = queue.next_frame(self._clock.monotonic_s()) if isinstance(queue, Link) else None
-            envelopes = queue.take() if isinstance(queue, PlainQueue) else []
-            if frame is None and not envelopes:
+            frame = stream.queue.next_frame(self._clock.monotonic_s())
+            if frame is None:
                 await stream.wake.wait()
                 continue
             stream.checks_since_sent = 0
-            size = await write(frame, envelopes)
+            size = await write(frame)
             peer.sent_bytes += size
 
     async def take_frame(self, peer: Peer, stream: Stream, frame: peer_pb2.Frame) -> None:
         link = stream.queue
-        if isinstance(link, Link):
-            stream.checks_since_received = 0
-            link.receive(frame, self._clock.monotonic_s())
-            await self.deliver_all(peer.entry.name, map(link.assemble, frame.chunks))
-            stream.wake.set()
+        stream.checks_since_received = 0
+        link.receive(frame, self._clock.monotonic_s())
+        await self.deliver_all(peer.entry.name, map(link.assemble, frame.chunks))
+        stream.wake.set()
 
     async def deliver_all(self, name: str, envelopes: Iterable[peer_pb2.Envelope | None]) -> None:
         self.last_received_s[name] = began_s = self._clock.monotonic_s()

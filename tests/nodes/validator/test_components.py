@@ -17,7 +17,6 @@ from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import ValidatorIdentity, load_identity
 from comity._nodes.validator.ordering.blocks import encode_block
 from comity._nodes.validator.storage.open_stores import FIRST_START
-from comity._nodes.validator.transport.protocol_versions import FEATURE_VERSIONS, ProtocolFeature
 from tests.support.harnesses.validator_processes import make_network
 
 PEER = "cn-gacc-1"
@@ -112,28 +111,6 @@ def test_a_validator_admits_that_it_lacks_entries(validator, gap, wants_snapshot
 
 
 @pytest.mark.parametrize(
-    ("is_known", "is_new", "by_clock"), [(True, False, True), (True, True, False), (False, False, False)]
-)
-async def test_periods_are_dated_by_the_clock_only_for_a_voter_that_is_known_to_be_old(
-    build, monkeypatch, is_known, is_new, by_clock
-):
-    monkeypatch.setattr(components, "HistoryDrafter", Mock(wraps=components.HistoryDrafter))
-    build().versions = SimpleNamespace(said=lambda _: is_known, peer_speaks=lambda *_: is_new)
-    assert components.HistoryDrafter.call_args.kwargs["dates_by_clock"]() == by_clock
-
-
-@pytest.mark.parametrize(
-    ("is_reachable", "attests", "is_asked"), [(True, True, True), (True, False, False), (False, True, False)]
-)
-def test_only_a_reachable_peer_that_can_attest_is_asked_to_sign_the_key_history(
-    validator, is_reachable, attests, is_asked
-):
-    validator.transport.reachable = lambda _: is_reachable
-    validator.versions.peer_speaks = lambda *_: attests
-    assert validator.key_history._peers.reachable(PEER) == is_asked
-
-
-@pytest.mark.parametrize(
     ("side", "is_fit", "claimed"), [("kz-kgd", True, "kz-kgd"), ("kz-kgd", False, ""), (None, True, "")]
 )
 async def test_only_a_validator_that_is_fit_to_lead_asks_for_its_configured_side(build, side, is_fit, claimed):
@@ -199,15 +176,6 @@ def test_a_halted_validator_confirms_no_read(validator):
     assert validator._why_reads_unavailable() is None
     validator.halted = "a fault"
     assert validator._why_reads_unavailable() == "this validator has halted"
-
-
-def test_reads_need_a_leader_that_can_confirm_them(validator):
-    versions = SimpleNamespace(highest=FEATURE_VERSIONS[ProtocolFeature.LINEARIZABLE_READS])
-    validator.ordering = SimpleNamespace(leader=PEER)
-    validator.versions.said = {PEER: SimpleNamespace(versions=versions)}.get
-    assert validator._why_reads_unavailable() is None
-    versions.highest -= 1
-    assert "upgrade it" in validator._why_reads_unavailable()
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Protocol version negotiation: which features may be used, and which validator must upgrade."""
+"""Protocol version negotiation: which version the network uses, and which validator must upgrade."""
 
 from __future__ import annotations
 
@@ -15,11 +15,8 @@ from comity._nodes.validator.transport.protocol_versions import (
     MAX_TRACKED_PEERS,
     MAX_UNKNOWN_LOGGED,
     SUPPORTED_VERSIONS,
-    UNANNOUNCED,
     VERSIONS_KEY,
-    FeatureNotSupported,
     IncompatibleVersions,
-    ProtocolFeature,
     ProtocolVersions,
     VersionAnnouncement,
     VersionRange,
@@ -28,6 +25,7 @@ from comity._nodes.validator.transport.protocol_versions import (
 )
 
 MEMBERS = ["cn-gacc-1", "cn-gacc-2", "kz-kgd-1", "kz-kgd-2"]
+ONE = VersionAnnouncement(VersionRange(1, 1))
 TWO = VersionAnnouncement(VersionRange(1, 2), "0.1.0")
 
 
@@ -37,7 +35,7 @@ def versions_of(store: MemoryStore | None = None, members: list[str] = MEMBERS) 
     )
 
 
-@pytest.mark.parametrize(("lowest", "highest"), [(0, 2), (2, 1), (1, 65_536), (0, 1), (5, 0)])
+@pytest.mark.parametrize(("lowest", "highest"), [(0, 0), (0, 2), (2, 1), (1, 65_536), (0, 1), (5, 0)])
 def test_an_invalid_version_range_is_refused(lowest: int, highest: int) -> None:
     with pytest.raises(ValueError, match="expected 1 <= lowest <= highest"):
         announcement_of(lowest, highest, "")
@@ -46,10 +44,6 @@ def test_an_invalid_version_range_is_refused(lowest: int, highest: int) -> None:
 def test_a_release_name_is_sanitised_and_truncated() -> None:
     assert announcement_of(1, 2, "\x1b[2Jnew\n").release == "[2Jnew"
     assert len(announcement_of(1, 2, "x" * 10_000).release) == MAX_RELEASE_CHARS
-
-
-def test_a_peer_without_an_announcement_supports_only_version_1() -> None:
-    assert announcement_of(0, 0, "ignored") == VersionAnnouncement(UNANNOUNCED, "")
 
 
 def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
@@ -93,34 +87,26 @@ def test_two_ranges_are_compatible_exactly_when_they_share_a_version(one: Versio
         assert common
 
 
-def test_a_feature_is_used_once_the_last_member_supports_it() -> None:
+def test_a_version_is_used_once_the_last_member_supports_it() -> None:
     versions = versions_of()
-    assert versions.effective == 1
-    for number, member in enumerate(("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")):
-        assert not versions.speak(ProtocolFeature.MEMBERSHIP_CHANGES)
-        with pytest.raises(
-            FeatureNotSupported, match=r"membership changes need protocol version 2: upgrade .*kz-kgd-2 fir"
-        ):
-            versions.require(ProtocolFeature.MEMBERSHIP_CHANGES)
-        assert len(versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES)) == 3 - number
+    for member in ("cn-gacc-1", "cn-gacc-2", "kz-kgd-2"):
+        assert versions.effective == 1
         versions.hear(member, TWO)
     assert versions.effective == 2
-    versions.require(ProtocolFeature.MEMBERSHIP_CHANGES)
 
 
-def test_downgrading_a_member_disables_the_feature() -> None:
+def test_downgrading_a_member_lowers_the_version() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("cn-gacc-1", TWO)
-    assert versions.speak(ProtocolFeature.LINEARIZABLE_READS)
-    versions.hear("cn-gacc-1", VersionAnnouncement(UNANNOUNCED))
-    assert versions.lacking(ProtocolFeature.LINEARIZABLE_READS) == ["cn-gacc-1"]
+    versions.hear("cn-gacc-1", ONE)
+    assert versions.effective == 1
 
 
-def test_non_members_and_leaving_members_do_not_block_a_feature() -> None:
+def test_a_non_member_does_not_lower_the_version() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
-    versions.hear("stranger", VersionAnnouncement(UNANNOUNCED))
-    assert versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
-    versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving={"cn-gacc-1"})
+    versions.hear("cn-gacc-1", TWO)
+    versions.hear("stranger", ONE)
+    assert versions.effective == 2
 
 
 def test_a_new_member_counts_as_soon_as_it_joins() -> None:
@@ -134,20 +120,19 @@ def test_a_new_member_counts_as_soon_as_it_joins() -> None:
     assert versions.effective == 2
 
 
-def test_an_abandoned_observer_that_never_connected_blocks_no_feature() -> None:
+def test_an_abandoned_observer_that_never_connected_does_not_lower_the_version() -> None:
     given_up: set[str] = set()
     members = ["kz-kgd-1", "cn-gacc-1", "cn-gacc-9"]
     versions = ProtocolVersions(
         "kz-kgd-1", lambda: members, MemoryStore(), spoken=VersionRange(1, 2), given_up=given_up.__contains__
     )
     versions.hear("cn-gacc-1", TWO)
-    assert versions.lacking(ProtocolFeature.SNAPSHOTS) == ["cn-gacc-9"]
+    assert versions.effective == 1
     given_up.add("cn-gacc-9")
-    assert versions.speak(ProtocolFeature.SNAPSHOTS)
     assert versions.effective == 2
     # Once it is there it counts like any other, whatever it speaks.
-    versions.hear("cn-gacc-9", VersionAnnouncement(UNANNOUNCED))
-    assert versions.lacking(ProtocolFeature.SNAPSHOTS) == ["cn-gacc-9"]
+    versions.hear("cn-gacc-9", ONE)
+    assert versions.effective == 1
 
 
 def test_the_announcement_of_an_offline_member_is_kept() -> None:
@@ -202,9 +187,13 @@ def test_non_members_do_not_evict_members_from_the_cache() -> None:
     assert len(versions._announced) == 2
 
 
-def test_this_release_still_supports_the_previous_version() -> None:
-    """Two consecutive releases run together: raising the lowest version is a release of its own."""
-    assert SUPPORTED_VERSIONS.highest - SUPPORTED_VERSIONS.lowest >= 1
+def test_a_stored_announcement_of_unsupported_versions_is_read_until_the_peer_announces_again() -> None:
+    store = MemoryStore()
+    store.write({VERSIONS_KEY: cbor.encode({"peer": [1, 4, "0.1.0"]})})
+    versions = ProtocolVersions("own", lambda: ["peer"], store)
+    assert versions.said("peer") == VersionAnnouncement(VersionRange(1, 4), "0.1.0")
+    versions.hear("peer", versions.own)
+    assert versions.effective == SUPPORTED_VERSIONS.highest
 
 
 @pytest.mark.parametrize(
@@ -228,20 +217,19 @@ def test_a_release_is_shown_in_printable_ascii():
 
 def test_each_change_of_a_peers_versions_is_logged_once():
     with capture_logs() as events:
-        known = ProtocolVersions("own", lambda: ["peer"], MemoryStore())
+        known = ProtocolVersions("own", lambda: ["peer"], MemoryStore(), spoken=VersionRange(1, 2))
         for highest in (1, 1, 2):
             known.hear("peer", protocol_versions.announcement_of(1, highest, ""))
         with pytest.raises(IncompatibleVersions):
             known.hear("peer", protocol_versions.announcement_of(99, 99, ""))
     changed = ["peer_announced", "effective_protocol_version"]
     assert [each["event"] for each in events] == [*changed, *changed, "protocol_versions_do_not_meet"]
-    assert not known.peer_speaks("peer", ProtocolFeature.SLOW_LINKS)
 
 
 def test_former_members_are_forgotten_only_to_make_room_for_a_new_name(monkeypatch):
     monkeypatch.setattr(protocol_versions, "MAX_TRACKED_PEERS", 2)
     known = ProtocolVersions("own", lambda: ["peer"], MemoryStore())
-    for highest, name in enumerate(("former", "peer", "peer"), 1):
+    for highest, name in enumerate(("former", "peer", "peer"), SUPPORTED_VERSIONS.highest):
         known.hear(name, protocol_versions.announcement_of(1, highest, ""))
     assert known.said("former") is not None
     known.hear("new", known.own)

@@ -53,7 +53,6 @@ class Validators:
         self.liars: dict = {}
         # The receiver and the text of every query.
         self.queries: list[tuple[str, bytes]] = []
-        self.has_old_voter = False
         for name in self.ledger.register.members:
             self.start(name)
 
@@ -89,7 +88,6 @@ class Validators:
             roster,
             lambda: chain.applied,
             ends,
-            dates_by_clock=lambda: self.has_old_voter,
             estimate_up_to=estimate_up_to,
         )
         configured = trust and trust.history

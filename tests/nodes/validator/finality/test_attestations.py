@@ -125,13 +125,6 @@ async def test_an_unreachable_authority_is_named_and_no_receipt_is_issued() -> N
     assert {peer for _, peer in network.questions()} <= network.up
 
 
-async def test_a_peer_with_an_older_protocol_version_is_not_queried() -> None:
-    network, checkpoint, _ = final_network()
-    network.speaking = {"kz-kgd-1", "kz-kgd-2", "cn-gacc-2"}
-    await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint)
-    assert network.questions() == [("kz-kgd-1", "cn-gacc-2")]
-
-
 async def test_a_signature_by_another_key_or_of_other_content_is_ignored() -> None:
     network, checkpoint, raw = final_network()
 

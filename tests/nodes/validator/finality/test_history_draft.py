@@ -31,13 +31,12 @@ def ends_of(validators, name=OURS, *, behind=0):
     return PeriodEnds(name, chain, roster, validators.stores[name], lambda: chain.applied - behind, validators._entries)
 
 
-def drafter_of(validators, name=OURS, *, behind=0, by_clock=False, estimate_up_to=0):
+def drafter_of(validators, name=OURS, *, behind=0, estimate_up_to=0):
     return HistoryDrafter(
         validators.chain,
         validators.rosters[OURS],
         lambda: validators.chain.applied - behind,
         ends_of(validators, name, behind=behind),
-        dates_by_clock=lambda: by_clock,
         estimate_up_to=estimate_up_to,
     )
 
@@ -150,10 +149,9 @@ PROPOSALS = {
     ("options", "expected"),
     [
         ({}, {"the true end"}),
-        ({"by_clock": True}, {"the true end", "dated now"}),
         ({"name": NEWCOMER, "estimate_up_to": 1}, {"the true end", "dated now", "dated in between", "smaller"}),
     ],
-    ids=["seen", "beside an earlier release", "estimated"],
+    ids=["seen", "estimated"],
 )
 def test_a_proposed_end_may_differ_only_as_far_as_ours_is_uncertain(validators, options, expected):
     validators.ledger.grow()

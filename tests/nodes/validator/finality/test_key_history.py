@@ -100,23 +100,28 @@ def test_an_end_is_dated_by_the_next_block_whatever_the_clocks_say(validators):
     assert (pin.size, pin.time_s) == (size, dated_s)
 
 
-def test_beside_an_earlier_release_an_end_is_dated_now_and_then_kept(validators):
-    validators.has_old_voter = True
-    size = validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"), idle=True)
-    validators.skew_ms = DAY_MS
-    (pin,) = validators.settle().history.pins
-    assert (pin.size, pin.time_s) == (size, validators.now_ms() // 1000)
-    validators.has_old_voter = False
-    validators.change(Step(StepAction.DEMOTE, "cn-gacc-2"))
+def _stored_with_an_end_dated_by_clock(validators, folder):
+    """Leave the history that release 0.3.0 stored, whose end cannot be derived from the Raft log again."""
+    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"))
+    history = validators.settle().history
+    dated = replace(history, pins=(replace(history.pins[0], time_s=validators.ledger.now_s + 3600),))
+    for name in validators.keepers:
+        (folder / name / FILE_NAME).write_bytes(validators.ledger.signed(dated))
+        validators.stores[name].write({b"h/note": None}, sync=True)
+    validators.ledger.grow(DAY_MS)
+    validators.restart()
+    return dated.pins[0]
+
+
+def test_a_stored_end_that_was_dated_by_a_clock_is_kept(validators, tmp_path):
+    pin = _stored_with_an_end_dated_by_clock(validators, tmp_path)
+    validators.change(Step(StepAction.DEMOTE, "kz-kgd-2"))
     assert validators.settle().history.pin("voters/1") == pin
 
 
-def test_no_end_moves_if_every_validator_loses_its_file(validators):
-    validators.has_old_voter = True  # so that the end cannot be derived again
-    validators.change(Step(StepAction.REMOVE, "cn-gacc-2"), idle=True)
+def test_no_end_moves_if_every_validator_loses_its_file(validators, tmp_path):
+    _stored_with_an_end_dated_by_clock(validators, tmp_path)
     known = validators.settle()
-    validators.has_old_voter = False
-    validators.ledger.grow(DAY_MS)
     validators.restart(without_file=True)
     validators.change(Step(StepAction.REMOVE, "kz-kgd-2"))
     assert len(known.updated(validators.settle()).history.pins) == 2

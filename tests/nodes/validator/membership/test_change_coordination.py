@@ -4,21 +4,18 @@ import asyncio
 from dataclasses import replace
 from hashlib import sha256
 from types import SimpleNamespace
-from unittest.mock import ANY, AsyncMock, Mock, call
+from unittest.mock import ANY, AsyncMock, Mock
 
 import pytest
 
 from comity._consensus import Membership
-from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.store.interface import MemoryStore, StoreUnavailable
 from comity._ledger.tlog.membership import Step, StepAction, add_step, appoint_step, ca_credential
 from comity._nodes.proto.peer_pb2 import Envelope
 from comity._nodes.validator.membership import changes as coordination
 from comity._nodes.validator.membership.changes import ChangeState, MembershipCoordinator
 from comity._nodes.validator.membership.roster import Roster, configuration_of
-from comity._nodes.validator.transport.protocol_versions import ProtocolFeature
 from tests.nodes.validator.membership.roster_support import Log, after, append_change, make_joint
-from tests.support.ledger.periods import signer_step
 from tests.support.waiting import PATIENCE_S
 
 LOG = Log()
@@ -92,7 +89,8 @@ async def test_a_follower_does_not_forward_a_change_that_it_knows_to_be_invalid(
 async def test_a_recovery_of_an_unknown_membership_is_refused_before_anything_else(changes, node):
     recovery = LOG.change(*RECOVERY, on=after(LOG, LOG.change(DEMOTE)))
     assert (await changes.submit(recovery.authorisation)).state is ChangeState.REFUSED
-    node.versions.require.assert_not_called()
+    node.transport.send.assert_not_called()
+    node.apply_membership.assert_not_called()
 
 
 async def test_a_recovery_waits_only_for_the_voters_that_remain(changes, node, roster):
@@ -101,7 +99,6 @@ async def test_a_recovery_waits_only_for_the_voters_that_remain(changes, node, r
     node.transport.reachable = lambda name: name == "kz-kgd-3"
     result = await changes.submit(LOG.change(*RECOVERY, on=roster.register).authorisation)
     assert "yet: cn-gacc-1 cannot be reached" in result.detail
-    node.versions.require.assert_called_once_with(ProtocolFeature.RECOVERY, leaving=["kz-kgd-1", "kz-kgd-2"])
 
 
 async def test_a_validator_that_lacks_entries_itself_may_leave(changes, node):
@@ -180,13 +177,6 @@ def test_the_leader_neither_repeats_nor_refuses_a_change_that_it_has(changes, no
     append_change(LOG, roster, 5, DEMOTE)
     assert not changes._propose(NOTE).refused
     node.ordering.propose_change.assert_not_called()
-
-
-def test_every_member_that_stays_must_understand_each_step_of_a_change(changes, node):
-    trust = signer_step(StepAction.TRUST, "cn-gacc", PrivateKey.generate(EDDSA))
-    changes._propose(LOG.change(DEMOTE, trust).authorisation)
-    features = (ProtocolFeature.MEMBERSHIP_CHANGES, ProtocolFeature.REGISTRAR_KEYS)
-    assert node.versions.require.mock_calls == [call(feature, leaving=[]) for feature in features]
 
 
 def test_changes_from_a_peer_take_effect(changes, node):

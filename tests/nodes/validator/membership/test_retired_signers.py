@@ -20,7 +20,6 @@ from comity._nodes.cli.registrar.handover import check_signers, handover_steps
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.membership.changes import MembershipCoordinator
 from comity._nodes.validator.membership.retired_signers import RetiredSigners
-from comity._nodes.validator.transport.protocol_versions import FeatureNotSupported, ProtocolFeature
 from tests.nodes.validator.finality.history_support import Validators
 from tests.support.harnesses.signed_chain import corridor_registrar
 from tests.support.ledger.periods import CN, KZ, signer_step
@@ -214,16 +213,11 @@ def test_submitting_and_proposing_apply_these_rules(net):
     net.replace_registrar_key()
     answers = []
 
-    def require(feature, **_):
-        if feature is ProtocolFeature.SIGNER_CHANGES:
-            raise FeatureNotSupported(feature, ["cn-gacc-1"])
-
     async def lacks_history(_):
         return True
 
     node = SimpleNamespace(
         ordering=SimpleNamespace(leading=True),
-        versions=SimpleNamespace(require=require, said=str),
         transport=SimpleNamespace(send=lambda _, envelope: answers.append(envelope.membership_answer.refused)),
     )
     changes = MembershipCoordinator(
@@ -237,7 +231,6 @@ def test_submitting_and_proposing_apply_these_rules(net):
     assert asyncio.run(changes.submit(signed(net, DEMOTE))).code == "signer_retired"
     changes.take("cn-gacc-1", peer_pb2.Envelope(membership_change=peer_pb2.MembershipChange(note=signed(net, DEMOTE))))
     assert answers == ["signer_retired"]
-    assert asyncio.run(changes.submit(signed(net, *net.handover()))).code == "not_spoken_by_all"
     added = net.ledger.newcomer(CN)
     net.change(added, *net.handover())
     promotion = signed(net, Step(StepAction.PROMOTE, added.name), key=net.enrolled[CN])

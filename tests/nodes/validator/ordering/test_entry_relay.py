@@ -16,7 +16,7 @@ MIB = 1024 * 1024
 
 
 def links() -> dict[str, LinkStatus]:
-    return {name: LinkStatus("cn", True, True, 0.2, 32_768) for name in ("c1", "c2")}
+    return {name: LinkStatus("cn", True, 0.2, 32_768) for name in ("c1", "c2")}
 
 
 @pytest.mark.parametrize("padding", [{"source": "x" * MIB}, {"sha256": bytes(MIB)}], ids=["source", "hash"])

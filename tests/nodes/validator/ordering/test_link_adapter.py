@@ -12,7 +12,7 @@ VOTERS = Membership(Configuration({"k1": "kz", "c1": "cn", "c2": "cn"}))
 
 
 def link(**changes):
-    usual = {"distant": True, "flow_control": True, "round_trip_s": 0.2, "window_bytes": 10, "room_bytes": 100}
+    usual = {"distant": True, "round_trip_s": 0.2, "window_bytes": 10, "room_bytes": 100}
     return SimpleNamespace(**usual | changes)
 
 
@@ -29,9 +29,9 @@ def test_neither_a_near_voter_nor_a_distant_observer_slows_the_leader():
     node.report_stored_to.assert_called_once_with([])
 
 
-def test_an_old_peer_gets_no_reports_and_a_relayed_one_no_limit():
-    _, node = adapted({"c1": link(flow_control=False), "c2": link()}, {"c2": "c1"})
-    node.report_stored_to.assert_called_once_with(["c2"])
+def test_a_relayed_peer_gets_reports_but_no_limit():
+    _, node = adapted({"c1": link(), "c2": link()}, {"c2": "c1"})
+    node.report_stored_to.assert_called_once_with(["c1", "c2"])
     node.limit_appends.assert_called_once_with({"c1": 80})
 
 
@@ -40,7 +40,6 @@ def test_an_old_peer_gets_no_reports_and_a_relayed_one_no_limit():
     [
         ({"c1": link(round_trip_s=None)}, {}, None),
         ({"c1": link(), "c2": link(distant=False)}, {}, None),
-        ({"c1": link(flow_control=False)}, {}, None),
         ({"c1": link()}, {"c2": "c1"}, 100),
         ({"c1": link()}, {"c1": "c2"}, 100),
         ({"c1": link(), "c2": link(room_bytes=500)}, {"c2": "c1"}, 100),

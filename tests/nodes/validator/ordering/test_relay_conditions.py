@@ -13,7 +13,7 @@ from comity._nodes.validator.ordering.entry_relay import EntrySource, ReferenceR
 from comity._nodes.validator.transport import codec as wire
 from comity._nodes.validator.transport.link import LinkStatus
 
-LINK = LinkStatus("cn", True, True, 0.2, 32_768)
+LINK = LinkStatus("cn", True, 0.2, 32_768)
 ENTRY = Entry(1, 1, EntryType.NORMAL, bytes(300))
 APPEND = Message(MessageType.APPEND, "c2", "k1", 1, entries=(ENTRY,))
 GAVE_UP = call("k1", peer_pb2.Envelope(relay_failed={}))
@@ -53,10 +53,8 @@ def test_only_a_large_entry_is_replaced_by_the_name_of_a_colleague():
     [
         {"c2": None},
         {"c2": replace(LINK, distant=False)},
-        {"c2": replace(LINK, flow_control=False)},
         {"c1": None},
         {"c1": replace(LINK, party="kz")},
-        {"c1": replace(LINK, flow_control=False)},
     ],
 )
 def test_entries_go_whole_unless_two_distant_colleagues_can_relay(links):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -84,7 +84,7 @@ class Crash(Exception):
 
 
 class Network(Peers):
-    """Servers of one ledger that cosign its summaries, and a newcomer. Those in `older` run release 0.4.0."""
+    """Servers of one ledger that cosign its summaries, and a newcomer."""
 
     def __init__(self, folder: Path) -> None:
         self.world = world = ToyChain()
@@ -93,7 +93,6 @@ class Network(Peers):
         super().__init__(world)
         self.folder = folder
         self.policy = parse_policy(world.policy())
-        self.older: set[str] = set()
         self.store = Staging()
         self.keepers = {name: self._keeper(name) for name in self.names}
         for name, keeper in self.keepers.items():
@@ -116,12 +115,6 @@ class Network(Peers):
             policy=lambda: self.policy,
             cosign=sign,
         )
-
-    def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[Piece, None]:
-        if name in self.older:
-            for unknown in ("summaries", "bundles_until", "prefers_final"):
-                request.ClearField(unknown)
-        return super().fetch(name, request)
 
     async def cosign_summaries(self) -> None:
         for keeper in self.keepers.values():
@@ -316,16 +309,6 @@ async def test_a_validator_sends_no_entries_that_it_lacks_but_passes_on_its_summ
     network.requests.clear()
     assert (await network.join())._gap is not None
     assert network.asked() == ["cn-gacc-1"]
-
-
-async def test_peers_of_an_older_release_send_a_whole_snapshot_or_the_old_entries(network: Network) -> None:
-    chain = await network.join()
-    network.older = set(network.names)
-    await network.backfill(chain).run()
-    network.check_complete()
-    network.store = Staging()
-    assert (await network.join())._gap is None
-    network.check_complete()
 
 
 @pytest.mark.parametrize("is_pinned", [True, False])

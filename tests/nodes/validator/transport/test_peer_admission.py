@@ -16,14 +16,13 @@ from comity._nodes.validator.transport.fetching import PeerFailed
 from comity._nodes.validator.transport.link import Link
 from comity._nodes.validator.transport.probe import MAX_PADDING_BYTES, ProbeService
 from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS
-from comity._nodes.validator.transport.streams import PlainQueue
 
 PEER, COLLEAGUE = "cn-1", "kz-2"
 ENTRIES = [PeerEntry(name, name[:2], None) for name in (PEER, COLLEAGUE)]
 CAS = {"cn": b"cn", "kz": b"kz"}
 NETWORK = b"network"
 NEWEST = {"protocol_lowest": 1, "protocol_highest": SUPPORTED_VERSIONS.highest}
-HELLO = Batch(sender=PEER, network=NETWORK)
+HELLO = Batch(sender=PEER, network=NETWORK, **NEWEST)
 
 
 @pytest.fixture
@@ -122,36 +121,12 @@ def test_our_own_refusal_of_a_peer_is_reported_in_its_words(transport, peer):
 
 
 @pytest.mark.parametrize(
-    ("queue", "calls_us", "connected_s", "is_reported"),
-    [
-        (PlainQueue, False, 0, True),
-        (Link, False, 0, False),
-        (PlainQueue, True, 0, False),
-        (PlainQueue, False, 99, False),
-    ],
+    ("is_distant", "dialled", "way"), [(True, "stream", "tunnel"), (False, None, "tunnel"), (False, "stream", "direct")]
 )
-def test_an_old_release_that_does_not_call_back_is_reported_after_a_while(
-    transport, peer, queue, calls_us, connected_s, is_reported
+async def test_a_snapshot_takes_the_tunnel_unless_the_peer_is_near_and_dialled(
+    transport, peer, is_distant, dialled, way
 ):
-    peer.active = Mock(queue=queue(0))
-    peer.calls_us = calls_us
-    peer.connected_s = connected_s
-    assert (PEER in transport.unreachable()) == is_reported
-
-
-@pytest.mark.parametrize(
-    ("queue", "is_distant", "dialled", "way"),
-    [
-        (Link, True, "stream", "tunnel"),
-        (Link, False, None, "tunnel"),
-        (Link, False, "stream", "direct"),
-        (PlainQueue, True, None, "direct"),
-    ],
-)
-async def test_a_snapshot_takes_the_tunnel_unless_the_peer_is_old_or_near_and_dialled(
-    transport, peer, queue, is_distant, dialled, way
-):
-    peer.active = Mock(queue=Mock(queue, distant=is_distant))
+    peer.active = Mock(queue=Mock(Link, distant=is_distant))
     peer.dialled = dialled
     transport._tunnel.fetch = lambda *_: batches("tunnel")
     peers.fetch_directly.return_value = batches("direct")
@@ -211,11 +186,10 @@ async def test_only_the_dialled_peer_of_this_network_may_answer(transport, peer,
         await transport._greet(peer, answering(welcome))
 
 
-@pytest.mark.parametrize(("versions", "queue"), [(NEWEST, Link), ({}, PlainQueue)])
-async def test_a_greeting_exchanges_changes_signatures_and_versions(transport, peer, parts, versions, queue):
+async def test_a_greeting_exchanges_changes_and_signatures(transport, peer, parts):
     peer.unknown_there = True
-    exchange = answering(Welcome(name=PEER, network=NETWORK, signed={"size": 7}, membership=[b"theirs"], **versions))
-    assert isinstance(await transport._greet(peer, exchange), queue)
+    exchange = answering(Welcome(name=PEER, network=NETWORK, signed={"size": 7}, membership=[b"theirs"], **NEWEST))
+    await transport._greet(peer, exchange)
     assert exchange.write.call_args.args[0].envelopes[0].membership_notes.notes == [b"our change"]
     parts.deliver.assert_called_once_with(PEER, Envelope(cosignatures={"size": 7}))
     parts.membership.learn.assert_called_once_with(PEER, [b"theirs"])
@@ -225,7 +199,7 @@ async def test_a_peer_that_is_cut_off_is_heard_on_neither_stream(transport, peer
     transport.cut_off = lambda _: "cut off"
     assert await refusal_of(transport, parts, HELLO) == "cut off"
     with pytest.raises(PeerAuthenticationFailed):
-        await transport._run_stream(peer, PlainQueue(0), answering(Welcome()))
+        await transport._run_stream(peer, answering(Welcome()))
 
 
 async def test_a_renewed_certificate_is_shown_on_new_connections(transport, peer, monkeypatch):
@@ -251,15 +225,15 @@ async def test_a_stranger_is_invited_again_only_if_its_changes_alter_our_members
     assert ("connect again" in await refusal_of(transport, parts, *greetings)) == is_invited
 
 
-async def test_a_plain_stream_replaces_the_earlier_one_and_delivers_until_it_ends(transport, peer, parts):
+async def test_a_stream_replaces_the_earlier_one_and_delivers_until_it_ends(transport, peer, parts):
     earlier = Mock()
     transport._receiving[PEER] = earlier
-    later = Batch(sender=PEER, envelopes=[{"proposals": {}}])
-    assert await refusal_of(transport, parts, Batch(sender=PEER, network=NETWORK, signed={}), later) is None
+    later = Batch(sender=PEER, frame={"chunks": [{"data": Envelope(proposals={}).SerializeToString()}]})
+    assert await refusal_of(transport, parts, Batch(sender=PEER, network=NETWORK, signed={}, **NEWEST), later) is None
     earlier.cancel.assert_called_once()
     assert [each.args[1].WhichOneof("body") for each in parts.deliver.call_args_list] == ["cosignatures", "proposals"]
     assert peer.received_bytes == later.ByteSize()
-    assert not peer.calls_us
+    assert peer.accepted is None
 
 
 async def test_a_stream_without_a_greeting_gets_no_welcome(transport, parts):

@@ -29,7 +29,6 @@ from comity._nodes.validator.transport import certificates
 from comity._nodes.validator.transport.peers import QUEUE_MAX_BYTES, MembershipExchange, PeerTransport
 from comity._nodes.validator.transport.protocol_versions import (
     SUPPORTED_VERSIONS,
-    UNANNOUNCED,
     ProtocolVersions,
     VersionRange,
 )
@@ -38,6 +37,7 @@ from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, Val
 from tests.support.waiting import PATIENCE_S
 
 NETWORK_ID = bytes(32)
+VERSIONS = {"protocol_lowest": SUPPORTED_VERSIONS.lowest, "protocol_highest": SUPPORTED_VERSIONS.highest}
 
 
 @pytest.fixture(scope="module")
@@ -165,28 +165,13 @@ async def test_peers_without_a_common_version_exchange_nothing_and_both_report_w
             assert made.heard[name] == []
 
 
-async def test_a_version_1_peer_announces_no_versions_and_is_accepted(network: Network) -> None:
+@pytest.mark.parametrize(("lowest", "highest"), [(3, 2), (0, 0), (1, 6)])
+async def test_an_invalid_or_unsupported_version_range_ends_the_stream(
+    network: Network, lowest: int, highest: int
+) -> None:
     certificate, key = node_files(network, "validators/kz-kgd-2")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
-        call = stub.Exchange()
-        await call.write(peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, envelopes=[query(7)]))
-        welcome = await call.read()
-        assert (welcome.name, welcome.network) == ("kz-kgd-1", NETWORK_ID)
-        said = made.versions["kz-kgd-1"].said("kz-kgd-2")
-        assert said is not None
-        assert said.versions == UNANNOUNCED
-
-        async def heard() -> bool:
-            return [sender for sender, _ in made.heard["kz-kgd-1"]] == ["kz-kgd-2"]
-
-        await until(heard)
-        call.cancel()
-
-
-async def test_an_invalid_version_range_ends_the_stream(network: Network) -> None:
-    certificate, key = node_files(network, "validators/kz-kgd-2")
-    async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
-        batch = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, protocol_lowest=3, protocol_highest=2)
+        batch = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, protocol_lowest=lowest, protocol_highest=highest)
         assert await refusal(stub, batch) is grpc.StatusCode.FAILED_PRECONDITION
         assert made.versions["kz-kgd-1"].said("kz-kgd-2") is None
 
@@ -198,7 +183,7 @@ async def deaf(network: Network, name: str) -> AsyncIterator[None]:
     class Deaf(peer_pb2_grpc.PeerServicer):
         async def Exchange(self, request_iterator: Any, context: Any) -> Any:
             await anext(aiter(request_iterator))
-            yield peer_pb2.Welcome(name=name, network=NETWORK_ID)
+            yield peer_pb2.Welcome(name=name, network=NETWORK_ID, **VERSIONS)
             await asyncio.Event().wait()
 
     server = grpc.aio.server()
@@ -276,7 +261,9 @@ async def test_a_large_batch_from_a_peer_does_not_starve_the_event_loop(network:
         certificate, key = node_files(network, "validators/cn-gacc-1")
         async with caller(network, certificate, key, "kz-kgd-1") as stub:
             call = stub.Exchange()
-            await call.write(peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID, envelopes=[query()] * 300))
+            await call.write(
+                peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID, envelopes=[query()] * 300, **VERSIONS)
+            )
             async with asyncio.timeout(PATIENCE_S):
                 while len(heard_in) < 300:
                     await asyncio.sleep(0)
@@ -293,11 +280,12 @@ async def test_a_peer_has_one_stream_however_many_it_opens(network: Network) -> 
             calls = []
             for _ in range(5):
                 calls.append(stub.Exchange())
-                await calls[-1].write(peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID))
+                await calls[-1].write(peer_pb2.Batch(sender="cn-gacc-1", network=NETWORK_ID, **VERSIONS))
                 await calls[-1].read()
             async with asyncio.timeout(PATIENCE_S):
                 for call in calls[:-1]:
-                    assert await call.read() is grpc.aio.EOF
+                    while await call.read() is not grpc.aio.EOF:
+                        pass  # frames that were sent before the next stream opened
             assert not calls[-1].done()
             calls[-1].cancel()
 
@@ -343,7 +331,7 @@ async def test_new_members_introduce_themselves_to_a_node_that_knows_none_of_the
 async def test_a_certificate_from_the_other_authoritys_ca_is_refused(network: Network) -> None:
     forged, key = certificates.issue(ca_of(network, "kz-kgd"), "cn-gacc-2", datetime.datetime.now(datetime.UTC))
     async with ends(network, "cn-gacc-1") as made, caller(network, forged, key, "cn-gacc-1") as stub:
-        batch = peer_pb2.Batch(sender="cn-gacc-2", network=NETWORK_ID, envelopes=[query()])
+        batch = peer_pb2.Batch(sender="cn-gacc-2", network=NETWORK_ID, envelopes=[query()], **VERSIONS)
         assert await refusal(stub, batch) is grpc.StatusCode.UNAUTHENTICATED
         assert made.heard["cn-gacc-1"] == []
         assert made.transports["cn-gacc-1"].refused == 1
@@ -353,7 +341,7 @@ async def test_a_stranger_with_a_ca_of_their_own_does_not_get_through_tls(networ
     own = certificates.create_authority("kz-kgd", "KZ", datetime.datetime.now(datetime.UTC))
     forged, key = certificates.issue(own, "kz-kgd-1", datetime.datetime.now(datetime.UTC))
     async with ends(network, "cn-gacc-1") as made, caller(network, forged, key, "cn-gacc-1") as stub:
-        batch = peer_pb2.Batch(sender="kz-kgd-1", network=NETWORK_ID, envelopes=[query()])
+        batch = peer_pb2.Batch(sender="kz-kgd-1", network=NETWORK_ID, envelopes=[query()], **VERSIONS)
         assert await refusal(stub, batch) is grpc.StatusCode.UNAVAILABLE
         assert made.heard["cn-gacc-1"] == []
 
@@ -361,7 +349,7 @@ async def test_a_stranger_with_a_ca_of_their_own_does_not_get_through_tls(networ
 async def test_a_gateway_cannot_connect_as_a_validator(network: Network) -> None:
     certificate, key = node_files(network, "gateways/kz-kgd-gateway-1")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
-        batch = peer_pb2.Batch(sender="kz-kgd-gateway-1", network=NETWORK_ID)
+        batch = peer_pb2.Batch(sender="kz-kgd-gateway-1", network=NETWORK_ID, **VERSIONS)
         assert await refusal(stub, batch) is grpc.StatusCode.UNAUTHENTICATED
         assert made.heard["kz-kgd-1"] == []
 
@@ -374,7 +362,7 @@ async def test_a_batch_of_another_name_or_network_ends_the_stream(
 ) -> None:
     certificate, key = node_files(network, "validators/kz-kgd-2")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
-        batch = peer_pb2.Batch(sender=sender, network=network_id, envelopes=[query()])
+        batch = peer_pb2.Batch(sender=sender, network=network_id, envelopes=[query()], **VERSIONS)
         assert await refusal(stub, batch) is grpc.StatusCode.PERMISSION_DENIED
         assert made.heard["kz-kgd-1"] == []
 
@@ -382,7 +370,7 @@ async def test_a_batch_of_another_name_or_network_ends_the_stream(
 async def test_a_later_batch_cannot_change_its_name(network: Network) -> None:
     certificate, key = node_files(network, "validators/kz-kgd-2")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
-        good = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, envelopes=[query(1)])
+        good = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, envelopes=[query(1)], **VERSIONS)
         bad = peer_pb2.Batch(sender="cn-gacc-1", envelopes=[query(2)])
         assert await refusal(stub, good, bad) is grpc.StatusCode.PERMISSION_DENIED
         assert [sender for sender, _ in made.heard["kz-kgd-1"]] == ["kz-kgd-2"]
@@ -397,7 +385,7 @@ async def test_a_validator_does_not_talk_to_an_impostor_at_its_peers_address(net
         async def Exchange(self, request_iterator: Any, context: Any) -> Any:
             async for batch in request_iterator:
                 heard.append(batch)
-                yield peer_pb2.Welcome(name="cn-gacc-1", network=NETWORK_ID)
+                yield peer_pb2.Welcome(name="cn-gacc-1", network=NETWORK_ID, **VERSIONS)
 
     server = grpc.aio.server()
     peer_pb2_grpc.add_PeerServicer_to_server(Impostor(), server)

@@ -14,10 +14,8 @@ import pytest
 from comity._nodes.config import LinkSettings, load_validator_config
 from comity._nodes.proto import peer_pb2
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
-from comity._nodes.validator.transport import peers
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
 from comity._nodes.validator.transport.peers import PeerTransport
-from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, VersionRange, own_announcement
 from comity._nodes.validator.transport.streams import DEAD_S
 from tests.support.harnesses.validator_processes import AUTHORITIES, ORIGIN, until
 from tests.support.nodes.slow_link import SlowLink
@@ -70,9 +68,7 @@ def query() -> peer_pb2.Envelope:
 
 
 @contextlib.asynccontextmanager
-async def pair(
-    folder: Path, link: SlowLink, dialling=None, *, cn_dials: bool = True, cn_speaks: VersionRange = SUPPORTED_VERSIONS
-) -> AsyncIterator[Pair]:
+async def pair(folder: Path, link: SlowLink, dialling=None, *, cn_dials: bool = True) -> AsyncIterator[Pair]:
     network = init_network(folder / "net", origin=ORIGIN, authorities=AUTHORITIES)
     made = Pair()
     with link:
@@ -84,21 +80,16 @@ async def pair(
                 dataclasses.replace(config, peers=others, line=LinkSettings(dial=cn_dials or name == KZ)),
                 bytes(32),
                 lambda _, envelope, name=name: made.heard[name].append(envelope),
-                announcement=own_announcement(cn_speaks if name == CN else SUPPORTED_VERSIONS),
                 on_unreachable=made.disconnections.append,
                 serve_fetch=made.serve,
             )
             await made.ends[name].start()
         try:
-            await until(made.connected if cn_speaks == SUPPORTED_VERSIONS else _always)
+            await until(made.connected)
             yield made
         finally:
             for end in made.ends.values():
                 await end.stop()
-
-
-async def _always() -> bool:
-    return True
 
 
 async def test_validators_connect_at_a_round_trip_of_one_second_and_report_it(tmp_path: Path) -> None:
@@ -179,14 +170,3 @@ async def test_a_silently_dropped_connection_is_noticed_by_both_ends_and_replace
         link.down = False
         link.reset()
         await made.exchange()
-
-
-async def test_an_earlier_release_that_cannot_dial_us_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(peers, "SILENCE_S", 0.1)
-    async with pair(tmp_path, SlowLink(), ["kz-kgd"], cn_speaks=VersionRange(1, 5)) as made:
-
-        async def named() -> bool:
-            return "we reach it, but it does not connect to us" in made.ends[KZ].unreachable().get(CN, "")
-
-        await until(named)
-        assert not made.status(KZ).flow_control

@@ -9,7 +9,7 @@ from comity._nodes.config import PeerEntry
 from comity._nodes.proto.peer_pb2 import Envelope
 from comity._nodes.validator.transport import stream_runner, streams
 from comity._nodes.validator.transport.link import Link, LinkBroken
-from comity._nodes.validator.transport.streams import Peer, PlainQueue, Stream
+from comity._nodes.validator.transport.streams import Peer, Stream
 
 MESSAGE = Envelope(cosignatures={"size": 7})
 
@@ -31,38 +31,25 @@ def runner(parts):
     )
 
 
-@pytest.mark.parametrize(("module", "kind"), [("streams", PlainQueue), ("link", Link)])
 @pytest.mark.parametrize(("limit", "value"), [("QUEUE_MAX_BYTES", MESSAGE.ByteSize()), ("QUEUE_MAX_ENVELOPES", 1)])
-def test_a_queue_is_limited_in_bytes_and_envelopes(monkeypatch, module, kind, limit, value):
-    monkeypatch.setattr(f"comity._nodes.validator.transport.{module}.{limit}", value)
-    queue = kind(0)
+def test_a_queue_is_limited_in_bytes_and_envelopes(monkeypatch, limit, value):
+    monkeypatch.setattr(f"comity._nodes.validator.transport.link.{limit}", value)
+    queue = Link(0)
     assert queue.put(MESSAGE)
     assert not queue.put(MESSAGE)
 
 
-@pytest.mark.parametrize(("limit", "count"), [(1, 1), (100, 2)])
-def test_a_batch_has_what_fits_but_at_least_one_envelope(monkeypatch, limit, count):
-    monkeypatch.setattr(streams, "BATCH_MAX_BYTES", limit)
-    queue = PlainQueue(0)
-    queue.put(MESSAGE)
-    queue.put(MESSAGE)
-    assert len(queue.take()) == count
-
-
-@pytest.mark.parametrize("kind", [Link, PlainQueue])
-async def test_only_a_framed_stream_is_kept_alive_and_closed_for_silence(kind):
-    stream = Stream(kind(0))
+async def test_a_stream_is_kept_alive_and_closed_for_silence():
+    stream = Stream(Link(0))
     for _ in range(streams._DEAD_CHECKS + 2):
         stream.check()
-    assert stream.wake.is_set() == (kind is Link)
-    assert stream.closed.done() == (kind is Link)
+    assert stream.wake.is_set()
+    assert stream.closed.done()
 
 
-@pytest.mark.parametrize(
-    ("kind", "is_busy", "moves"), [(Link, False, True), (Link, True, False), (PlainQueue, False, False)]
-)
-async def test_sending_moves_to_the_lower_names_stream_only_when_nothing_can_be_reordered(peer, kind, is_busy, moves):
-    peer.accepted = Stream(kind(0))
+@pytest.mark.parametrize(("is_busy", "moves"), [(False, True), (True, False)])
+async def test_sending_moves_to_the_lower_names_stream_only_when_nothing_can_be_reordered(peer, is_busy, moves):
+    peer.accepted = Stream(Link(0))
     peer.check("c")
     peer.active = peer.accepted
     peer.check("a")
@@ -74,18 +61,17 @@ async def test_sending_moves_to_the_lower_names_stream_only_when_nothing_can_be_
 
 
 async def test_the_status_describes_the_active_stream(peer):
-    assert not peer.status(None).flow_control
-    peer.dialled = Stream(PlainQueue(0.2))
+    assert peer.status(None).round_trip_ms is None
+    peer.dialled = Stream(Link(0))
+    peer.dialled.queue.window.sample(0.2)
     peer.active = peer.dialled
     status = peer.status(None)
     assert status.direction == "outgoing"
     assert status.round_trip_ms == 200
-    assert not status.flow_control
 
 
-@pytest.mark.parametrize("kind", [Link, PlainQueue])
-async def test_a_stream_sends_what_is_queued_and_ends_with_the_error_of_its_write(runner, peer, kind):
-    stream = Stream(kind(0))
+async def test_a_stream_sends_what_is_queued_and_ends_with_the_error_of_its_write(runner, peer):
+    stream = Stream(Link(0))
     stream.queue.put(MESSAGE)
     peer.dialled = stream
     with pytest.raises(ConnectionResetError):
@@ -95,9 +81,9 @@ async def test_a_stream_sends_what_is_queued_and_ends_with_the_error_of_its_writ
 
 
 async def test_a_second_stream_that_is_closed_leaves_the_first_active(runner, peer, parts):
-    peer.dialled = Stream(PlainQueue(0))
+    peer.dialled = Stream(Link(0))
     peer.active = peer.dialled
-    peer.accepted = Stream(PlainQueue(0))
+    peer.accepted = Stream(Link(0))
     peer.accepted.close("closed by us")
     with pytest.raises(LinkBroken, match="closed by us"):
         await runner.run(peer, peer.accepted, AsyncMock(), asyncio.Event().wait)
@@ -107,7 +93,7 @@ async def test_a_second_stream_that_is_closed_leaves_the_first_active(runner, pe
 
 async def test_no_stream_becomes_active_during_the_shutdown(runner, peer, parts):
     runner.stopping = True
-    peer.dialled = Stream(PlainQueue(0))
+    peer.dialled = Stream(Link(0))
     await runner.run(peer, peer.dialled, AsyncMock(), AsyncMock())
     parts.connected.assert_not_called()
 
