@@ -17,7 +17,7 @@ It cannot restore a file that both gateways have lost. Needs httpx (the extra `c
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import chain
 from typing import Any, Protocol
@@ -47,6 +47,7 @@ class AttachmentSource(Protocol):
 
 class AttachmentDestination(Protocol):
     def has_attachment(self, sha256: str) -> bool: ...
+    def attachments_about(self, subject: str) -> Iterable[dict[str, Any]]: ...
     def put_attachment(self, media_type: str, data: bytes, *, statement_id: str | None = None) -> bool: ...
 
 
@@ -130,12 +131,10 @@ def _is_fatal(error: ProblemError) -> bool:
 
 
 def _was_deleted(destination: AttachmentDestination, name: str, subject: str) -> bool:
-    """Return whether the destination reports the file as deleted. Older releases cannot report that."""
-    about = getattr(destination, "attachments_about", None)
-    if about is None:
-        return False
+    """Return whether the destination reports the file as deleted."""
     try:
-        return any(each["sha256"] == name and each["state"] == "deleted" for each in about(subject))
+        files = destination.attachments_about(subject)
+        return any(each["sha256"] == name and each["state"] == "deleted" for each in files)
     except ProblemError as error:
         if _is_fatal(error):
             raise

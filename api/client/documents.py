@@ -67,7 +67,7 @@ def attachment_part(
     headers = {"range": f"bytes={offset}-{offset + length - 1}", "accept-encoding": "identity"}
     request = Request("GET", f"/v1/attachments/{segment(sha256)}", headers, authenticated=True)
     reply = yield from exchange(request, retry, rng)
-    if reply.status != _PARTIAL_CONTENT:  # an older gateway ignores the range: take all the rest
+    if reply.status != _PARTIAL_CONTENT:  # a proxy may ignore the range: take all the rest
         return reply.content[offset:], len(reply.content)
     match = _CONTENT_RANGE.fullmatch(reply.headers.get("content-range", ""))
     if match is None or (int(match[1]), int(match[2]) + 1) != (offset, offset + len(reply.content)):

@@ -54,7 +54,7 @@ from comity._api.client.responses import (
     record_of,
     statement_record_of,
 )
-from comity._api.protocol.problems import CONTENT_TYPE, type_of
+from comity._api.protocol.problems import CONTENT_TYPE
 from comity._api.runtime.backoff import FULL_JITTER, Backoff
 from comity._api.runtime.name_lookup import reason_of
 
@@ -427,9 +427,8 @@ def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rn
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     page = json_of(reply)
     is_selected = path == "/v1/movements" and any(query.get(name) for name in ("vehicle", "from", "to"))
-    if is_selected and "selection" not in page:
-        detail = "this gateway ignores a vehicle or a period: it needs release 0.9.0"
-        raise ProblemError("bad_request", {"type": type_of("bad_request"), "status": 400, "detail": detail})
+    if is_selected:
+        member(page, "selection", dict)  # without it, the page would not be filtered
     following = page.get("next")
     return member(page, items, list), following if isinstance(following, str) else None
 

@@ -2,15 +2,9 @@
 
 from __future__ import annotations
 
-from comity._api.client.exchange import ProblemError
 from comity._api.client.http import Client
 
 
 def find_by_fingerprint(client: Client, fingerprint: str) -> list[str]:
     """Return their UCRs. A failure is raised, because taking it for "none" would lodge a file twice."""
-    try:
-        return [found["subject"] for found in client.find(fingerprint, kind="fingerprint")]
-    except ProblemError as error:
-        if error.code != "bad_request":  # which is how release 0.3.0 answers
-            raise
-        return []
+    return [found["subject"] for found in client.find(fingerprint, kind="fingerprint")]

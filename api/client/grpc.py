@@ -225,7 +225,7 @@ class DeviceClient:
     # ---- queries
 
     async def genesis_sha256(self) -> bytes | None:
-        """Return the ledger to bind statements to: the signer's, else the gateway's; None from an older gateway."""
+        """Return the ledger to bind statements to: the signer's, else the gateway's; None if neither knows it."""
         try:
             return await self._ledger(self._dispatcher.gateways.current.stub)
         except grpc.aio.AioRpcError as error:
@@ -234,12 +234,7 @@ class DeviceClient:
     async def _ledger(self, stub: Any) -> bytes | None:
         configured: bytes | None = getattr(self._signer, "genesis_sha256", None)
         if configured is None and self._discovery.is_due():
-            try:
-                named = (await stub.GetLedger(wire.LedgerRequest(), timeout=REQUEST_TIMEOUT_S)).genesis_sha256
-            except grpc.aio.AioRpcError as error:
-                if error.code() != grpc.StatusCode.UNIMPLEMENTED:
-                    raise
-                named = b""
+            named = (await stub.GetLedger(wire.LedgerRequest(), timeout=REQUEST_TIMEOUT_S)).genesis_sha256
             self._discovery.learn(named if len(named) == GENESIS_SHA256_BYTES else None)
         return configured or self._discovery.genesis_sha256
 

@@ -12,7 +12,7 @@ from comity._api.client.exchange import ClientError, NoReply, Reply, Request, Un
 from comity._ledger.binding import parse_genesis_sha256
 
 STATUS_REQUEST = Request("GET", "/v1/status")
-# A gateway of an older release names no ledger. It may be upgraded while the client runs.
+# An answer may name no ledger, such as a proxy's refusal. Asking before every request would double them.
 ASK_AGAIN_S = 60.0
 
 

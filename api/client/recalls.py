@@ -65,7 +65,7 @@ def _batches(mrns: Collection[str]) -> list[list[str]]:
 
 
 class RecallSigner:
-    """The methods raise the client's errors, and Misuse if the gateway refuses a step or is too old."""
+    """The methods raise the client's errors, and Misuse if the gateway refuses a step."""
 
     def __init__(self, client: Client, sign: Callable[[str, str, Any], Statement]) -> None:
         self._client = client
@@ -146,7 +146,7 @@ class RecallSigner:
                 raise
             raise Misuse(error.detail) from error
         if needed not in answer:
-            raise Misuse("this gateway does not work out a recall's state: it needs release 0.13.0")
+            raise UnexpectedAnswer(f"{path}: expected the member {needed!r}, got none")
         return answer
 
     def _ask(self, recall: str, needed: str, **query: object) -> Document:

@@ -94,8 +94,8 @@ class _Gateway(_Log):
                 return self._api._get("freshness-proofs", MAX_FRESHNESS_PROOF_BYTES, body=file)
             except ArchiveFileNotFound as error:
                 raise SourceUnavailable(
-                    f"{self.location}: this gateway cannot say whether a record has changed: it runs an earlier "
-                    "release, or its operator has closed that route; use another gateway, or an archive"
+                    f"{self.location}: this gateway cannot say whether a record has changed: its operator "
+                    "has closed that route; use another gateway, or an archive"
                 ) from error
 
 

@@ -18,7 +18,7 @@ from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
-from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged, of_earlier_release
+from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.store_record import StoreRecord
 from comity._contracts.catalogue import CONTRACTS
@@ -148,14 +148,11 @@ class GatewayHealth:
             yield Observation(
                 "gateway_clock_wrong", name, f"its clock is {how} its validators', so it misjudges tokens"
             )
-        for lane, status in responding:
+        for _, status in responding:
             if lacking := [
                 f"{each[0]} {each[1]}" for each in sorted(status.contracts.items()) if each not in CONTRACTS
             ]:
                 yield Observation("gateway_too_old", name, f"it lacks contracts in force: {', '.join(lacking)}")
-            if not status.time_ms:
-                state = status.state_code, redact_state(status.state)
-                yield from of_earlier_release(lane.name, *state, status.evidence, status.releases_needed)
 
     def _own(self) -> Iterator[Observation]:
         name = self._config.name

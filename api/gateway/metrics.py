@@ -95,7 +95,7 @@ class GatewayMetrics:
 
         self._unbound_tokens = Gauge(
             "comity_gateway_unbound_tokens",
-            "Tokens accepted since the start that name only the log, not this authority: from old clients",
+            "Tokens accepted since the start that name only the log, not this authority",
             registry=self.registry,
         )
         self.tokens_without_ledger = Counter(

@@ -45,7 +45,7 @@ def activation_obstacles(status: Mapping[str, Any], name: str, version: int) -> 
     releases = announced_releases(status)
     for side in status.get("authorities", ()):
         present, absent = side["validators_reachable"], side["validators_missing"]
-        # Releases before 0.6.0 do not report their policy, so the stricter one is assumed.
+        # Where the policy is unknown, the stricter one is assumed.
         needed = side.get("cosigners_needed") or (len(present) + len(absent)) // 2 + 1
         lacking = [each for each in present if not has_version(releases.get(each, ""), name, version)]
         if len(present) - len(lacking) < needed:

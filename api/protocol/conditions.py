@@ -31,7 +31,7 @@ if the gateway is not ready, is too old or has a wrong clock, or if nothing beco
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, fields
 from typing import NamedTuple
 
@@ -162,7 +162,7 @@ class Observation(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Condition:
-    """It carries its severity and remedy, so that an earlier release can show a code that it does not know."""
+    """It carries its severity and remedy, so that the previous release can show a code that it does not know."""
 
     code: str
     severity: str
@@ -185,16 +185,6 @@ class Condition:
 
     def __str__(self) -> str:
         return f"{self.severity} {self.title}: {self.cause}\n  {self.remedy}"
-
-
-def of_earlier_release(
-    subject: str, state_code: str, state: str, evidence: Iterable[str], releases_needed: Iterable[str]
-) -> Iterator[Observation]:
-    """Translate the status of a node before release 0.6.0, which has no list."""
-    if state_code in CONDITION_TYPES:
-        yield Observation(state_code, subject, state)
-    yield from (Observation("evidence", "", each) for each in evidence)
-    yield from (Observation("release_needed", subject, each) for each in releases_needed)
 
 
 def merged(conditions: Iterable[Condition]) -> list[Condition]:

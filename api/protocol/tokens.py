@@ -7,11 +7,11 @@ accepted, and the algorithm must be that of the enrolled key, whatever the token
 
 The audience is `<origin>#<authority>`: the log, and the authority whose gateways may accept the token. One side's
 gateway therefore cannot replay a token at the other side. Binding a token to TLS or to a URL would fail behind proxies.
-Tokens of older clients name only the origin; a gateway accepts them as long as its operator allows it
-(`unbound_tokens`).
+A token whose signer was given no authority names only the origin; a gateway accepts it as long as its operator
+allows it (`unbound_tokens`).
 
 The claim `genesis_sha256` (hex) binds a token to one ledger: a rehearsal may have the same origin, but never the same
-genesis record. Gateways of older releases ignore it.
+genesis record.
 
 This module does not look up enrolments; the caller supplies the key. A client that is not configured with the gateway's
 authority trusts the name that the gateway reports.
@@ -61,7 +61,7 @@ class UnverifiedToken:
 
 
 def audience_of(origin: str, authority: str | None) -> str:
-    """Return a token's audience: the gateways of one authority, or (for None, the legacy form) those of all."""
+    """Return a token's audience: the gateways of one authority, or (for None) those of all."""
     return origin if authority is None else f"{origin}#{authority}"
 
 

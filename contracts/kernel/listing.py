@@ -16,7 +16,7 @@ from typing import Any
 
 from comity._contracts.kernel.working_set import WorkingSet
 
-# Every code of a task, with the reason that people read. Programs of earlier releases match these texts.
+# Every code of a task, with the reason that people read.
 TASK_REASONS = {
     "": "",
     "second_answer": "{detail}",

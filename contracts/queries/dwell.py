@@ -531,7 +531,7 @@ def document(
 ) -> dict[str, Any]:
     """Build the dwell time report for the first `size` entries of the log `origin`.
 
-    A zero UTC offset is omitted, so that older releases produce the same bytes.
+    A zero UTC offset is omitted, so that a stored report can be compared byte for byte.
     """
     posts: list[dict[str, Any]] = []
     for figure in found:

@@ -140,8 +140,6 @@ def trade_query(
     `with_imports` includes the headings that only the importer uses, unless `recognised` is given.
     """
     marks = {None: (), True: (RECOGNISED,), False: ("",)}[recognised]
-    if not post and flow == BILATERAL and not with_imports:  # validators of earlier releases have only this list
-        return list_query(TRADE, recognised=marks, **allowed)
     unfiltered = () if with_imports else (RECOGNISED, "")
     return list_query(SHARES, post=post, flow=flow, recognised=marks or unfiltered, **allowed)
 
@@ -235,7 +233,7 @@ def _declaration_rows(record: Declaration, posts: Sequence[str], onward: OnwardL
     for line in trade_lines(record, onward):
         recognised = RECOGNISED if line.sums.recognised else "" if line.sums.declarations else _IMPORTED
         group = (line.month, line.heading, line.home, line.partner, recognised)
-        if line.flow == BILATERAL and line.sums.declarations:
+        if line.flow == BILATERAL and line.sums.declarations:  # a gateway of release 0.13.0 asks for this list
             yield Row(TRADE, group, _number(record.lodged_ms))
         for post in ("", *posts):
             yield Row(SHARES, (post, line.flow, *group), _number(record.lodged_ms))

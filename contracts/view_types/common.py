@@ -30,7 +30,7 @@ class NoteView(TypedDict):
     """A result, a pending result or a reference that was added to a record.
 
     Its `role` is `ordinary`, `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only
-    acknowledges or closes a recall. Gateways before 0.13.0 give none.
+    acknowledges or closes a recall.
     """
 
     role: NotRequired[str]

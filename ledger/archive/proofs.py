@@ -34,10 +34,10 @@ Progress = Callable[[int, int], None]
 
 
 class NoTrustFile(Exception):
-    """An archive or a gateway of an earlier release has no trust file."""
+    """An archive that an earlier release exported has no trust file."""
 
     def __init__(self) -> None:
-        super().__init__("has no trust file: it is from an earlier release; use an upgraded gateway, or a newer export")
+        super().__init__("has no trust file: it is from an earlier release; use a gateway, or a newer export")
 
 
 class ArchiveFolder:

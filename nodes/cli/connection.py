@@ -81,10 +81,12 @@ def connect(url: str, participant_id: str | None = None, key: KeyLocation | None
             status = plain.status()
         ledger = ledger_at(url, status)
         if private is not None and participant_id is not None:
-            # Gateways of older releases accept only tokens that name no authority.
-            authority = status["authority"] if "token_audience" in status else None
             signer = http.TokenSigner(
-                private, participant=participant_id, origin=status["origin"], authority=authority, genesis_sha256=ledger
+                private,
+                participant=participant_id,
+                origin=status["origin"],
+                authority=status["authority"],
+                genesis_sha256=ledger,
             )
     with http.Client(url, signer=signer, retry=retry) as client:
         yield client

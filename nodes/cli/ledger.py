@@ -106,7 +106,7 @@ def ledger_at(url: str, status: Mapping[str, Any]) -> bytes | None:
 def signing_ledger(ask_status: Callable[[], Mapping[str, Any] | None]) -> bytes | None:
     """Return the genesis hash to bind the running command's statements to. `ask_status` is called at most once.
 
-    Returns None, with one warning, if nothing names the ledger: there is no gateway, or one of an older release.
+    Returns None, with one warning, if nothing names the ledger: the command runs without a gateway.
     """
     meta = _meta()
     known: bytes | None = held_ledger() or meta.get(_SERVED)

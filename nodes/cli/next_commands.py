@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from comity._contracts.escort.special_cases import GENERAL_FORMS
 from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.listing import EVENT_QUALIFIERS, TASK_REASONS, Task
-from comity._contracts.registry.withdrawn_signers import Withdrawal
 
 GROUPS = {"escort": "movement", "trip": "movement", "registry": "participant"}
 _OTHER_NAMES = {
@@ -23,16 +21,9 @@ _STEPS_STOPPED_BY_HOLD = events_with("held")
 
 
 def read_task(task: Mapping[str, Any]) -> Task:
-    """Read a task of a record's description. A gateway before 0.13.0 gives only its English texts."""
-    fields = {name: task[name] for name in ("reason", "code", "about", "detail") if name in task}
-    reason = fields.get("reason", "")
-    if "code" not in fields:
-        fields["about"] = "".join(re.findall("^recall ([0-9a-f]{64})", reason))
-        codes = {text.format(about=fields["about"], detail="?"): code for code, text in TASK_REASONS.items() if text}
-        codes |= {each.explain(is_enforced=True): "signature_withdrawn" for each in Withdrawal}
-        qualified = (code for code, text in EVENT_QUALIFIERS.items() if text in task["event"])
-        fields["code"] = next(qualified, codes.get(reason, ""))
-    return Task(task["event"], task.get("by", ""), (), events=tuple(task.get("events", ())), **fields)
+    """Read a task of a record's description."""
+    fields = {name: task[name] for name in ("reason", "code", "about", "detail")}
+    return Task(task["event"], task["by"], (), events=tuple(task["events"]), **fields)
 
 
 def verbs(described: Mapping[str, Any], events: Iterable[str]) -> list[str]:

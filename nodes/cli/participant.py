@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from comity._api.client.planning import corridor_in_force
-from comity._api.protocol.conditions import OUTAGES, Condition, of_earlier_release
+from comity._api.protocol.conditions import OUTAGES, Condition
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
@@ -393,10 +393,10 @@ def _describe_expiry(ending: dict[str, Any]) -> str:
 
 
 def _show_protocols(document: dict[str, Any]) -> None:
-    """Print the validators' releases and the effective protocol version. Older gateways do not report them."""
+    """Print the validators' releases and the effective protocol version, if a validator has answered."""
     from comity._contracts.release_history import release_number
 
-    if not document.get("protocol_effective"):
+    if not document["protocol_effective"]:
         return
     by_release: dict[str, list[str]] = {}
     for spoken in document["protocols"]:
@@ -405,14 +405,6 @@ def _show_protocols(document: dict[str, Any]) -> None:
         click.echo(f"  release {release}: {', '.join(by_release[release])}")
     next_step = "; comity upgrade plan has the next step" if len(by_release.keys() - {"unknown"}) > 1 else ""
     click.echo(f"  protocol version {document['protocol_effective']}{next_step}")
-
-
-def _conditions_in(document: dict[str, Any]) -> list[Condition]:
-    if "conditions" in document:
-        return [Condition.from_json(each) for each in document["conditions"]]
-    state = document.get("state_code", ""), document["state"]
-    seen = of_earlier_release("", *state, document.get("evidence", ()), document.get("releases_needed", ()))
-    return [Condition.of(each) for each in seen]
 
 
 def _show_further(document: dict[str, Any]) -> None:
@@ -453,7 +445,7 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
         document = client._run(client._driver.document("/v1/status", authenticated=True)) if key else client.status()
     if "origin" not in document:
         stop(f"{gateway}: another service answers at this address: expected a gateway's status", EXIT_UNAVAILABLE)
-    conditions = _conditions_in(document)
+    conditions = [Condition.from_json(each) for each in document["conditions"]]
     if as_json:
         click.echo(json.dumps(document, indent=2))
     else:
@@ -475,20 +467,20 @@ def status(gateway: str, as_json: bool, participant_id: str | None = None, key: 
             click.echo(
                 f"  {authority['name']} ({authority['country']}): {here}{'; missing ' + missing if missing else ''}"
             )
-        # If all validators have the same state, the first line shows it. Older gateways omit the individual states.
-        states = [validator.get("state", "") for validator in document["validators"]]
+        # If all validators have the same state, the first line shows it.
+        states = [validator["state"] for validator in document["validators"]]
         for validator, state in zip(document["validators"], states, strict=True):
             ready = "ready" if validator["ready"] else "not ready"
             click.echo(f"  {validator['name']}: {ready}, leader {validator['leader'] or 'none'}")
             if state not in ("", "ready") and len(set(states)) > 1:
                 click.echo(f"    {state}")
-            for peer in validator.get("peers", ()):
+            for peer in validator["peers"]:
                 click.echo(f"    {_describe_peer(peer)}")
-        for each in document.get("unreachable", ()):
+        for each in document["unreachable"]:
             click.echo(f"  {each['validator']} cannot be reached: {each['reason']}")
         _show_protocols(document)
         _show_further(document)
-        for ending in document.get("endings", ()):
+        for ending in document["endings"]:
             click.echo(f"  {_describe_expiry(ending)}")
     has_outage = any(each.code in OUTAGES for each in conditions)
     raise SystemExit(0 if document["ready"] and not has_outage else EXIT_UNAVAILABLE)

@@ -51,13 +51,7 @@ class Session:
         return {each["name"]: each["country"] for each in self.client.status()["authorities"]}
 
     def record(self, contract: str, subject: str) -> dict[str, Any]:
-        # Gateways of the first releases have only these routes.
-        own = {
-            "declaration": self.client.declaration,
-            "escort": self.client.movement,
-            "registry": self.client.participant,
-        }
-        return dict((own[contract](subject) if contract in own else self.client.record(contract, subject))["record"])
+        return dict(self.client.record(contract, subject)["record"])
 
     def document(self, document: str) -> dict[str, Any]:
         from comity._api.client.http import NotFound

@@ -50,7 +50,7 @@ def token(gateway: str, participant_id: str, key: KeyLocation, lifetime_s: int, 
         origin=status["origin"],
         now_s=now_s,
         lifetime_s=lifetime_s,
-        authority=status["authority"] if "token_audience" in status else None,
+        authority=status["authority"],
         genesis_sha256=ledger_at(gateway, status),
     )
     click.echo(json.dumps({"token": text, "expires_s": now_s + lifetime_s}) if as_json else text)

@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 Row = Mapping[str, Any]
 NO_REASON = "no reason was given"
 INCOMPLETE = "the ledger has not answered in full, so trips and unsigned notes may be missing from the list of holds"
-NO_LIST = "only this gateway's own officers can list its holds, and it must run release 0.12.0 or later"
+NO_LIST = "only this gateway's own officers can list its holds"
 ALARM_VERDICTS = "--verdict misread dismisses an alarm, and --verdict confirmed holds its truck"
 _SIGN_LATER = "sign it with `comity movement holds --sign-notes`"
 
 
 def fetch_truck_holds(client: Client, text: str = "", lifted_days: int | None = None) -> Row | None:
-    """Return the list, or None if the caller is not this gateway's officer, or its release has no such list."""
+    """Return the list, or None if the caller is not this gateway's officer."""
     from comity._api.client.errors import NotFound
 
     try:
@@ -134,14 +134,6 @@ def reviewed_reason(lines: Iterable[str], reason: str) -> str:
     return reason
 
 
-def confirm_unlisted(name: str) -> None:
-    """Review a lift at a gateway that gives no list of holds."""
-    warning = "a gateway before 0.12.0 keeps no reason for a lift, and asks for no note"
-    click.echo(printable_line(f"warning: the holds on {name} cannot be shown: {warning}"), err=True)
-    if _is_interactive():
-        click.confirm("Lift the hold?", abort=True, err=True)
-
-
 def _narrowed(trucks: Sequence[Row], holds: Iterable[Row]) -> list[Row]:
     ids = {hold["id"] for hold in holds}
     narrowed = [{**truck, "holds": [hold for hold in truck["holds"] if hold["id"] in ids]} for truck in trucks]
@@ -159,7 +151,7 @@ def _is_recalled(client: Client, recall: str, mrn: str) -> bool:
 
     try:
         page = client._query(f"/v1/recalls/{recall}", {"among": mrn})
-    except NotFound:  # under 0.12.0, any reason could cite a recall
+    except NotFound:  # in a hold that release 0.12.0 stored, any reason could cite a recall
         return False
     row = next(iter(page["crossings"]), None)
     return bool(page["open"] or row) and not is_settled_row(row)

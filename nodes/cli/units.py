@@ -1,6 +1,6 @@
 """How every command reads a mass (`45t`, `33066.5kg`), a duration (`90min`) and a time (`2026-11-22T14:05+05:00`).
 
-A number without a unit is accepted only by options that earlier releases defined that way.
+A number without a unit is accepted only by options that have a default unit.
 """
 
 from __future__ import annotations

@@ -181,7 +181,7 @@ def _events(contract: Contract) -> Iterator[str]:
         yield f"| `{event}` | {meaning} | {where} | {' | '.join(cells)} |"
     yield ""
     if special:
-        yield "Earlier programs also send these special cases, which stay accepted:"
+        yield "These special cases are superseded, but stay accepted:"
         yield ""
         yield "| event | its general form |"
         yield "| --- | --- |"

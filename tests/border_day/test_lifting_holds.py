@@ -8,7 +8,6 @@ import pytest
 
 from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.state import Hold
-from comity._api.client.http import Client
 from comity._api.documents.assessment_text import remark_text
 from comity._api.gateway.routes.records import alarm_holds
 from comity._api.gateway.routes.records.truck_hold_list import TripFinder
@@ -357,17 +356,6 @@ def test_the_review_shows_every_trip_that_the_lifting_frees(site, mrn, monkeypat
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
     following = trip(site.ledger, "planned")
     assert following in movement(site, "resume", mrn, input="Clean\nn\n", status=1).stderr
-
-
-def test_a_lifting_is_also_reviewed_at_a_gateway_without_the_list(site, mrn, monkeypatch):
-    monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
-    monkeypatch.setattr(Client, "_truck_holds", lambda client, _: client._run(client._driver.queried("/v1/none", {})))
-    assert "keeps no reason" in movement(site, "resume", mrn, input="n\n", status=1).stderr
-    assert "keeps no reason" in site.comity("bridge", "lift", PLATE, *GATEWAY, input="n\n", status=1).stderr
-    assert PLATE in site.held_names()
-    assert "0.12.0" in movement(site, "holds", status=1).stderr
-    movement(site, "resume", mrn, input="y\n")
-    assert not site.gateway.is_held(mrn)
 
 
 def test_resuming_names_an_open_alarm_and_never_confirms_it(site):

@@ -47,10 +47,6 @@ def period_query(first: object, last: object, utc_offset_min: int | None) -> dic
         # Only the time zone knows whether the clocks change during that day.
         end = last.replace(hour=23, minute=59, fold=1)
         last = last if end.utcoffset() == last.utcoffset() else end
-    offsets = [bound.utcoffset() for bound in (first, last) if isinstance(bound, datetime.datetime)]
-    offset = next((each for each in offsets if each is not None), None)
-    if utc_offset_min is None and offset is not None:  # a gateway from before release 0.10.0 reads only this one
-        utc_offset_min = offset // datetime.timedelta(minutes=1)
     return {"from": first, "to": last, "utc_offset_min": utc_offset_min}
 
 

@@ -44,7 +44,7 @@ from comity._contracts.payloads import SCHEMAS
 
 PLAN = "escort.plan"
 _OF_THE_ROUTE = (*POSTS, "route", "corridor_m", "limit_to_border_s")
-# Release 0.8.0 required these. A call that has them all must sign what it signed then.
+# A call that has all of these is signed as it is, without defaults.
 _COMPLETE_PLAN = frozenset(("declarations", "vehicle", "carrier", "containers", *_OF_THE_ROUTE))
 
 

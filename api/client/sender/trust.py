@@ -98,7 +98,7 @@ class FollowedTrust:
         try:
             await self._update(link)
         except NotFound:
-            pass  # a gateway of an earlier release
+            pass  # the gateway has no checkpoint yet, or lacks a tile: the present trust file decides
         except LedgerError as error:
             code = getattr(error, "code", "")
             if code == "steps_withheld":  # validators sign the key history a moment after a change

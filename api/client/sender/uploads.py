@@ -17,8 +17,6 @@ from comity._api.protocol.problems import type_of
 _PART_LEAST_BYTES = 512
 _PART_MOST_BYTES = 1024 * 1024
 _DIFFERS = "attachment_differs"
-# How a gateway of release 0.6.0 answers a part.
-_NO_SUCH_ROUTE = (404, 405)
 
 
 class Uploads:
@@ -59,8 +57,7 @@ async def _put(link: Any, file: QueuedFile, offset: int, part: bytes) -> int:
         except ProblemError as error:
             if error.code == _DIFFERS:  # the file here is intact, so this is no reason to give it up
                 raise _begin_again("a part of the file was damaged at the gateway") from error
-            if error.status not in _NO_SUCH_ROUTE:
-                raise
+            raise
     await resolved(link.put_attachment(file.media_type, file.data))
     return len(file.data)
 

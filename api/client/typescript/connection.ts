@@ -13,6 +13,7 @@ import { parseCheckpoint, parseNote } from "../../verify/notes.js";
 import {
   afterRecording,
   classify,
+  ClientError,
   NotFound,
   ProblemError,
   problem,
@@ -543,8 +544,8 @@ export class Connection {
     const { first, last, ...others } = checked("trips", filter);
     const query = { ...others, from: first, to: last };
     for await (const trip of this.list<records.Trip>("v1/trips", "trips", query, ({ mrn }) => mrn)) {
-      // Such a gateway also ignores `ucr`.
-      if (!trip.verdict) throw problem("bad_request", 400, "this gateway gives no verdicts: it needs release 0.10.0");
+      // Such a list would not be filtered by `ucr` either.
+      if (!trip.verdict) throw new ClientError("trips: expected a verdict in each row, got none");
       yield trip;
     }
   }

@@ -193,7 +193,7 @@ export class Http {
         continue;
       }
       if (member === "movements" && (query.vehicle || query.from || query.to) && !page.selection)
-        throw problem("bad_request", 400, "this gateway ignores a vehicle or a period: it needs release 0.9.0");
+        throw new ClientError("movements: expected the selection that was applied, got an unfiltered page");
       for (const item of page[member]) {
         if (seen.has(idOf(item))) continue;
         seen.add(idOf(item));

@@ -2,7 +2,7 @@
 
 import { parseCrossing } from "../../verify/checks.js";
 import { continues, parseAnyPolicy, weighInPeriod } from "../../verify/trust.js";
-import { ClientError, NotFound, problem, UntrueAnswer } from "./errors.js";
+import { ClientError, problem, UntrueAnswer } from "./errors.js";
 import type { Http } from "./http.js";
 import { bytesOf, type Verification, verifyFile } from "./identity.js";
 
@@ -58,13 +58,11 @@ export class FollowedTrust {
   }
 
   private async refresh(http: Http, attempts?: number): Promise<void> {
-    const offered = await http.bytes("log/trust", { attempts }).catch((error) => {
-      if (!(error instanceof NotFound)) throw error; // a gateway of an earlier release has none
-    });
+    const offered = await http.bytes("log/trust", { attempts });
     const held = this.file;
-    const file = offered && bytesOf(textOf(offered).replace(TERMS, textOf(held).match(TERMS)?.[0] ?? ""));
-    const policy = file && (await parseAnyPolicy(file).catch(() => null));
-    if (file && policy && continues(await parseAnyPolicy(held), policy) && this.file === held) this.file = file;
+    const file = bytesOf(textOf(offered).replace(TERMS, textOf(held).match(TERMS)?.[0] ?? ""));
+    const policy = await parseAnyPolicy(file).catch(() => null);
+    if (policy && continues(await parseAnyPolicy(held), policy) && this.file === held) this.file = file;
     this.refreshed_ms = performance.now();
   }
 }

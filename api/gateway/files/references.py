@@ -53,7 +53,7 @@ class FileReferences:
         try:
             return await self.first_subject(sha256)
         except Problem as problem:
-            if problem.code in ("bad_request", "index_incomplete"):  # an older validator, or one that is indexing
+            if problem.code == "index_incomplete":
                 return None
             raise
 

@@ -99,7 +99,7 @@ class ProgramHealth(Model):
 
     name: str
     reachable: bool
-    release: str = Field(description="Empty for a validator, and for a release before 0.7.0.")
+    release: str = Field(description="Empty for a validator, and for a program that has not answered.")
 
 
 class ConditionDocument(Model):
@@ -379,9 +379,7 @@ class GovernanceDocument(Model):
     contracts: list[ContractInForce]
     legal_basis: list[LegalBasisDocument]
     keys: list[AuthorityKeyDocument]
-    further_cosigners: FurtherCosigners | None = Field(
-        default=None, description="null if none are agreed on, or the gateway runs an earlier release."
-    )
+    further_cosigners: FurtherCosigners | None = Field(default=None, description="null if none are agreed on.")
     missing: list[str]
     supported_versions: dict[str, int] = Field(
         default={}, description="By contract, the highest version that the validators which finality needs all have."

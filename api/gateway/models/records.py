@@ -522,7 +522,7 @@ class RecordSummary(Model):
 
 
 class RecordTask(Model):
-    """A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only those."""
+    """A step that a record waits for. `event` and `reason` are for people."""
 
     events: list[str] = Field([], description="The events that complete it. The first goes forward.")
     code: str = Field("", description="Why it is there, such as `recall_open`. Empty for an ordinary next step.")
@@ -556,7 +556,7 @@ class HoldAtLane(Model):
 
 
 class PlacedHold(Model):
-    """One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`."""
+    """One hold."""
 
     id: str
     kind: HoldKind = "officer"

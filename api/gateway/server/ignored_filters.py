@@ -1,6 +1,6 @@
 """Names the filters that a route could not apply, so that nobody takes its answer for a filtered one.
 
-They are not refused, because earlier releases accepted such requests. Parameters that are not ours pass in silence.
+They are not refused, because the previous release accepts such requests. Parameters that are not ours pass in silence.
 """
 
 from __future__ import annotations

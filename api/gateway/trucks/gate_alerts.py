@@ -58,7 +58,7 @@ class GateAlerts:
         """Return the active alerts, oldest first."""
         now_s = self._clock()
         notices = [*self._notices.all(self._rules, now_s), *self._notices.all(self._truck_rules, now_s)]
-        # A gateway of an earlier release that shares the notices stores no `device`.
+        # An alert that an earlier release has stored has no `device`.
         found = [{"device": "", **notice.content} for notice in notices]
         return sorted(found, key=lambda row: int(row["since_ms"]))
 

@@ -59,12 +59,6 @@ def _photos_in(status: Mapping[str, Any]) -> list[str]:
     return [photo["sha256"] for truck in status["trucks"] for photo in truck["photos"]][:MAX_PHOTOS_PER_LANE]
 
 
-def _assumed_orders(truck: Mapping[str, Any]) -> list[str]:
-    """A lane of 0.7.0 does not list its orders. It answers `not_now` to one that does not fit."""
-    orders = ["read_again", "aside"] if truck["in_lane"] and truck["action"] == "wait" else ["recall", "dismiss"]
-    return [*orders, "release" if truck["held"] else "hold"]
-
-
 def _milestones_at(step: str) -> list[str]:
     if step not in LANE_STEPS:
         return []
@@ -130,7 +124,7 @@ class LaneBoard:
     def _record_local_lifts(self, report: Notice, holds: Sequence[TruckHold]) -> None:
         own = {hold.id: hold for hold in holds}
         lifts = report.content.get("local_lifts")
-        # A lane before 0.12.0, or one whose list is full, still says which of this gateway's holds it ignores.
+        # A lane that leaves this list out, or whose list is full, still says which of this gateway's holds it ignores.
         if lifts is None or len(lifts) >= MAX_LOCAL_LIFTS:
             ignored = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
             lifts = [*(lifts or ()), *ignored]
@@ -159,8 +153,7 @@ class LaneBoard:
             lane_ms, is_silent = status.pop("now_ms") + age_ms, age_ms >= SILENT_AFTER_S * 1000
             for truck in status["trucks"]:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
-                if truck.get("orders") is None:
-                    truck["orders"] = _assumed_orders(truck)
+                truck["orders"] = truck.get("orders") or []
             for name in ("holds", "lifted_holds", "other_holds", "local_lifts", "alarms", "created_ms"):
                 status.pop(name, None)
             for name in ("stops", "unlisted_stops", "sent_holds"):
@@ -260,7 +253,7 @@ class LaneBoard:
     def _change_holds(
         self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any], on_record: Sequence[str] = ()
     ) -> None:
-        known_as = [truck["movement"], truck["vehicle"]]  # all that a lane of 0.7.0 tells
+        known_as = [truck["movement"], truck["vehicle"]]  # a report need not give `hold_names` or `holds`
         if order["order"] == "hold":
             for number, names in enumerate(truck.get("hold_names") or [known_as]):
                 # A lane that may not read the record names only its cameras' readings, which match no movement here.

@@ -66,8 +66,8 @@ _POSITION: Final = NoticeRules("hold_position", math.inf, 1, 1, "")
 # Lanes pass a hold on to other gateways by its id, so that must tell its kind.
 _RECALL_HOLD: Final = "recall-"
 _DAY_S: Final = 86_400
-# A gateway of 0.12.0 may share the storage, and reads a lifted hold with exactly these fields.
-_RELEASED_FIELDS: Final = ("id", "by", "at_s", "names", "entry", "is_reported", "reason")
+# The stored form of a lifted hold. Its recall is stored beside these fields.
+_LIFTED_FIELDS: Final = ("id", "by", "at_s", "names", "entry", "is_reported", "reason")
 
 
 def recall_hold_id(recall: str, mrn: str) -> str:
@@ -154,7 +154,7 @@ class LiftRecord(NamedTuple):
 
     @classmethod
     def of_notice(cls, notice: Notice) -> LiftRecord:
-        """Gateways before 0.12.0 store no content."""
+        """A lift that was stored before release 0.12.0 has no content."""
         name, by, at_s, content = notice
         hold = TruckHold.of_stored(content.get("recall", {}) | content["hold"]) if content.get("hold") else None
         return cls(name, by, at_s, content.get("reason", ""), content.get("lane", ""), hold, content.get("trips", []))
@@ -220,7 +220,7 @@ def holds_lifted_by(
     mrn = trip.plan.mrn
     former_vehicles = [] if recorded_ms is None else _replaced_since(trip, recorded_ms + 1, ("vehicle",))
     vehicle = former_vehicles[0] if former_vehicles else trip.vehicle
-    # The vehicle's other trip may be held for a reason of its own. A gateway of 0.8.0 does not date its holds.
+    # The vehicle's other trip may be held for a reason of its own. A hold that 0.8.0 stored has no date.
     own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
     lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
     if undone is None:
@@ -349,7 +349,7 @@ class TruckHolds:
     def _record(self, rules: NoticeRules, lift: Notice, hold: TruckHold | None) -> None:
         if self.lifted_among([lift.name]):  # a repetition must not change who lifted it
             return
-        fields = hold and {name: getattr(hold, name) for name in _RELEASED_FIELDS}
+        fields = hold and {name: getattr(hold, name) for name in _LIFTED_FIELDS}
         recall = {"recall": hold.recall, "signer": hold.signer} if hold else {}
         lift = lift._replace(content=lift.content | {"hold": fields, "recall": recall})
         self._notices.put(rules, lift)

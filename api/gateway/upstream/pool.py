@@ -332,7 +332,7 @@ class ValidatorPool:
         return await self._query("GetProof", query, wire.ProofReply, _age_of_proof)
 
     async def _query_proofs(self, ids: Sequence[bytes]) -> Sequence[wire.ProofReply]:
-        """Request a batch of proofs from the best validator. Return nothing if it is slow or lacks this call."""
+        """Request a batch of proofs from the best validator. Return nothing if it is slow or fails."""
         try:
             reply: wire.ProofsReply = await self._ranked()[0].stub.GetProofs(
                 wire.ProofsQuery(ids=ids), timeout=PROOFS_TIMEOUT_S
@@ -425,23 +425,16 @@ class ValidatorPool:
         )
         return await self._ask_index("List", query, wire.ListedReply, lambda reply, known: reply.size >= known)
 
-    async def trade(self, first_month: str, last_month: str) -> wire.TradeReply:
-        """Return the declared and recognised totals by month and heading."""
-        query = wire.TradeQuery(first_month=first_month, last_month=last_month)
-        return await self._ask_index("GetTrade", query, wire.TradeReply, lambda reply, known: reply.size >= known)
-
     async def totals(self, query: wire.TotalsQuery) -> wire.TotalsReply:
         """Return a page of the running totals (`contracts.queries.figures.totals`)."""
         return await self._ask_index("GetTotals", query, wire.TotalsReply, lambda reply, known: reply.size >= known)
 
     async def dwell(self, query: wire.DwellQuery) -> wire.DwellReply:
-        """Return dwell time statistics. Responses from older validators that ignore the UTC offset are discarded."""
-
-        def current(reply: wire.DwellReply, known: int) -> bool:
-            return reply.final_size >= (query.size or known) and reply.utc_offset_min == query.utc_offset_min
-
+        """Return dwell time statistics."""
         self._refuse_unless_final(query.size)
-        return await self._ask_index("GetDwell", query, wire.DwellReply, current)
+        return await self._ask_index(
+            "GetDwell", query, wire.DwellReply, lambda reply, known: reply.final_size >= (query.size or known)
+        )
 
     async def passages(self, query: wire.PassagesQuery) -> wire.PassagesReply:
         """Return the passages behind one figure of `dwell`, longest first."""
@@ -496,7 +489,7 @@ class ValidatorPool:
         return await self._query("GetMembership", wire.MembershipQuery(), wire.Membership, _age_of_anything)
 
     async def trust_file(self) -> bytes:
-        """Return this authority's trust file; empty if the validator runs an earlier release."""
+        """Return this authority's trust file."""
         query = wire.MembershipQuery(with_trust_file=True)
         return (await self._query("GetMembership", query, wire.Membership, _age_of_anything)).trust_file
 
@@ -518,9 +511,7 @@ class ValidatorPool:
         for lane in self._lanes:
             try:
                 bundles = await self._evidence_of(lane)
-            except grpc.aio.AioRpcError as error:
-                # A validator of an older release has no evidence.
-                answered = answered or error.code() == grpc.StatusCode.UNIMPLEMENTED
+            except grpc.aio.AioRpcError:
                 continue
             answered = True
             for each in bundles:
@@ -537,8 +528,7 @@ class ValidatorPool:
             after = max(bundles, default="")
             reply = await lane.stub.GetEvidence(wire.EvidenceQuery(after=after), timeout=self._request_timeout_s)
             bundles |= {each.id: each for each in reply.bundles}
-            # A validator of an older release ignores `after` and repeats the first page.
-            if not reply.more or max(bundles, default="") == after:
+            if not reply.more:
                 break
         return list(bundles.values())
 
@@ -549,8 +539,8 @@ class ValidatorPool:
             try:
                 query = wire.StateQuery(size=size, after=after)
                 reply: wire.StateReply = await lane.stub.GetState(query, timeout=self._request_timeout_s)
-            except grpc.aio.AioRpcError as error:
-                is_unanswered = is_unanswered or error.code() != grpc.StatusCode.UNIMPLEMENTED
+            except grpc.aio.AioRpcError:
+                is_unanswered = True
                 continue
             if reply.size:
                 return reply

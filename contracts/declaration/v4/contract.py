@@ -1,7 +1,7 @@
 """Version 4 of the contract `declaration`: everything of version 3, and decisions that stay true.
 
 **A decision can name its version or amendment**, and is rejected if that is no longer current. With the parameter
-`named_decisions` it must; it is optional because released programs do not send it. Once there are two versions, our
+`named_decisions` it must; it is optional because a national message may not name one. Once there are two versions, our
 programs never fill in the current one for a message that names none: that would sign a claim that nobody made.
 
 **A new version does not escape the documents.** The content that the partner recognised is kept until it recognises

@@ -65,8 +65,7 @@ def scale_totals(record: Movement) -> Iterator[Total]:
 
 def scale_sample_of(group: Sequence[str], amounts: Sequence[int]) -> ScaleSample:
     _, scale, time, mrn, carrier = group
-    is_gate = any(amounts[2:])  # a validator of release 0.8.0 sends only two amounts
-    gate_offset_ppm = amounts[3] - MILLION if is_gate else None
+    gate_offset_ppm = amounts[3] - MILLION if amounts[2] else None
     return ScaleSample(scale, END_OF_TIME_MS - int(time), mrn, carrier, amounts[1] - MILLION, gate_offset_ppm)
 
 
@@ -100,9 +99,9 @@ def _of_movement(record: Movement) -> Iterator[Total]:
         return
     for each in traffic:
         step = time_key(each.time_ms - each.time_ms % TRAFFIC_STEP_MS)
-        if not each.cause:  # gateways of release 0.5.0 read these
+        if not each.cause:  # these date the first crossing of a route
             yield Total((TRAFFIC, *each.route, step), (each.trucks, each.mass_g))
-        kind = LANES if each.cause in LANE_COUNTS else CAUSES  # earlier gateways would show these as causes
+        kind = LANES if each.cause in LANE_COUNTS else CAUSES
         yield Total((kind, *each.route, step, each.lane, each.cause), (each.trucks, each.mass_g, each.needed_person))
     if all(each.is_blockage for each in traffic):
         return

@@ -19,8 +19,8 @@ from comity._nodes.cli.offline import stop
 from comity._nodes.cli.session import open_session
 from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
+    NO_LIST,
     NO_REASON,
-    confirm_unlisted,
     fetch_truck_holds,
     lift_after_review,
     reviewed_reason,
@@ -160,18 +160,16 @@ def lift(
 def _lift_at_gateway(name: str, gateway: str, participant_id: str | None, key: KeyLocation | None, reason: str) -> None:
     with open_session(gateway, participant_id, key, as_json=False) as session:
         listed = fetch_truck_holds(session.client, name)
+        if listed is None:
+            stop(NO_LIST, EXIT_FAILED)
         trucks = []
-        for truck in listed["trucks"] if listed else ():
+        for truck in listed["trucks"]:
             named = [hold for hold in truck["holds"] if name in hold["names"]]
             if holds := [hold for hold in named if hold["alarm"] or not truck["movement"]]:
                 trucks.append(truck | {"holds": holds})
-        if trucks:
-            lift_after_review(session, trucks, reason)
-        elif listed:
+        if not trucks:
             stop(f"no alarm holds {name}; `comity movement holds` lists the holds", EXIT_FAILED)
-        else:
-            confirm_unlisted(name)
-            session.client._order_lane({"order": "release", "truck": name})
+        lift_after_review(session, trucks, reason)
     has_other_hold = any(not hold["alarm"] for truck in trucks for hold in truck["holds"])
     click.echo(f"the hold on {name} is lifted" if has_other_hold else f"no alarm holds {name} any more")
 

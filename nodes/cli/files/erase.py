@@ -148,7 +148,7 @@ def erase(
             _delete(client, left)
         signed = [] if only_list else _record(client, signer, participant_id, subject, list(found))
     if not as_json and not only_list:
-        _show_deletion(subject, participant_id, is_recorded=bool(signed))
+        _show_deletion(subject, participant_id)
     if related and not as_json:
         _show_related(related)
     report: dict[str, Any] = {
@@ -196,9 +196,10 @@ def _confirm_deletion(*, yes: bool, may_ask: bool) -> None:
         stop("nothing was deleted; --yes deletes without asking", EXIT_FAILED)
 
 
-def _show_deletion(subject: str, who: str, *, is_recorded: bool) -> None:
-    record = f"it keeps a record, signed by {who}" if is_recorded else "its release is too old to keep a record"
-    click.echo(f"{subject}: this gateway has no file about it any more; {record}\n\n{RETENTION_NOTICE}")
+def _show_deletion(subject: str, who: str) -> None:
+    click.echo(
+        f"{subject}: this gateway has no file about it any more; it keeps a record, signed by {who}\n\n{RETENTION_NOTICE}"
+    )
 
 
 def _show_result(report: dict[str, Any], ask: str | None, *, as_json: bool) -> None:
@@ -227,7 +228,7 @@ def _delete(client: Client, files: list[dict[str, Any]]) -> None:
 
 
 def _related_files(client: Client, subjects: list[str]) -> list[dict[str, Any]]:
-    """Return the remaining files of these subjects' documents and movements. An older gateway names none."""
+    """Return the remaining files of these subjects' documents and movements."""
     files = (each for subject in subjects for each in client.attachments_about(subject, related=True))
     return list({each["sha256"]: each for each in files if each.get("about") not in (None, *subjects)}.values())
 
@@ -255,7 +256,7 @@ def _is_known(client: Client, subject: str) -> bool:
             parse(subject)
             ask(subject)
             return True
-    with suppress(NotFound):  # older gateways store no requests
+    with suppress(NotFound):  # only customs and auditors may ask
         return any(True for _ in client.erasures(subject))
     return False
 
@@ -271,12 +272,7 @@ def _unknown_subject_message(subject: str) -> str:
 
 def _stop_if_held(client: Client, subjects: list[str]) -> None:
     """Exit before anything is deleted if a subject is under a legal hold. The gateway also enforces this per file."""
-    from comity._api.client.http import NotFound
-
-    try:
-        active = [each for each in client.holds() if each["stands"] and each["subject"] in subjects]
-    except NotFound:
-        return  # older gateways have no legal holds
+    active = [each for each in client.holds() if each["stands"] and each["subject"] in subjects]
     for each in active:
         day = time_text(each["time_ms"] // 1000, DAY)
         stop(
@@ -288,12 +284,7 @@ def _stop_if_held(client: Client, subjects: list[str]) -> None:
 
 def _record(client: Client, key: PrivateKey, who: str, subject: str, erased: list[str]) -> list[str]:
     """Store signed records of the deletion and return their ids. Reuse existing ones unless a request is open."""
-    from comity._api.client.http import NotFound
-
-    try:
-        kept = list(client.erasures(subject))
-    except NotFound:
-        return []  # older gateways delete, but keep no record
+    kept = list(client.erasures(subject))
     known = {sha256 for each in kept for sha256 in each["erased"] or ()}
     done = [each["id"] for each in kept if each["erased"] is not None]
     if done and known >= set(erased) and not any(each["open"] for each in kept):

@@ -51,7 +51,7 @@ def _whereabouts(session: Session, ucr: str) -> View:
 
     try:
         return session.client._whereabouts(ucr)
-    except ProblemError as error:  # an earlier release, or an index that is being built
+    except ProblemError as error:  # such as an index that is being built
         click.echo(f"warning: the gateway does not say what may still be loaded: {error}", err=True)
         return {}
 

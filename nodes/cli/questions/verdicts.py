@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-import click
-
 from comity._nodes.cli.record_text import View
 from comity._nodes.cli.session import Session
 
@@ -13,13 +11,8 @@ _TRIPS_PER_REQUEST = 50
 
 
 def fetch_verdicts(session: Session, mrns: Sequence[str]) -> dict[str, View]:
-    """Return the verdicts by MRN. A gateway from before release 0.10.0 has none, which gives a warning."""
-    from comity._api.client.http import NotFound
-
+    """Return the verdicts by MRN."""
     verdicts: dict[str, View] = {}
-    try:
-        for start in range(0, len(mrns), _TRIPS_PER_REQUEST):
-            verdicts |= session.client._verdicts(mrns[start : start + _TRIPS_PER_REQUEST])
-    except NotFound:
-        click.echo("warning: this gateway does not say whether a trip is in order: fetch its certificate", err=True)
+    for start in range(0, len(mrns), _TRIPS_PER_REQUEST):
+        verdicts |= session.client._verdicts(mrns[start : start + _TRIPS_PER_REQUEST])
     return verdicts

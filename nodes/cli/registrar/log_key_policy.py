@@ -1,8 +1,8 @@
 """Builds the policy file that follows from a governance decision: a new log key, or extra cosigners.
 
-The gateway need not be trusted. The changes come from its trust file, verified from the genesis record on. Validators
-of an earlier release sign no key history; then the proposing statement and every other authority's approval are
-verified with the old policy file. A newer decision that the gateway hides cannot be detected.
+The gateway need not be trusted. The changes come from its trust file, verified from the genesis record on. If the
+validators have not signed a key history yet, the proposing statement and every other authority's approval are verified
+with the old policy file. A newer decision that the gateway hides cannot be detected.
 """
 
 from __future__ import annotations

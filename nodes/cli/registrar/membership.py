@@ -248,12 +248,6 @@ def propose(
     _write(out, change.text().encode())
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
-    if all(step.signer is not None for step in change.steps):
-        click.echo(
-            "note: release 0.3.0 cannot read a change without a step about a member. Unless all validators and "
-            "verifiers are upgraded, also --add an observer",
-            err=True,
-        )
     if retire_keys:
         click.echo("note: sign with a key that was trusted before this change; a retired one may sign it", err=True)
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)

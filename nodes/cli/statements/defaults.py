@@ -93,7 +93,7 @@ def _propose_tare(session: Session, mrn: str, payload: Payload) -> None:
     plates: dict[str, str] = {name: payload[name] for name in ("vehicle", "trailer") if name in payload}
     if not plates or payload.keys() & {"tare_g", "containers"} or payload.get("reason_code") == "data_error":
         return
-    with suppress(NotFound):  # an earlier gateway lacks the route
+    with suppress(NotFound):  # only customs and auditors may ask; the ledger judges an unknown movement
         if tare_g := session.client._attested_tare(mrn, plates)["tare_g"]:
             payload["tare_g"] = tare_g
             click.echo(f"by the register, the new tare is {kilograms(tare_g)}; --tare states another", err=True)

@@ -57,7 +57,7 @@ def _read(session: Session, file: BinaryIO) -> list[dict[str, Any]]:
         return list(session.client._tare_list(file.read(MAX_LIST_BYTES + 1))["rows"])
     except ProblemError as error:
         if error.code == "not_found":
-            stop("only an officer can import tares, at a gateway of release 0.8.0 or later", EXIT_FAILED)
+            stop("only an officer can import tares", EXIT_FAILED)
         if error.code in ("bad_document", "too_large"):
             stop(f"{file.name}: {error}", EXIT_USAGE)
         raise

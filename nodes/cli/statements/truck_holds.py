@@ -19,7 +19,6 @@ from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import (
     ALARM_VERDICTS,
     Row,
-    confirm_unlisted,
     fetch_truck_holds,
     held_text,
     lift_after_review,
@@ -60,10 +59,10 @@ def settle_without_ledger(session: Session, kind: str, mrn: str, payload: dict[s
         if is_dry_run():
             return not is_hold and _predict_lifting(session, kind, mrn, view)
         if is_hold:
-            _place(session, mrn, reason_in(payload))
+            session.client._set_truck_hold(mrn, held=True, reason=reason_in(payload))
         else:
             _lift(session, mrn, reason_in(payload))
-    except NotFound:  # an earlier release, or not this gateway's officer: the ledger decides
+    except NotFound:  # not this gateway's officer: the ledger decides
         return False
     except Unavailable:
         if is_hold:
@@ -92,9 +91,7 @@ def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None
     if "photo_sha256" in payload:
         raise click.UsageError("--unexpected signs nothing, so it takes no photo")
     if fetch_truck_holds(session.client, plate) is None:
-        raise click.ClickException(
-            f"{plate} is NOT held: that needs an officer at their own gateway, of 0.12.0 or later"
-        )
+        raise click.ClickException(f"{plate} is NOT held: that needs an officer at their own gateway")
     result = {"subject": plate, "statement": None, "held": True}
     if is_dry_run():
         session.show(result | {"dry_run": True}, [f"{plate}: would be held", "dry run: nothing was signed or held"])
@@ -110,17 +107,6 @@ def hold_plate(session: Session, typed: str, payload: Mapping[str, Any]) -> None
     session.show(result | {"lanes": lanes}, [f"{plate}: held {_where(lanes)}; nothing was signed"])
 
 
-def _place(session: Session, mrn: str, reason: str) -> None:
-    from comity._api.client.errors import ProblemError
-
-    try:
-        session.client._set_truck_hold(mrn, held=True, reason=reason)
-    except ProblemError as error:
-        if error.code != "bad_request" or not reason:
-            raise
-        session.client._set_truck_hold(mrn, held=True)  # a gateway before 0.12.0 takes no reason
-
-
 def _require_all_lifted(mrn: str, trucks: list[Row], lifted: list[Row], verb: str) -> None:
     if lifted != trucks:
         others = f". Its other holds {verb} lifted: {'; '.join(map(placements_text, lifted))}" if lifted else ""
@@ -128,11 +114,8 @@ def _require_all_lifted(mrn: str, trucks: list[Row], lifted: list[Row], verb: st
 
 
 def _lift(session: Session, mrn: str, reason: str) -> None:
-    listed = fetch_truck_holds(session.client)
-    if listed is None:
-        confirm_unlisted(mrn)
-        session.client._set_truck_hold(mrn, held=False)
-        return
+    """Raises NotFound unless the caller is this gateway's officer."""
+    listed = session.client._truck_holds({})
     trucks = trucks_freed_with(listed["trucks"], mrn)
     liftable = liftable_here(session.client, trucks, mrn)
     if liftable:
@@ -143,10 +126,7 @@ def _lift(session: Session, mrn: str, reason: str) -> None:
 
 
 def _review_resuming(session: Session, mrn: str, side_hold: Mapping[str, Any], payload: dict[str, Any]) -> None:
-    holds = side_hold.get("holds")
-    if holds is None:  # a gateway of 0.12.0 lifts all but an alarm's
-        trucks = (fetch_truck_holds(session.client, mrn) or {}).get("trucks", ())
-        holds = [hold | {"lifted_by": [] if hold["alarm"] else ["resume"]} for each in trucks for hold in each["holds"]]
+    holds = side_hold.get("holds", ())  # a gateway shows them only to its own officers
     lifted = [hold for hold in holds if "resume" in hold["lifted_by"]]
     if kept := [hold for hold in holds if hold not in lifted]:
         is_recalled = any(hold.get("recall") for hold in kept)
@@ -179,7 +159,7 @@ def _predict_lifting(session: Session, kind: str, mrn: str, view: Mapping[str, A
 
 
 def _await_lanes(fetch_hold: Callable[[], Mapping[str, Any] | None]) -> list[dict[str, str]] | None:
-    """Return each lane's state once those that report have confirmed. A gateway of an earlier release gives None."""
+    """Return each lane's state once those that report have confirmed. Return None if that is unknown."""
     from comity._api.client.exchange import ClientError
 
     lanes = None

@@ -30,13 +30,13 @@ CLOCK_LIMIT_S = 5.0  # a validator refuses a block that is further ahead of its 
 
 @dataclass(frozen=True, slots=True)
 class LinkMeasurement:
-    """The result of probing one peer. A release without the probe service yields only the round trip."""
+    """The result of probing one peer."""
 
     round_trip_s: float
-    network: bytes | None = None
-    clock_ahead_s: float | None = None
-    up_bits_per_s: float | None = None
-    down_bits_per_s: float | None = None
+    network: bytes
+    clock_ahead_s: float
+    up_bits_per_s: float
+    down_bits_per_s: float
 
 
 async def connect(channel: grpc.aio.Channel) -> None:
@@ -50,8 +50,6 @@ async def measure(channel: grpc.aio.Channel) -> LinkMeasurement:
     stub = probe_pb2_grpc.ProbeStub(channel)
     samples = [await _echo(stub) for _ in range(ROUND_TRIP_SAMPLES)]
     round_trip_s, ended_s, reply = min(samples, key=lambda sample: sample[0])
-    if reply is None:
-        return LinkMeasurement(round_trip_s)
     return LinkMeasurement(
         round_trip_s,
         reply.network,
@@ -63,16 +61,11 @@ async def measure(channel: grpc.aio.Channel) -> LinkMeasurement:
 
 async def _echo(
     stub: probe_pb2_grpc.ProbeStub, up_bytes: int = 0, down_bytes: int = 0
-) -> tuple[float, float, probe_pb2.EchoReply | None]:
-    """Return the duration of one call, the Unix time of its end, and the reply if the peer has the service."""
+) -> tuple[float, float, probe_pb2.EchoReply]:
+    """Return the duration of one call, the Unix time of its end, and the reply."""
     request = probe_pb2.EchoRequest(padding=os.urandom(up_bytes), reply_bytes=down_bytes)
     began_s = time.perf_counter()
-    try:
-        reply = await stub.Echo(request, timeout=CALL_TIMEOUT_S)
-    except grpc.aio.AioRpcError as error:
-        if error.code() is not grpc.StatusCode.UNIMPLEMENTED:
-            raise
-        reply = None
+    reply = await stub.Echo(request, timeout=CALL_TIMEOUT_S)
     return time.perf_counter() - began_s, time.time(), reply
 
 
@@ -88,12 +81,9 @@ async def _rate(stub: probe_pb2_grpc.ProbeStub, round_trip_s: float, *, upwards:
 
 
 def judge(peer: str, measured: LinkMeasurement, network: bytes) -> Iterator[Finding]:
-    if measured.network not in (None, network):
+    if measured.network != network:
         yield failed("network", peer, "it has another genesis record", "Compare genesis.cbor with its operator.")
     yield _judge_round_trip(peer, measured.round_trip_s)
-    if measured.clock_ahead_s is None or measured.up_bits_per_s is None or measured.down_bits_per_s is None:
-        yield warning("rate", peer, "its release cannot measure rate and clock", "Repeat this after its upgrade.")
-        return
     detail = f"{measured.up_bits_per_s / 1e6:.1f} Mbit/s to it, {measured.down_bits_per_s / 1e6:.1f} Mbit/s from it"
     if min(measured.up_bits_per_s, measured.down_bits_per_s) < RATE_WARNING_BITS_PER_S:
         yield warning("rate", peer, detail, "Statements will be late at peak hours. Ask for 2 Mbit/s each way.")

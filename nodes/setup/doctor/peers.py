@@ -63,7 +63,7 @@ class PeerChecker:
             try:
                 await probe_pb2_grpc.ProbeStub(channel).Echo(probe_pb2.EchoRequest(), timeout=link.CALL_TIMEOUT_S)
             except grpc.aio.AioRpcError as error:
-                return error.code() in (grpc.StatusCode.UNAUTHENTICATED, grpc.StatusCode.UNIMPLEMENTED)
+                return error.code() is grpc.StatusCode.UNAUTHENTICATED
         return True
 
     def _note_caller(self, auth_context: Mapping[str, Iterable[bytes]]) -> str:
@@ -145,7 +145,7 @@ class PeerChecker:
             return ok("dial out", peer.name, f"connected to {peer.address}")
         detail = f"{peer.address}: {result}"
         if called:
-            advice = "One direction is enough, if both run 0.3.0 or later. Have its operator measure the link."
+            advice = "One direction is enough. Have its operator measure the link."
             return warning("dial out", peer.name, detail, advice)
         advice = "Have its operator start it or run comity doctor --wait 300. Check [[peers]] and both firewalls."
         return failed("dial out", peer.name, detail, advice)
@@ -157,7 +157,7 @@ class PeerChecker:
             return ok("dial in", peer.name, "it has connected to us")
         detail = f"it has not connected to {self._config.peer_address}"
         if reached:
-            return warning("dial in", peer.name, detail, "One direction is enough, if both run 0.3.0 or later.")
+            return warning("dial in", peer.name, detail, "One direction is enough.")
         return failed("dial in", peer.name, detail, "Open this port to it, and check the address in its [[peers]].")
 
 

@@ -20,7 +20,7 @@ def corridor_refusal(
 ) -> str | None:
     """Return why a network cannot be founded with these parameters. Terms alone name no `countries`."""
     for name, value in sorted(parameters.items()):
-        # The genesis record allows more for the corridor's sake, but verifiers of 0.3.0 would refuse it.
+        # The genesis record allows more for the corridor's sake, but a proposal states others in this many.
         if name != "corridor" and len(str(value)) > MAX_PARAMETER_CHARS:
             return f"parameter {name}: expected at most {MAX_PARAMETER_CHARS} characters, got {len(str(value))}"
     if "corridor" not in parameters:

@@ -3,7 +3,7 @@
 A rebuild replaces only the rows and shares that each record is known to have. It would keep a stray row, such as one
 that LevelDB has brought back after its deletion.
 
-Records are removed one at a time, and the stray rows last. The rest thus stays consistent, and an earlier release can
+Records are removed one at a time, and the stray rows last. The rest thus stays consistent, and the previous release can
 still rebuild from it after a rollback.
 """
 

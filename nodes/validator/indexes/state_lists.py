@@ -88,7 +88,7 @@ from comity._nodes.validator.machine.clock import Clock
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
 VERSION = 20
 DEPENDENCY = PREFIX + b"d/"
-# Earlier releases use `w/`, and would fail on a key there that is not a listed record.
+# Not `w/`, under which an earlier release may have stored listed records.
 WAITING = PREFIX + b"c/"
 SET_ASIDE = PREFIX + b"a/"
 DECLARED = "declaration/"

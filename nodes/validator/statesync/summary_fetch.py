@@ -23,10 +23,6 @@ from comity._nodes.validator.transport.fetching import Fetch, PeerFailed
 _PATIENCE = 12
 
 
-def summary_request(query: peer_pb2.SummaryQuery) -> peer_pb2.FetchRequest:
-    return peer_pb2.FetchRequest(summaries=query)
-
-
 class SummaryDownload:
     """Fills an empty staging store with cosigned summaries, from any peers. Use on the event loop."""
 
@@ -98,7 +94,7 @@ class SummaryDownload:
 
     async def _take_from(self, peer: str, receiver: SummaryReceiver) -> None:
         loop = asyncio.get_running_loop()
-        request = summary_request(peer_pb2.SummaryQuery(below=receiver.remaining))
+        request = peer_pb2.FetchRequest(summaries=peer_pb2.SummaryQuery(below=receiver.remaining))
         async with aclosing(self._fetch(peer, request)) as pieces:
             async for piece in pieces:
                 kind = piece.WhichOneof("piece")

@@ -26,7 +26,6 @@ from comity._ledger.tlog.note import Note, NoteSignature, format_note, parse_not
 from comity._ledger.tlog.policy import Policy
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.statesync.positions import POSITION_ANSWER_S
-from comity._nodes.validator.statesync.summary_fetch import summary_request
 from comity._nodes.validator.transport.fetching import Fetch, FetchRefused, PeerFailed
 
 _INTERVAL_S = 1.0
@@ -150,7 +149,7 @@ class SummaryKeeper:
         return True
 
     async def _ask(self, peer: str, bundles: int) -> NoteSignature:
-        request = summary_request(peer_pb2.SummaryQuery(sign=bundles))
+        request = peer_pb2.FetchRequest(summaries=peer_pb2.SummaryQuery(sign=bundles))
         async with aclosing(self._fetch(peer, request)) as pieces, asyncio.timeout(POSITION_ANSWER_S):
             piece = await anext(pieces, peer_pb2.FetchPiece())
         return parse_note(piece.summary_note).signatures[0]

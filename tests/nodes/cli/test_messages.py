@@ -85,19 +85,16 @@ AWAY = "cosigns nothing until its key is back: pkcs11:token=kz;object=log: the t
         ([AWAY, "ready"], ["  kz-kgd-1: ready, leader cn-gacc-1", f"    {AWAY}"]),
         ([AWAY, AWAY], []),
         (["ready", "ready"], []),
-        ([None, None], []),
     ],
-    ids=["the one that is not asked", "the one that is asked", "both", "neither", "an older gateway"],
+    ids=["the one that is not asked", "the one that is asked", "both", "neither"],
 )
 def test_the_status_shows_which_validator_has_a_problem(
-    monkeypatch: pytest.MonkeyPatch, states: list[str | None], told: list[str]
+    monkeypatch: pytest.MonkeyPatch, states: list[str], told: list[str]
 ) -> None:
     validators = []
     for number, state in enumerate(states, 1):
         validator = EXAMPLE_STATUS["validators"][0] | {"name": f"kz-kgd-{number}", "ready": True, "leader": "cn-gacc-1"}
         validators.append(validator | {"state": state})
-        if state is None:
-            del validators[-1]["state"]
     document = EXAMPLE_STATUS | {
         "conditions": [],
         "state": states[0] or "ready",

@@ -122,7 +122,6 @@ def test_a_journal_prefix_before_a_log_line_is_ignored():
         ((0.2, b"ours", 0.1, 2e6, 2e6), {}),
         ((0.5, b"ours", -2.0, 2e6, 0.5e6), {"round trip": "warning", "clock": "warning", "rate": "warning"}),
         ((1.2, b"other", -6.0, 2e6, 2e6), {"round trip": "failed", "clock": "failed", "network": "failed"}),
-        ((0.2,), {"rate": "warning"}),
     ],
 )
 def test_a_link_is_judged_by_what_the_network_needs(measured, expected):

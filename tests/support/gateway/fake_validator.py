@@ -74,18 +74,14 @@ class FakeLedger:
     dwell: list[wire.DwellFigure] = field(default_factory=list)
     passages: list[wire.PassageFound] = field(default_factory=list)
     asked: list[wire.PassagesQuery] = field(default_factory=list)
-    # By id; None: its validators are of a release that has no evidence to give.
-    evidence: dict[str, bytes] | None = field(default_factory=dict)
+    # By id.
+    evidence: dict[str, bytes] = field(default_factory=dict)
     # The numbers of the validators of each authority that vote.
     voters: tuple[int, ...] = (1, 2)
-    # Whether they go on where they are asked to: those of before did not.
-    pages_evidence: bool = True
-    # Whether they give several at once: those of before did not.
-    gives_proofs_together: bool = True
     # What validators say of further cosignatures; None: they collect none.
     further: wire.FurtherReply | None = None
     trust_file: bytes = b"comity trust v1\n"
-    # Whether validators keep lists of their records: those of before did not.
+    # False while the validators rebuild the lists of their records.
     has_lists: bool = True
     final_size: int = 0
     finalise_at_once: bool = True
@@ -284,8 +280,6 @@ class FakeValidator(service.ValidatorServicer):
 
     async def GetProofs(self, request: wire.ProofsQuery, context: Any) -> wire.ProofsReply:
         self.proofs_asked.append(len(request.ids))
-        if not self.ledger.gives_proofs_together:
-            await context.abort(grpc.StatusCode.UNIMPLEMENTED, "Method not found!")
         if self.holds_proofs is not None:
             await self.holds_proofs.wait()
         return wire.ProofsReply(proofs=[self._proof_of(wire.StatementQuery(id=each)) for each in request.ids])
@@ -380,7 +374,7 @@ class FakeValidator(service.ValidatorServicer):
         """List records by scanning all of them, as a reference for a validator's indexes."""
         self.calls.append("List")
         if not self.ledger.has_lists:
-            await context.abort(grpc.StatusCode.UNIMPLEMENTED, "Method not found!")
+            return wire.ListedReply(size=self.size, complete=False)
         if self.indexed is not None:
             return wire.ListedReply(size=self.size, complete=False, covered=self.indexed)
         wanted = [tuple(each.values) for each in request.facets]
@@ -409,10 +403,6 @@ class FakeValidator(service.ValidatorServicer):
         records = [wire.ListedRecord(key=key, value=self.ledger.records[key], position=at) for at, key in page]
         return wire.ListedReply(records=records, more=len(places) > len(page), size=self.size, complete=True)
 
-    async def GetTrade(self, request: wire.TradeQuery, context: Any) -> wire.TradeReply:
-        figure = wire.TradeFigure(month=request.first_month, heading="1001", declarations=2, declared_g=7)
-        return wire.TradeReply(figures=[figure], size=self.size, complete=True)
-
     async def GetTotals(self, request: wire.TotalsQuery, context: Any) -> wire.TotalsReply:
         """Add up all records, as a reference for a validator's running totals. No declaration has a post."""
         if self.indexed is not None:
@@ -434,8 +424,7 @@ class FakeValidator(service.ValidatorServicer):
         first, last = (request.first_day, request.last_day) if request.last_day else (19_994, 20_000)
         final = self.ledger.final_size
         size = request.size or final
-        # A validator of before says nothing of the offset.
-        offset_min = request.utc_offset_min if self.ledger.has_lists else 0
+        offset_min = request.utc_offset_min
         reply = wire.DwellReply(
             first_day=first, last_day=last, size=size, final_size=final, complete=True, utc_offset_min=offset_min
         )
@@ -478,14 +467,11 @@ class FakeValidator(service.ValidatorServicer):
         return wire.MembershipReply(state="refused", code="signature_missing", detail="missing cn-gacc")
 
     async def GetEvidence(self, request: wire.EvidenceQuery, context: Any) -> wire.EvidenceReply:
-        if self.ledger.evidence is None:
-            await context.abort(grpc.StatusCode.UNIMPLEMENTED, "an older release")
         bundles = [
             wire.EvidenceBundle(id=key, claim="two_roots", words=f"words of {self.name}", bundle=raw)
-            for key, raw in sorted((self.ledger.evidence or {}).items())
+            for key, raw in sorted(self.ledger.evidence.items())
         ]
-        if self.ledger.pages_evidence:
-            bundles = [each for each in bundles if each.id > request.after]
+        bundles = [each for each in bundles if each.id > request.after]
         return wire.EvidenceReply(bundles=bundles[:EVIDENCE_PAGE], more=len(bundles) > EVIDENCE_PAGE)
 
     async def GetTile(self, request: wire.TileQuery, context: Any) -> wire.TileReply:

@@ -37,15 +37,13 @@ const ENDED_DAYS = 30;
 // The verdicts of a whole period are too costly to poll often.
 const VERDICTS_REFRESH_MS = 300_000;
 const SOON_MS = 15 * 60_000;
-// Addresses of the earlier console that listed finished movements.
-const FINISHED = ["all", "discharged"];
 
-/** A filter is a stage, `trouble`, `moving` or, as in the addresses of the earlier console, a state. */
+/** A filter is a stage, `trouble` or `moving`. */
 function isIn(filter, trip) {
   if (filter === "trouble") return Boolean(trip.trouble);
   if (filter === "held" && trip.held) return true;
   if (filter === "moving") return MOVING.includes(trip.state) && !trip.held;
-  return !filter || trip.stage === filter || trip.state === filter;
+  return !filter || trip.stage === filter;
 }
 
 function Deadline({ ms }) {
@@ -136,17 +134,13 @@ function EndedInTrouble({ onBoard }) {
   `;
 }
 
-function LiveBoard({ filter, query, caller }) {
+export function Fleet({ query, caller }) {
+  const filter = query.show ?? "";
   return html`
     <${Page} title=${t("fleet.title")} subtitle=${t("fleet.about")} actions=${html`<${Actions} caller=${caller} />`}>
       <${Loaded} result=${useFleet()}>${(fleet) => html`<${Board} fleet=${fleet} filter=${filter} text=${query.q} caller=${caller} />`}<//>
     <//>
   `;
-}
-
-export function Fleet({ params: [state = ""], query, caller }) {
-  if (FINISHED.includes(state)) return html`<${Trips} query=${query} caller=${caller} />`;
-  return html`<${LiveBoard} filter=${query.show ?? state} query=${query} caller=${caller} />`;
 }
 
 const tripsSource = (filter, verdicts = false) => ({

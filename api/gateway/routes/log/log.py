@@ -152,10 +152,7 @@ async def get_log_checkpoint(request: Request, gateway: GatewayDep) -> Response:
     },
 )
 async def get_trust_file(request: Request, gateway: GatewayDep) -> Response:
-    data = await gateway.pool.trust_file()
-    if not data:
-        raise Problem("not_found", "this gateway's validators run a release that has no trust files")
-    return _note_response(request, data)
+    return _note_response(request, await gateway.pool.trust_file())
 
 
 @router.get(

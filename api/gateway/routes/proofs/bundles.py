@@ -204,8 +204,6 @@ async def get_archive(gateway: GatewayDep, caller: CustomsOrAuditor) -> Response
     if size > MAX_ARCHIVE_ENTRIES:
         raise Problem("too_many", f"expected at most {MAX_ARCHIVE_ENTRIES} entries, got {size}: use `comity mirror`")
     trust = await gateway.pool.trust_file()
-    if not trust:
-        raise Problem("not_found", "this gateway's validators run a release that has no trust files")
     try:
         policy = export.archive_policy(parse_policy(trust).for_note(parse_note(note)))
     except LedgerError as error:
@@ -266,7 +264,5 @@ async def _get_state(
         page = await gateway.pool._state_page(size, bytes.fromhex(after))
     if page is None:
         expired = "the validators no longer hold this state: begin again"
-        raise Problem(
-            "not_found", expired if size else "no validator exports its state now: it may be of an earlier release"
-        )
+        raise Problem("not_found", expired if size else "no validator exports its state now: try again later")
     return Response(page.size.to_bytes(8, "big") + page.records, media_type=_OCTETS)

@@ -119,7 +119,7 @@ async def _release_of(gateway: Gateway, given: OrderRequest, truck: Truck) -> tu
     """Return the trips that get a harmless alarm's finding, and what the officer must sign to let them go."""
     alarm = await read_for_lanes(gateway.lane_board.open_alarm, given.terminal, given.lane, given.visit)
     if alarm is None:
-        raise Problem("bad_request", "harmless: the lane has not yet reported this alarm, or runs an earlier release")
+        raise Problem("bad_request", "harmless: the lane has not yet reported this alarm")
     named = [trip for trip in truck.trips if trip.plan.mrn == truck.name]
     here = [trip for trip in truck.trips if timeline_of(trip).milestone in alarm["milestones"]]
     trips = here or named or truck.trips

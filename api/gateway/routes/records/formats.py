@@ -483,13 +483,9 @@ async def post_import(
 async def _search(gateway: Gateway, caller: Principal, result: ImportResult, secret: bytes) -> Search:
     """Look for the file's consignment among the declarations that the caller may see."""
     search, found = Search(result, secret), {}
-    try:
-        for each in fingerprints(result):
-            page = await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)
-            found[each] = [row.key.partition("/")[2] for row in page.found]
-    except Problem as problem:
-        if problem.code != "bad_request":  # which is how validators of release 0.3.0 answer
-            raise
+    for each in fingerprints(result):
+        page = await gateway.pool.find(FINGERPRINT, each, b"", RECORDS_PER_QUERY)
+        found[each] = [row.key.partition("/")[2] for row in page.found]
     for ucr in search.subjects(lambda each: found.get(each, ())) if result.subject else ():
         raw = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
         if raw is not None and await gateway.access.may_see_declaration(caller, ucr):

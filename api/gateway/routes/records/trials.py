@@ -201,7 +201,7 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
 async def _over_expiry_limit(
     gateway: Gateway, statements: list[Statement], hidden: set[str], limit_bytes: int
 ) -> dict[bytes, tuple[Outcome, str]]:
-    """Return, by statement id, the refusals of documents whose issuers have no room. Earlier releases give no limit."""
+    """Return, by statement id, the refusals of documents whose issuers have no room."""
 
     def issuers(state: StateView) -> dict[bytes, str | None]:
         tried = (each for each in statements if each.kind == "document.issue" or _key_of(each) not in hidden)

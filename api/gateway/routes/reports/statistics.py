@@ -7,7 +7,6 @@ Guarantees: for the same log size, both authorities' gateways return the same by
 from __future__ import annotations
 
 import datetime
-from operator import attrgetter
 from typing import Annotated, Any, Literal
 
 from fastapi import APIRouter, Depends, Query
@@ -317,11 +316,7 @@ async def get_trade(
     months = trade.months_between(begins, ends)
     if not 1 <= months <= MAX_MONTHS:
         raise Problem("bad_request", f"months: expected 1 to {MAX_MONTHS}, got {months}")
-    if post or flow != BILATERAL:
-        lines, size = await trade_totals(gateway, post, flow, begins, ends)
-        rows = [(*each[1:5], *each.sums[:4]) for each in lines if each.sums.declarations]
-    else:  # validators of earlier releases answer this too
-        reply = await gateway.pool.trade(begins, ends)
-        rows, size = [attrgetter(*trade.TradeTotal._fields)(each) for each in reply.figures], reply.size
+    lines, size = await trade_totals(gateway, post, flow, begins, ends)
+    rows = [(*each[1:5], *each.sums[:4]) for each in lines if each.sums.declarations]
     figures = (trade.TradeTotal._make(row)._asdict() for row in rows)
     return json_response(trade.document(gateway.config.origin, size, begins, ends, figures, post, flow), 200, NO_STORE)

@@ -75,7 +75,7 @@ class TrafficDocument(Model):
     by_post: list[PostTraffic]
     trucks: int
     mass_g: int
-    unaided: int | None = Field(description="The crossings that needed no person; null if the validator is too old.")
+    unaided: int = Field(description="The crossings that needed no person.")
     causes: list[LaneCause]
     blocked: list[LaneBlockage] = Field([], description="How long stopped trucks have blocked each lane.")
     lanes: list[LaneFigures] = Field([])
@@ -169,9 +169,8 @@ async def get_posts(gateway: GatewayDep) -> Response:
 async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Response:
     routes = [each for each in await known_routes(gateway) if each.passes(post)]
     offset_min = days.utc_offset_min
-    traffic, has_causes = await _traffic(gateway, routes, days)
+    traffic = await _traffic(gateway, routes, days)
     report = crossings.traffic_report(traffic, days.first, days.last, post, offset_min)
-    report |= {} if has_causes else {"unaided": None, "causes": []}
     for lane in report["lanes"]:
         lane["scale"] = scale_view(await read_scale(gateway, lane["lane"], days.until_ms))
     firsts_ms = [await first_crossing_ms(gateway, route) for route in routes]
@@ -180,21 +179,16 @@ async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Resp
     return json_response(report, 200, NO_STORE)
 
 
-async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[list[Traffic], bool]:
-    """Return the crossings of these days, and whether the validator knows which of them needed a person."""
+async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Traffic]:
+    """Return the crossings of these days."""
     step_ms, offset_min = totals.TRAFFIC_STEP_MS, days.utc_offset_min
     first, last = (totals.time_key(each - each % step_ms) for each in (days.from_ms, days.until_ms - 1))
     traffic: list[Traffic] = []
-    has_causes = True
     for route in routes:
         found: list[totals.Total] = []
         for kind in (totals.CAUSES, totals.LANES):
             found += (await read_totals(gateway, (kind, *route, first), (kind, *route, last)))[0]
         traffic += (crossings.traffic_row(route, int(each.group[-3]), each.amounts, each.group[-2:]) for each in found)
-        if not found:  # a validator of release 0.5.0 counts no causes
-            found, _ = await read_totals(gateway, (totals.TRAFFIC, *route, first), (totals.TRAFFIC, *route, last))
-            traffic += (Traffic(route, int(each.group[-1]), each.amounts[0], each.amounts[1]) for each in found)
-            has_causes = has_causes and not found
     # At an offset that no time zone has, midnight divides a total. Its crossings are then counted one by one.
     divided = {
         each.time_ms
@@ -208,7 +202,7 @@ async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> tuple[l
                 traffic += [
                     each for each in crossings.traffic_of([decode_movement(listed.value)]) if not each.is_blockage
                 ]
-    return traffic, has_causes
+    return traffic
 
 
 @router.get(

@@ -53,14 +53,12 @@ async def test_an_unprovable_statement_does_not_affect_the_rest_of_its_batch(poo
     assert [reply.statement for reply in replies if reply.found] == raws
 
 
-@pytest.mark.parametrize("why", ["of the release before", "hangs", "is behind"])
+@pytest.mark.parametrize("why", ["hangs", "is behind"])
 async def test_proofs_are_requested_separately_if_the_validator_cannot_batch(
     pool: ValidatorPool, ledger: FakeLedger, validators: list[FakeValidator], why: str, clock: Clock
 ) -> None:
     raws = await _final(pool, 5)
-    if why == "of the release before":
-        ledger.gives_proofs_together = False
-    elif why == "hangs":
+    if why == "hangs":
         validators[0].holds_proofs = validators[1].holds_proofs = asyncio.Event()
     else:
         validators[0].behind_at = 1

@@ -42,7 +42,7 @@ def test_production_warns_unless_a_route_is_agreed(tmp_path, has_file):
         assert ("connectors plan no trips" in result.stderr) != has_file
 
 
-def test_only_a_corridor_may_be_longer_than_release_0_3_0_reads(tmp_path):
+def test_only_a_corridor_may_be_longer_than_a_proposal_can_state(tmp_path):
     posts = " ".join(f"KZ/POST-{number:011}" for number in range(60))
     result = init(tmp_path, "--parameter", f"posts=CNBKT {posts}")
     assert (result.exit_code, "posts: expected at most 1024 characters" in result.stderr) == (2, True)

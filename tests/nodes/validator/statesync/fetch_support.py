@@ -80,7 +80,7 @@ class Peers:
 
     async def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[Piece, None]:
         request.network = NETWORK
-        if not request.HasField("position"):
+        if not (request.HasField("position") or request.HasField("summaries")):
             self.requests.append((name, request))
         lie = self.lies.get(name, honest)
         pieces = self.servers[name].serve("kz-kgd-1", request)

@@ -136,7 +136,7 @@ async def test_the_ledger_that_the_user_names_is_preferred_to_the_gateways(runni
         ([{"genesis_sha256": None}, {"genesis_sha256": LIVE.hex()}], [None, LIVE]),
         ([503, {"genesis_sha256": LIVE.hex()}], [LIVE, LIVE]),
     ],
-    ids=["older release", "just started", "away for a moment"],
+    ids=["no ledger named", "just started", "away for a moment"],
 )
 def test_a_client_asks_for_the_ledger_until_it_has_an_answer(statuses, ledgers):
     left, seen = list(statuses), []

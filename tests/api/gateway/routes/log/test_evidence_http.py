@@ -16,7 +16,6 @@ BUNDLE = BUNDLES[Claim.TWO_ROOTS]
 
 @pytest.fixture
 def seen(running: ServedGateway) -> ServedGateway:
-    assert running.ledger.evidence is not None
     running.ledger.evidence[BUNDLE.id] = BUNDLE.encode()
     return running
 
@@ -48,12 +47,6 @@ async def test_unknown_and_malformed_ids_are_errors(seen: ServedGateway) -> None
         assert (await seen.http.get(f"/v1/evidence/{bad}", headers=officer)).status_code in (404, 422, 400)
 
 
-async def test_validators_of_an_older_release_give_an_empty_list(running: ServedGateway) -> None:
-    running.ledger.evidence = None
-    response = await running.http.get("/v1/evidence", headers=running.auth("kz-kgd/officer"))
-    assert response.json() == {"evidence": []}
-
-
 async def test_without_a_validator_the_result_is_an_error_and_not_an_empty_list(seen: ServedGateway) -> None:
     officer = seen.auth("kz-kgd/officer")
     assert (await seen.http.get("/v1/evidence", headers=officer)).status_code == 200
@@ -67,12 +60,10 @@ async def test_the_network_status_has_a_field_for_evidence(running: ServedGatewa
     assert NetworkStatus.model_validate((await running.http.get("/v1/status")).json()).evidence == []
 
 
-@pytest.mark.parametrize("pages", [True, False], ids=["this release", "one that begins anew each time"])
-async def test_more_bundles_than_fit_a_message_are_all_listed(running: ServedGateway, pages: bool) -> None:
+async def test_more_bundles_than_fit_a_message_are_all_listed(running: ServedGateway) -> None:
     ids = [f"{number:064x}" for number in range(3 * EVIDENCE_PAGE + 1)]
     running.ledger.evidence = dict.fromkeys(ids, BUNDLE.encode())
-    running.ledger.pages_evidence = pages
     officer = running.auth("kz-kgd/officer")
     rows = EvidenceList.model_validate((await running.http.get("/v1/evidence", headers=officer)).json()).evidence
-    assert [row.id for row in rows] == (ids if pages else ids[:EVIDENCE_PAGE])
-    assert (await running.http.get(f"/v1/evidence/{ids[-1]}", headers=officer)).status_code == (200 if pages else 404)
+    assert [row.id for row in rows] == ids
+    assert (await running.http.get(f"/v1/evidence/{ids[-1]}", headers=officer)).status_code == 200

@@ -121,5 +121,5 @@ async def test_the_verifier_says_why_a_gateway_gave_no_answer(running, day, monk
         await asyncio.to_thread(current, running.url, day.absence)
     (route,) = freshness.router.routes
     monkeypatch.setattr(route, "path_regex", re.compile("^/nowhere$"))
-    with pytest.raises(SourceUnavailable, match="runs an earlier release"):
+    with pytest.raises(SourceUnavailable, match="has closed that route"):
         await asyncio.to_thread(current, running.url, day.files["ruled"])

@@ -50,7 +50,7 @@ from tests.support.lanes.lane_status import JPEG
 
 COLLEAGUE = "kz-kgd/officer-2"
 PLATE = "KZ/778ABC18"
-RELEASED_RECALL_FIELDS = "id signer by authority reason list_sha256 open note_pending informed"
+BASIC_RECALL_FIELDS = "id signer by authority reason list_sha256 open note_pending informed"
 
 
 class Desk:
@@ -697,17 +697,17 @@ def test_an_interrupted_recall_must_be_resumed_before_crossings_are_left_out(des
     assert f"comity recall resume {recall}" in refusal
 
 
-def test_a_gateway_of_an_earlier_release_is_refused_before_anything_is_signed(desk):
+def test_an_answer_without_the_recalls_state_is_refused_before_anything_is_signed(desk):
     mrn = desk.trip()
     recall = desk.recall([mrn])
     query = desk._query
-    released = {*RELEASED_RECALL_FIELDS.split(), "crossings", "incomplete", "next"}
+    kept = {*BASIC_RECALL_FIELDS.split(), "crossings", "incomplete", "next"}
 
-    def as_released(path, values, who=KZ):
+    def without_state(path, values, who=KZ):
         known = {name: value for name, value in values.items() if name not in ("step", "hold", "for_recall")}
-        return {name: value for name, value in query(path, known, who).items() if name in released}
+        return {name: value for name, value in query(path, known, who).items() if name in kept}
 
-    desk._query = as_released
+    desk._query = without_state
     desk.payloads.clear()
     for step in (
         lambda: desk.recall([mrn], AGRO),
@@ -716,7 +716,7 @@ def test_a_gateway_of_an_earlier_release_is_refused_before_anything_is_signed(de
         lambda: desk.of().settle(recall, [mrn]),
         lambda: desk.of(CN).acknowledge(recall),
     ):
-        with pytest.raises(Misuse, match=r"needs release 0\.13\.0"):
+        with pytest.raises(UnexpectedAnswer, match="expected the member"):
             step()
     assert desk.payloads == []
 

@@ -64,20 +64,13 @@ async def test_days_post_and_size_are_passed_to_the_validator(running: ServedGat
     )
 
 
-async def test_days_may_use_a_utc_offset(running: ServedGateway, clock: Clock) -> None:
+async def test_days_may_use_a_utc_offset(running: ServedGateway) -> None:
     await measure(running)
     own = {"utc_offset_min": 300}
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
     found = dwell.figures(MEASURED)
     assert response.content == dwell.encode_report(dwell.document(ORIGIN, 3, 19_994, 20_000, "", found, 300))
     assert DwellTimes.model_validate(response.json()).utc_offset_min == 300
-    # Older validators ignore the offset, so their figures must not be returned.
-    running.ledger.has_lists = False
-    response = await clock.advance_until(
-        running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
-    )
-    assert response.json()["type"] == type_of("validators_unreachable")
-    assert (await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))).status_code == 200
 
 
 async def test_the_movements_behind_a_figure_can_be_listed(running: ServedGateway) -> None:
