@@ -197,9 +197,8 @@ def _confirm_deletion(*, yes: bool, may_ask: bool) -> None:
 
 
 def _show_deletion(subject: str, who: str) -> None:
-    click.echo(
-        f"{subject}: this gateway has no file about it any more; it keeps a record, signed by {who}\n\n{RETENTION_NOTICE}"
-    )
+    click.echo(f"{subject}: this gateway has no file about it any more; it keeps a record, signed by {who}")
+    click.echo(f"\n{RETENTION_NOTICE}")
 
 
 def _show_result(report: dict[str, Any], ask: str | None, *, as_json: bool) -> None:

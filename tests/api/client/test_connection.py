@@ -324,15 +324,14 @@ def test_the_typescript_package_resends_and_verifies(world, package):
     run_typescript_tests(world, package, 7, Path(__file__).parent)
 
 
-@pytest.mark.parametrize(("release", "serial"), [("0.11.0", 711), ("0.12.0", 712)])
-def test_an_earlier_typescript_package_passes_its_own_tests_under_the_new_contracts(world, tmp_path, release, serial):
-    earlier = Checkout(RELEASES[release], tmp_path / "release").folder
+def test_the_previous_typescript_package_passes_its_own_tests(world, tmp_path):
+    earlier = Checkout(list(RELEASES.values())[-1], tmp_path / "release").folder
     (earlier / "node_modules").symlink_to(ROOT / "node_modules")
     package = tmp_path / "project"
     package.mkdir()
     installed_typescript.project(package, tools=False, checkout=earlier)
     (tests,) = (earlier / "tests").rglob("connection.test.mjs")
-    run_typescript_tests(world, package, serial, tests.parent)
+    run_typescript_tests(world, package, 711, tests.parent)
 
 
 def test_the_typescript_package_signs_in_a_browser(world, package):

@@ -3,13 +3,12 @@
 import asyncio
 import contextlib
 import secrets
-import subprocess
-import sys
 import time
 
 import pytest
 
-from comity._api.client.http import AsyncClient, TokenSigner
+from comity._api.client.http import AsyncClient, RejectedStatement, TokenSigner
+from comity._api.client.sender.verdicts import classify
 from comity._ledger.errors import UsageWarning
 from comity._ledger.statement import sign_statement
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE
@@ -26,7 +25,6 @@ from tests.support.harnesses.validator_processes import (
     accepted,
     all_final,
     gateway_of,
-    sources_in,
     until,
     wait_ready,
 )
@@ -37,21 +35,10 @@ from tests.support.waiting import PATIENCE_S
 pytestmark = pytest.mark.processes
 
 NAMES = ("kz-kgd-1", "cn-gacc-1")
-# What a lane or an outbox of the earlier release makes of the gateway's answer.
-CLASSIFY = """
-import sys
-from comity._api.client.http import Client, RejectedStatement
-from comity._api.client.sender.verdicts import classify
-try:
-    Client(sys.argv[1]).trying_once().submit(bytes.fromhex(sys.argv[2]))
-except RejectedStatement as error:
-    print(classify(error), error.outcome)
-"""
 
 
 class OldNetwork:
-    def __init__(self, program, processes):
-        self.program = program
+    def __init__(self, processes):
         self.processes = processes
         self.network = processes.network
         self.acknowledged = []
@@ -85,7 +72,7 @@ class OldNetwork:
 async def old(tmp_path):
     program = recent_program("0.10.0", tmp_path / "program")
     network = await asyncio.to_thread(network_made_by, program, tmp_path / "net", validators_per_authority=1)
-    old = OldNetwork(program, ValidatorProcesses(network))
+    old = OldNetwork(ValidatorProcesses(network))
     with contained_errors.expected():
         old.processes.start(program=program)
         try:
@@ -109,10 +96,10 @@ async def test_validators_that_halted_on_a_trucks_acceptance_reject_it_and_go_on
     await old.upgrade()
     for name in NAMES:
         assert "execution_failed" in await old.conditions(name)
-    async with gateway_of(old.processes, "cn-gacc") as url:
-        command = [sys.executable, "-c", CLASSIFY, url, acceptance.raw.hex()]
-        options = {"text": True, "timeout": PATIENCE_S, **sources_in(old.program)}
-        assert await asyncio.to_thread(subprocess.check_output, command, **options) == "refused execution_failed\n"
+    async with gateway_of(old.processes, "cn-gacc") as url, AsyncClient(url) as sender:
+        with pytest.raises(RejectedStatement, match="execution_failed") as rejected:
+            await sender.trying_once().submit(acceptance.raw)
+    assert classify(rejected.value) == "refused"
     await old.send(*lot.CORRECTION, lot.ACCEPT, *lot.TO_THE_END)
     await old.assert_nothing_is_lost()
 

@@ -1,4 +1,4 @@
-"""Members and keys change while a network is upgraded from 0.3.0, and verifiers of both releases follow."""
+"""Members and keys change while a network is upgraded, and verifiers of both releases follow."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.support.harnesses.validator_processes import (
     until,
     wait_ready,
 )
-from tests.support.releases.networks import network_made_by, sources
+from tests.support.releases.networks import network_made_by, previous_program
 from tests.support.waiting import PATIENCE_S
 
 pytestmark = pytest.mark.processes
@@ -49,7 +49,7 @@ class UpgradingBorder(OperatedNetwork):
         return result.output
 
     async def released(self, *arguments: object) -> str:
-        command = [sys.executable, "-m", "comity.nodes.cli", *map(str, arguments)]
+        command = [sys.executable, "-m", "comity._nodes.cli", *map(str, arguments)]
         done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, **sources_in(self.old))
         assert done.returncode == 0, (arguments, done.stdout, done.stderr)
         return done.stdout
@@ -67,11 +67,6 @@ class UpgradingBorder(OperatedNetwork):
     def history_file(self, name: str) -> Path:
         return self.home(name) / "data" / "key-history"
 
-    async def all_have_the_history(self) -> bool:
-        files = [self.history_file(name) for name in self.processes.running]
-        line = f"\nmembership {self.operators.register.number} "
-        return all(file.exists() and line in file.read_text() for file in files)
-
     async def upgrade(self, *names: str) -> None:
         """Restart validators on this release. Their key history files are lost."""
         for name in names:
@@ -81,16 +76,13 @@ class UpgradingBorder(OperatedNetwork):
             await wait_ready(self.processes.network, self.processes.running)
 
     async def update(self) -> list[dict]:
-        """Update a copy of the verifier's file with this release, then the file itself with 0.3.0. Return its ends."""
+        """Update a copy of the verifier's file with this release, then the file with the previous. Return its ends."""
         self.count += 1
         copy, source = (
             self.folder / f"{self.count}.trust",
             ("--from", self.url, "--wait", f"{PATIENCE_S:.0f}", "--json"),
         )
         ours = json.loads(await self.new("trust", "update", self.trust, *source, "--out", copy, "--max-age", 3600))
-        # An end that 0.3.0 has dated by a clock cannot be derived again, and at first only one validator has it.
-        # The gateway may ask another one next, and the command of 0.3.0 does not wait for a missing end.
-        await until(self.all_have_the_history, what="every validator has the latest key history")
         theirs = json.loads(await self.released("trust", "update", self.trust, *source))
         assert (ours["membership"], ours["pins"]) == (self.operators.register.number, theirs["pins"])
         return ours["pins"]
@@ -157,8 +149,8 @@ async def retire_a_registrar_key(border: UpgradingBorder) -> None:
 
 @pytest.fixture
 async def border(tmp_path: Path) -> AsyncIterator[UpgradingBorder]:
-    """A network that release 0.3.0 has made and runs."""
-    old = sources("215a4bf7", tmp_path / "program", "comity", compiled=True)
+    """A network that the previous release has made and runs."""
+    old = previous_program(tmp_path / "program")
     processes = ValidatorProcesses(await asyncio.to_thread(network_made_by, old, tmp_path / "net"))
     processes.start(program=old)
     try:
@@ -170,7 +162,6 @@ async def border(tmp_path: Path) -> AsyncIterator[UpgradingBorder]:
 
 
 async def test_ends_stay_and_keys_retire_during_an_upgrade(border: UpgradingBorder) -> None:
-    assert "--max-age" not in await border.released("trust", "update", "--help")
     proof = border.folder / "first.tlog-proof"
     await border.released("proof", await border.enrol(), *border.through_gateway_as(KZ), "--out", proof)
     await border.operators.change("kz-kgd-1", demote("kz-kgd-2"))

@@ -1,6 +1,6 @@
 """A rolling upgrade under load, with one validator rolled back, using real processes of two releases.
 
-The earlier release's sources come from this repository's history. It creates the network, folders and configuration, so
+The previous release's sources come from this repository's history. It creates the network, folders and configuration, so
 the new release has to read real old data.
 """
 
@@ -26,7 +26,7 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
-from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
+from comity._nodes.validator.transport.protocol_versions import SUPPORTED_VERSIONS, VersionRange
 from tests.support.harnesses.validator_processes import (
     AUTHORITIES,
     ORIGIN,
@@ -39,8 +39,7 @@ from tests.support.harnesses.validator_processes import (
     wait_ready,
 )
 from tests.support.nodes.slow_link import SlowLink
-from tests.support.releases.history import RELEASES
-from tests.support.releases.networks import network_made_by, recent_program, sources
+from tests.support.releases.networks import network_made_by, previous_program
 from tests.support.waiting import PATIENCE_S, scaled
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -49,48 +48,20 @@ EACH = 3
 
 
 class Release(NamedTuple):
-    """An earlier release: where its sources are, what it speaks, and whether it knows checksums of records."""
+    """The sources of the previous release, and the highest protocol version that it supports."""
 
     program: Path
     highest: int
-    announces: bool
-    checksums: bool
 
 
 @pytest.fixture
-def version_1(tmp_path: Path) -> Release:
-    """The last one that speaks version 1 of the protocol and no other."""
-    return Release(
-        sources("58ebab921b56922b86e83b3435099b2010175073", tmp_path / "program", compiled=True), 1, False, False
-    )
-
-
-@pytest.fixture
-def released(tmp_path: Path) -> Release:
-    """The one that authorities run."""
-    return Release(
-        sources("52e1408669bc798099d7224ee9cc4d8d50de3891", tmp_path / "program", compiled=True), 4, True, True
-    )
-
-
-@pytest.fixture
-def second_release(tmp_path: Path) -> Release:
-    """Release 0.2.0, which wrote stored format 2."""
-    program = sources("3ab2e4ef", tmp_path / "program", "comity", compiled=True)
-    command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
-    assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
-    return Release(program, 5, True, True)
-
-
-def recent_release(version: str, folder: Path) -> Release:
-    """Unpack release 0.3.0 or a later one."""
-    program = recent_program(version, folder)
-    script = "import nodes.protocol_versions as m; print(m.SUPPORTED_VERSIONS.highest, m.__file__)"
-    highest, file = subprocess.check_output([sys.executable, "-c", script], **sources_in(program), text=True).split(
-        " ", 1
-    )
+def previous(tmp_path: Path) -> Release:
+    program = previous_program(tmp_path / "program")
+    module = "comity._nodes.validator.transport.protocol_versions"
+    command = [sys.executable, "-c", f"import {module} as m; print(m.SUPPORTED_VERSIONS.highest, m.__file__)"]
+    highest, file = subprocess.check_output(command, **sources_in(program), text=True).split(" ", 1)
     assert file.startswith(str(program))
-    return Release(program, int(highest), True, True)
+    return Release(program, int(highest))
 
 
 @asynccontextmanager
@@ -169,15 +140,6 @@ async def speaks(processes: ValidatorProcesses, name: str, effective: int, highe
 
 async def replace(processes: ValidatorProcesses, name: str, release: Release | None) -> None:
     assert processes.stop(name) == {name: 0}
-    if release is not None and not release.checksums:
-        command = (
-            "-m",
-            "nodes.cli",
-            "storage",
-            "downgrade",
-            str(processes.validator(name).config.parent / "data"),
-        )
-        assert await (await asyncio.create_subprocess_exec(sys.executable, *command)).wait() == 0
     processes.start(name, program=None if release is None else release.program)
     await wait_ready(processes.network, [name])
 
@@ -259,8 +221,7 @@ async def upgraded_and_one_put_back(before: Release, directory: Path, link: Slow
             # Whatever leads now goes last, so that the present release follows an old leader as well as leading old
             # followers.
             leader = str((await client.status()).leader)
-            # One that does not announce what it speaks does not know the field.
-            assert (await client.status()).protocol_effective == (before.highest if before.announces else 0)
+            assert (await client.status()).protocol_effective == before.highest
         order = [name for name in names if name != leader] + [leader]
         highest = dict.fromkeys(names, before.highest)
         load = Load(processes)
@@ -293,13 +254,8 @@ async def upgraded_and_one_put_back(before: Release, directory: Path, link: Slow
 
 
 @pytest.mark.processes
-async def test_the_latest_release_is_upgraded_and_rolled_back(tmp_path: Path) -> None:
-    await upgraded_and_one_put_back(recent_release(list(RELEASES)[-1], tmp_path / "program"), tmp_path / "net")
-
-
-@pytest.mark.processes
-async def test_the_third_release_is_upgraded_and_rolled_back(tmp_path: Path) -> None:
-    await upgraded_and_one_put_back(recent_release("0.3.0", tmp_path / "program"), tmp_path / "net")
+async def test_the_latest_release_is_upgraded_and_rolled_back(previous: Release, tmp_path: Path) -> None:
+    await upgraded_and_one_put_back(previous, tmp_path / "net")
 
 
 def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release() -> None:
@@ -311,73 +267,9 @@ def test_the_rehearsal_on_the_page_selects_the_upgrade_from_the_latest_release()
 
 
 @pytest.mark.processes
-async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way_over_a_slow_link(
-    second_release: Release, tmp_path: Path
-) -> None:
+async def test_an_upgrade_and_a_rollback_work_over_a_slow_link(previous: Release, tmp_path: Path) -> None:
     with SlowLink(round_trip_ms=200, bits_per_s=2_000_000) as link:
-        await upgraded_and_one_put_back(second_release, tmp_path / "net", link)
-
-
-@pytest.mark.processes
-async def test_a_network_is_upgraded_one_validator_at_a_time_under_load_and_one_is_rolled_back(
-    released: Release, tmp_path: Path
-) -> None:
-    await upgraded_and_one_put_back(released, tmp_path / "net")
-
-
-SETTINGS = """
-import sys
-from nodes.config import ConfigError, load_gateway_config, load_validator_config
-for path in sys.argv[1:]:
-    try:
-        (load_validator_config if "validator" in path else load_gateway_config)(path)
-    except ConfigError as error:
-        print(error)
-    else:
-        print("taken")
-"""
-
-
-def test_the_page_names_the_configuration_keys_that_the_previous_release_does_not_know(
-    released: Release, tmp_path: Path
-) -> None:
-    """Who goes back has to take it out first."""
-    network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES)
-    validator, gateway = network.validators[0].config, network.gateways[0].config
-    evidence = "certificate_evidence = true\n"
-    with_policy = gateway.read_text().replace(evidence, "")
-    plain = with_policy.replace('policy = "network.policy"\n', "")
-    tracing = '\n[tracing]\nendpoint = "http://127.0.0.1:4318/v1/traces"\n'
-    cases = [
-        (validator, validator.read_text(), "taken"),
-        (validator, validator.read_text().replace("[keys]", '[keys]\nsm2 = "sm2.key"'), "sm2"),
-        (validator, validator.read_text().replace("[keys]", '[keys]\ngost = "gost.key"'), "gost"),
-        (validator, validator.read_text() + "\n[further]\n", "policy"),
-        (validator, validator.read_text() + tracing, "tracing"),
-        (gateway, plain, "taken"),
-        (gateway, with_policy, "policy"),
-        (gateway, evidence + plain, "certificate_evidence"),
-        (gateway, f"console = false\n{plain}", "console"),
-        (gateway, plain + tracing, "tracing"),
-    ]
-    paths = []
-    for number, (file, text, _) in enumerate(cases):
-        paths.append(file.with_name(f"{number}-{file.name}"))
-        paths[-1].write_text(text)
-    done = subprocess.run(
-        [sys.executable, "-c", SETTINGS, *paths], cwd=released.program, capture_output=True, text=True, check=True
-    )
-    page = (ROOT / "docs" / "reference/first-releases.md").read_text()
-    for line, (file, _, key) in zip(done.stdout.splitlines(), cases, strict=True):
-        assert line == key or re.search(rf"\b{key}: is (not a known key|missing)", line), line
-        (row,) = re.findall(rf"(?m)^\| `{file.name}` \| (.*) \|$", page)
-        assert key == "taken" or f"`{key}`" in row or f"`[{key}]`" in row
-
-
-async def test_a_network_that_speaks_another_version_is_upgraded_the_same_way(
-    version_1: Release, tmp_path: Path
-) -> None:
-    await upgraded_and_one_put_back(version_1, tmp_path / "net")
+        await upgraded_and_one_put_back(previous, tmp_path / "net", link)
 
 
 @asynccontextmanager
@@ -404,7 +296,6 @@ async def test_one_validator_pinned_to_an_older_version_keeps_everybody_on_it(tm
             return made["kz-kgd-1"].versions.said("cn-gacc-1") is not None
 
         await until(announced)
-        assert made["kz-kgd-1"].versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
         status = made["kz-kgd-1"].report.status()
         assert status.protocol_effective == 1
         assert [(each.validator, each.lowest, each.highest) for each in status.protocols] == [
@@ -415,7 +306,7 @@ async def test_one_validator_pinned_to_an_older_version_keeps_everybody_on_it(tm
     async with in_this_process(network, {"kz-kgd-1": new, "cn-gacc-1": new}) as made:
 
         async def all_speak_it() -> bool:
-            return all(validator.versions.speak(ProtocolFeature.MEMBERSHIP_CHANGES) for validator in made.values())
+            return all(validator.versions.effective == 2 for validator in made.values())
 
         await until(all_speak_it)
     async with in_this_process(network, {"kz-kgd-1": new}) as made:

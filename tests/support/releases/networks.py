@@ -74,3 +74,8 @@ def _unpack(commit: str, paths: tuple[str, ...], compiled: bool, directory: Path
 def recent_program(version: str, folder: Path) -> Path:
     """Unpack release 0.2.0 or a later one, and return its folder."""
     return sources(RELEASES[version], folder, "comity", compiled=True)
+
+
+def previous_program(folder: Path) -> Path:
+    """Unpack the previous release, which is the only one that may run beside this checkout."""
+    return recent_program(list(RELEASES)[-1], folder)

@@ -1,4 +1,4 @@
-"""Snapshots and old entries pass between this release and the real release 0.4.0, in both directions."""
+"""Snapshots and old entries pass between this release and the previous one, in both directions."""
 
 from __future__ import annotations
 
@@ -18,14 +18,12 @@ from tests.support.harnesses.validator_processes import (
     until,
     wait_ready,
 )
-from tests.support.releases.networks import network_made_by, sources
-
-RELEASE_0_4_0 = "d7419673"
+from tests.support.releases.networks import network_made_by, previous_program
 
 
 @pytest.mark.processes
 async def test_newcomers_of_either_release_get_all_entries_from_the_other(tmp_path: Path) -> None:
-    earlier = sources(RELEASE_0_4_0, tmp_path / "earlier", "comity", compiled=True)
+    earlier = previous_program(tmp_path / "earlier")
     processes = ValidatorProcesses(network_made_by(earlier, tmp_path / "net"))
     signer = Signer(processes.network)
     keep_a_short_order(processes)
