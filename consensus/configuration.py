@@ -38,7 +38,7 @@ MAX_AUTHORISATION_BYTES = 64 * 1024
 MAX_NAME_BYTES = 4 * MAX_ID_CHARS
 MAX_CHANGE_BYTES = 2 + MAX_STEPS * (5 + 2 * MAX_NAME_BYTES) + 4 + MAX_AUTHORISATION_BYTES
 _VERSION = 1
-# Encoding version of a recovery. A release without recovery support refuses the whole change.
+# Encoding version of a recovery.
 _RECOVERY_VERSION = 2
 
 

@@ -1,6 +1,6 @@
 """Decides from a gateway's status whether a contract version can take effect without stopping the border.
 
-The ledger cannot enforce this, because announcements are not on it, and the other side may run a release without this
+The ledger cannot enforce this, because announcements are not on it, and the other side may override this
 rule. But every activation needs both signatures, so it is enough that one side withholds its own.
 """
 

@@ -43,7 +43,7 @@ export function readMovement(value) {
   };
 }
 
-// What `escort` 6 adds is one array at the end of the list of rulings, where earlier lanes do not look.
+// What `escort` 6 adds is one array at the end of the list of rulings.
 // What later versions add is a byte string before it, which is longer than a statement's id.
 function readSupplement([load_number, load_changed_ms, request, stowage, removed, rulings]) {
   const [gained_g = 0, items = [], undeclared = [], keeps_documents = 0, details = []] =

@@ -9,7 +9,7 @@ one extra part, `[particulars, before]`. Both are omitted when empty, so a recor
 byte the same as under version 1. Version 4 appends one more part, the timeline (`contracts.escort.timeline`).
 
 A record with a timeline has no undo data in `before`. Version 5 stores the timeline's supplement in that byte string,
-which release 0.3.0 then ignores. Its lanes open only on a record that they can decode, so no array may grow.
+so the stored arrays keep their lengths.
 """
 
 from __future__ import annotations

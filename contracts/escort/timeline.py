@@ -3,8 +3,8 @@
 Phase, custody and flags are stored independently. The released `state` is derived from them (`released_state`). The
 lists hold what was seen and decided. Each entry has two times: when it happened, and when the ledger recorded it.
 
-The encoding is an array of the fields in class order, with each entry as an array of its own fields. Lanes of release
-0.3.0 decode it and reject any other length, so new fields go into the `Additions`, which are stored apart. No field
+The encoding is an array of the fields in class order, with each entry as an array of its own fields. Stored records
+have fixed those lengths, so new fields go into the `Additions`, which are stored apart. No field
 holds a boolean, because the encodings are cached and `True == 1`.
 """
 
@@ -396,10 +396,9 @@ def _encode_settings(values: tuple[Any, ...]) -> tuple[bytes, bytes]:
 def encode_supplement(supplement: Supplement) -> bytes | None:
     """Return the encoding, or None for a supplement that has its defaults.
 
-    Lanes of release 0.4.0 reject a longer supplement or removal, but do not look into `list_rulings`. So what version 6
-    adds, if there is any, is one array at the end of that list. That release takes a fate that it does not know for
-    a delivery. So a new fate stands in that array too, and its own place says `destroyed`. The additions come before
-    that array, as a byte string, which earlier releases take for the id of a ruling that nothing refers to.
+    The stored form keeps the lengths that a supplement and a removal had under version 5. What version 6 adds, if
+    there is any, is one array at the end of `list_rulings`. A fate that version 5 lacks stands in that array too, and
+    its own place says `destroyed`. The additions come before that array, as a byte string.
     """
     if supplement == NO_SUPPLEMENT:
         return None

@@ -12,7 +12,7 @@ from comity._ledger.cbor import encode, head
 PARTICIPANT_TAG = "participant.v1"
 LONGER_STARTS = {count: head(4, count + 1) + encode(PARTICIPANT_TAG) for count in (11, 12, 13)}
 AUTHORITY_TAG = "authority.v1"
-# Lanes of 0.6.0 reject a longer record. So steps are stored among the kinds of document, none of which has a slash.
+# The stored record has a fixed length. So steps are stored among the kinds of document, none of which has a slash.
 _STEP = "step/"
 
 ACTIVE = "active"

@@ -17,16 +17,6 @@ HISTORY_WAIT_S = 20.0
 RETRY_PAUSE_S = 0.5
 
 
-def offered_trust(client: Any) -> bytes:
-    """Return the gateway's trust file, not verified; nothing if it has none."""
-    from comity._api.client.http import NotFound
-
-    try:
-        return bytes(client.trust_file())
-    except NotFound:
-        return b""
-
-
 def followed(client: Any, policy: bytes) -> bytes:
     """Return a trust file with the steps that lead to the gateway's checkpoint; a plain policy as it is.
 
@@ -42,7 +32,7 @@ def followed(client: Any, policy: bytes) -> bytes:
     while True:
         try:
             return policy if _is_up_to_date(ours, client) else update_trust(ours, client).trust.encode()
-        except NotFound:
+        except NotFound:  # the gateway has no checkpoint yet, or lacks a tile
             return policy
         except Untrue as error:
             if error.code not in ("trust_rollback", "steps_withheld"):
@@ -65,8 +55,8 @@ def present_trust(client: Any, first: TrustFile) -> TrustFile | None:
     Raises Malformed, Untrue.
     """
     until_s = time.monotonic() + HISTORY_WAIT_S
-    while offered := offered_trust(client):
-        found = first.updated(parse_trust_file(offered))
+    while True:
+        found = first.updated(parse_trust_file(client.trust_file()))
         governed = client.governance()
         shown = [each["proposal"] for each in governed["keys"] if each["kind"] == LOG_KEY and not each["waiting"]]
         shown.append((governed.get(FURTHER_COSIGNERS) or {}).get("proposal"))
@@ -74,9 +64,8 @@ def present_trust(client: Any, first: TrustFile) -> TrustFile | None:
         if known.issuperset(shown) and len(found.changes) >= len(client.membership()["changes"]):
             return found
         if time.monotonic() >= until_s:
-            break
+            return None
         time.sleep(RETRY_PAUSE_S)
-    return None
 
 
 def authority_of(found: TrustFile, policy: bytes) -> str | None:

@@ -8,6 +8,7 @@ import pytest
 
 from comity._ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity._ledger.tlog.policy import format_policy, parse_policy
+from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from tests.support.harnesses.memory_validators import MemoryValidators
@@ -17,10 +18,19 @@ WORLD = MemoryValidators()
 KZ = "kz-kgd"
 
 
+@pytest.fixture(autouse=True)
+def _no_wait_for_the_key_history(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("comity._nodes.cli.following.HISTORY_WAIT_S", 0)
+
+
 def gateway() -> SimpleNamespace:
     key = {"authority": KZ, "kind": "log_key", "waiting": False, "proposal": None}
     value = WORLD.log_keys[KZ].public_key.hex()
-    return SimpleNamespace(membership=lambda: {"changes": []}, governance=lambda: {"keys": [{**key, "value": value}]})
+    return SimpleNamespace(
+        trust_file=TrustFile(WORLD.genesis, KZ).encode,
+        membership=lambda: {"changes": []},
+        governance=lambda: {"keys": [{**key, "value": value}]},
+    )
 
 
 @pytest.mark.parametrize(("before", "wanted"), [("any", 1), ("2", 2)])

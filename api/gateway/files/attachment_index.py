@@ -27,7 +27,7 @@ BEGIN;
 CREATE TABLE IF NOT EXISTS deleted (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS pending_deletions (sha256 BLOB PRIMARY KEY, at_s INTEGER NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS deletions (number INTEGER PRIMARY KEY, sha256 BLOB NOT NULL);
--- The order of deletions. The triggers also work for a release that does not know their tables.
+-- The order of deletions.
 INSERT INTO deletions (sha256) SELECT sha256 FROM deleted ORDER BY at_s
     LIMIT (SELECT CASE WHEN EXISTS (SELECT 1 FROM deletions) THEN 0 ELSE -1 END);
 CREATE TRIGGER IF NOT EXISTS number_deletion AFTER INSERT ON deleted

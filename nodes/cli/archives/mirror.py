@@ -35,7 +35,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.keys.token import KeyUnavailable
 from comity._nodes.cli.archives.states import add_due_state, warn_of_repairs
 from comity._nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
-from comity._nodes.cli.following import followed, offered_trust
+from comity._nodes.cli.following import followed
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
 from comity._nodes.cli.offline import (
     follow_membership,
@@ -319,7 +319,7 @@ class Mirror:
         from comity._ledger.archive.export import export_archive
 
         with _progress_until(stop_request, "files") as step, next_slice(self._directory, bundles) as recheck:
-            trust = offered_trust(client)
+            trust = client.trust_file()
             return export_archive(
                 client, self._directory, self._policy, note, step, changes, recheck=recheck, trust=trust
             )

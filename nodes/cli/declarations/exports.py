@@ -291,7 +291,7 @@ def _export_archive(
     from comity._ledger.archive.export import export_archive
     from comity._ledger.archive.recheck import next_slice
     from comity._nodes.cli.archives.states import add_due_state, warn_of_repairs
-    from comity._nodes.cli.following import followed, offered_trust
+    from comity._nodes.cli.following import followed
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
@@ -299,7 +299,7 @@ def _export_archive(
             note = checkpoint_for(client, policy)
             changes = "".join(client.membership()["changes"]).encode()
             policy = follow_membership(policy, note, genesis_path, changes)
-            trust = offered_trust(client)
+            trust = client.trust_file()
             with next_slice(directory) as recheck:
                 done = export_archive(client, directory, policy, note, progress, changes, recheck=recheck, trust=trust)
         except LedgerError as error:

@@ -1,7 +1,7 @@
 """A rolling upgrade under load, with one validator rolled back, using real processes of two releases.
 
-The previous release's sources come from this repository's history. It creates the network, folders and configuration, so
-the new release has to read real old data.
+The previous release's sources come from this repository's history. It creates the network, folders and configuration,
+so the new release has to read real old data.
 """
 
 from __future__ import annotations

@@ -39,7 +39,7 @@ SELECT set_config('search_path', %s, true), set_config('statement_timeout', '50s
 """
 # In the same round trip, once the tables exist.
 _AND_IDENTITY = ", (SELECT value FROM {}.settings WHERE name = {})"
-# Logical replication copies rows without their sequences. Release 0.4.0 uses these too, so they are repaired.
+# Logical replication copies rows without their sequences. New rows are numbered by these, so they are repaired.
 _CATCH_UP = """
 SELECT setval(sequence, highest)
 FROM (SELECT pg_get_serial_sequence('{0}', 'number')::regclass AS sequence, max(number) AS highest FROM {0}) AS found
