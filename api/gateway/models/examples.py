@@ -54,6 +54,7 @@ EXAMPLE_STATUS: dict[str, Any] = {
     "state": "waiting for cn-gacc: nothing is committed until it is back",
     "state_code": "waiting_for_authority",
     "ready": False,
+    "conditions": [],
     "size": 4712,
     "height": 812,
     "final_size": 4700,

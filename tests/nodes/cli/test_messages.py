@@ -8,6 +8,7 @@ import ssl
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
+from dataclasses import asdict
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import SimpleNamespace
@@ -16,6 +17,7 @@ import pytest
 
 from comity._api.client.errors import Overloaded, ProblemError, RejectedStatement, Unavailable, UntrueStatement
 from comity._api.gateway.models.examples import EXAMPLE_STATUS
+from comity._api.protocol.conditions import Condition, Observation
 from comity._contracts.kernel.outcome import Outcome
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.validator.transport.certificates import create_authority, issue
@@ -216,8 +218,9 @@ def test_the_status_gives_no_figures_when_no_validator_responds(monkeypatch: pyt
     assert "0 entries" not in shown.output
 
 
-@pytest.mark.parametrize(("state_code", "status"), [("ready", 0), ("disk_slow", 0), ("waiting_for_cosignature", 3)])
-def test_status_fails_while_nothing_becomes_final(monkeypatch, state_code, status):
-    client = SimpleNamespace(status=lambda: EXAMPLE_STATUS | {"ready": True, "state_code": state_code})
+@pytest.mark.parametrize(("code", "status"), [("disk_slow", 0), ("waiting_for_cosignature", 3)])
+def test_status_fails_while_nothing_becomes_final(monkeypatch, code, status):
+    conditions = [asdict(Condition.of(Observation(code, "", "a cause")))]
+    client = SimpleNamespace(status=lambda: EXAMPLE_STATUS | {"ready": True, "conditions": conditions})
     monkeypatch.setattr("comity._nodes.cli.participant.open_client", lambda *_: nullcontext(client))
     assert run_command("status", "--gateway", "http://gateway.x.invalid").exit_code == status

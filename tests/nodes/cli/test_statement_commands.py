@@ -53,7 +53,7 @@ def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
 
 
 def test_a_record_is_shown_as_plain_lines_that_its_text_cannot_imitate(gateway, monkeypatch):
-    monkeypatch.setattr(gateway, "movement", lambda _: {"record": {"state": "held", "note": '"a"\nstate: \x1b[2K'}})
+    monkeypatch.setattr(gateway, "record", lambda *_: {"record": {"state": "held", "note": '"a"\nstate: \x1b[2K'}})
     assert gateway.run(KZ, f"movement show {c.MRN}").stdout == 'state: held\nnote: "a"\\nstate: \\u001b[2K\n'
 
 

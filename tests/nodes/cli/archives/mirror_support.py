@@ -8,6 +8,9 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+from comity._ledger.audit.archive_tree import ArchiveTree
+from comity._ledger.tlog.entry import Genesis
+from comity._ledger.tlog.trust import TrustFile
 from tests.support.harnesses.toy_chain import ORIGIN
 
 
@@ -16,10 +19,15 @@ class FakeMirrorGateway:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
+        self.take_genesis_from(folder)
         self.asked: list[str] = []
         self.changes: list[str] = []
         # Called with each request path. Returns an HTTP status to respond with, or None.
         self.before: Callable[[str], int | None] = lambda _: None
+
+    def take_genesis_from(self, folder: Path) -> None:
+        """Serve the trust file of this archive's ledger."""
+        self._trust_file = TrustFile(Genesis.decode(ArchiveTree(folder).entry(0)), "kz-kgd").encode()
 
     def answer(self, path: str) -> tuple[int, bytes]:
         self.asked.append(path)
@@ -27,7 +35,9 @@ class FakeMirrorGateway:
         if status is not None:
             return status, b'{"type": "about:blank", "title": "not now", "status": %d}' % status
         if path == "/v1/status":
-            return 200, json.dumps({"origin": ORIGIN}).encode()
+            return 200, json.dumps({"origin": ORIGIN, "authority": "kz-kgd"}).encode()
+        if path == "/log/trust":
+            return 200, self._trust_file
         if path == "/v1/membership":
             return 200, json.dumps({"changes": self.changes}).encode()
         file = self.folder / path.removeprefix("/log/")

@@ -79,6 +79,13 @@ def archive_at(world: ToyChain, directory: Path, height: int) -> Path:
     return directory
 
 
+def files_of_the_log(mirror: Path) -> dict[str, bytes]:
+    """Return a mirror's files without its trust file, which the served folders lack."""
+    found = files(mirror)
+    del found["trust"]
+    return found
+
+
 def other_history(world: ToyChain, directory: Path, height: int) -> Path:
     """The same log but for its second entry, cosigned by everybody."""
     record = world.chain.block(height)
@@ -132,13 +139,13 @@ def test_a_mirror_is_brought_up_to_date_and_fetches_only_what_is_new(
     first = run_command("mirror", tmp_path / "mine", *options, "--once", "--json")
     assert first.exit_code == EXIT_OK, first.output
     assert json.loads(first.stdout)["size"] == 395
-    assert files(tmp_path / "mine") == files(gateway.folder)
+    assert files_of_the_log(tmp_path / "mine") == files(gateway.folder)
     gateway.folder = whole
     gateway.asked.clear()
     second = run_command("mirror", tmp_path / "mine", *options, "--once")
     assert second.exit_code == EXIT_OK, second.output
     assert f"{world.chain.size} entries" in second.output
-    assert files(tmp_path / "mine") == files(whole)
+    assert files_of_the_log(tmp_path / "mine") == files(whole)
     assert not any(path.endswith("/000") for path in gateway.asked)
 
 
@@ -170,6 +177,7 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
 ) -> None:
     replaced, mine, policy = Replaced(tmp_path / "replaced"), tmp_path / "mine", tmp_path / "border.policy"
     policy.write_bytes(replaced.policies["old"])
+    gateway.take_genesis_from(replaced.before)
     gateway.folder = replaced.before
     assert run_command("mirror", mine, *options, "--once").exit_code == EXIT_OK
     before = files(mine)
@@ -197,7 +205,7 @@ def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_
     going = run_command("mirror", mine, *options, "--every", "0.1")
     assert going.exit_code == EXIT_OK, going.output
     assert "border.policy has changed: using the new file" in going.output
-    assert files(mine) == files(replaced.after)
+    assert files_of_the_log(mine) == files(replaced.after)
     assert audit_archive(mine, replaced.policies["new"], ContractReplay()).faults == ()
     found = audit_archive(mine, replaced.policies["old"], ContractReplay()).faults
     assert [fault.check for fault in found] == [AuditCheck.LOG_SIGNATURE]
@@ -223,7 +231,7 @@ def test_a_mirror_runs_until_stopped_and_survives_an_outage(
     gateway.before = before
     result = run_command("mirror", tmp_path / "mine", *options, "--every", "0.1")
     assert result.exit_code == EXIT_OK, result.output
-    assert files(tmp_path / "mine") in (files(stages[1]), files(stages[2]))
+    assert files_of_the_log(tmp_path / "mine") in (files(stages[1]), files(stages[2]))
     assert "entries" in result.output
 
 
@@ -254,7 +262,7 @@ def test_a_mirror_waits_for_a_proxy_and_for_the_first_checkpoint(
     monkeypatch.setattr(gateway, "answer", not_at_first)
     assert run_command("mirror", tmp_path / "mine", *options, "--once").exit_code == EXIT_UNAVAILABLE
     assert run_command("mirror", tmp_path / "mine", *options, "--every", "0.1").exit_code == EXIT_OK
-    assert files(tmp_path / "mine") == files(gateway.folder)
+    assert files_of_the_log(tmp_path / "mine") == files(gateway.folder)
 
 
 def test_an_unreachable_gateway_with_once_exits_with_3(tmp_path: Path, options: list[str]) -> None:
@@ -472,6 +480,7 @@ def test_each_run_repairs_one_slice_and_adds_a_finished_month(
     month_end, later.time_ms = later.chain.size, later.time_ms + 40 * 86_400_000
     later.grow(1)
     gateway.folder, mine = archive_at(later, tmp_path / "later", later.chain.height), tmp_path / "mine"
+    gateway.take_genesis_from(gateway.folder)
     (tmp_path / "mine.states").mkdir()
     assert run_command("mirror", mine, *options, "--once").exit_code == EXIT_OK
     assert [path.name for path in (tmp_path / "mine.states").iterdir()] == [f"{month_end:012}.increment"]
@@ -480,7 +489,7 @@ def test_each_run_repairs_one_slice_and_adds_a_finished_month(
     for _ in range(2):
         result = run_command("mirror", mine, *options, "--once", "--recheck", 1, "--json")
         assert json.loads(result.stdout)["files_written"] == 1
-    assert files(mine) == files(gateway.folder)
+    assert files_of_the_log(mine) == files(gateway.folder)
 
 
 def test_a_backup_from_a_gateway_that_is_behind_records_no_success(world, gateway, options, tmp_path, monkeypatch):

@@ -21,6 +21,7 @@ from comity._ledger.tlog.membership import MembershipChange, MembershipRegister,
 from comity._ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.signed_changes import sign_change
+from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.registrar import membership as command
 from comity._nodes.config import load_validator_config
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -198,7 +199,11 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
     known = {"authority": "kz-kgd", "kind": "log_key", "waiting": False, "proposal": None, "value": first}
     waits = known | {"waiting": True, "proposal": "kz-kgd/9", "value": "11" * 32}
     keys = [known | {"proposal": "kz-kgd/7", "value": "00" * 32}] if replaced else [known, waits]
-    client = SimpleNamespace(membership=lambda: {"changes": []}, governance=lambda: {"keys": keys})
+    first_day = TrustFile(Genesis.decode(office.genesis_path.read_bytes()), "kz-kgd")
+    monkeypatch.setattr("comity._nodes.cli.following.HISTORY_WAIT_S", 0)
+    client = SimpleNamespace(
+        trust_file=first_day.encode, membership=lambda: {"changes": []}, governance=lambda: {"keys": keys}
+    )
     monkeypatch.setattr("comity._nodes.cli.registrar.membership.open_client", lambda *_: nullcontext(client))
     out = office.directory / f"asked-{replaced}.policy"
     result = run(
