@@ -250,6 +250,7 @@ class ValidatorServicer:
 
     def GetTrade(self, request, context):
         """Declared and recognised trade, by month and heading of the Harmonized System.
+        Superseded by GetTotals. Only a gateway of release 0.13.0 calls it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

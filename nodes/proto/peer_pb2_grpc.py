@@ -51,8 +51,7 @@ class PeerServicer:
 
     def Exchange(self, request_iterator, context):
         """One long-lived stream from each validator to each other one that it can dial. The response is one Welcome at once.
-        If both speak protocol version 6, every later Batch and Welcome carries a frame, so one stream serves both
-        directions. Otherwise batches carry envelopes, and replies travel on the stream of the other direction.
+        Every later Batch and Welcome carries a frame, so one stream serves both directions.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -19,6 +19,7 @@ from comity._api.client.errors import (
     NotFinal,
     NotFound,
     ProblemError,
+    UnexpectedAnswer,
     UntrueAnswer,
 )
 from comity._api.client.exchange import Paginator, Retry
@@ -681,8 +682,6 @@ def _document_in(listed: Mapping[str, Any]) -> records.OfficialDocument:
 
 
 def _trip_in(listed: Mapping[str, Any]) -> records.Trip:
-    if "verdict" not in listed:  # such a gateway also ignores `ucr`
-        raise ProblemError(
-            "bad_request", {"status": 400, "detail": "this gateway gives no verdicts: it needs release 0.10.0"}
-        )
+    if "verdict" not in listed:  # such a list would not be filtered by `ucr` either
+        raise UnexpectedAnswer("trips: expected a verdict in each row, got none")
     return records.Trip(listed)

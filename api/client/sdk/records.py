@@ -322,7 +322,7 @@ class Breach(Record):
 class Note(Record):
     """A result, a pending result or a reference that was added to a record. Its `role` is `ordinary`,
     `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only acknowledges or closes
-    a recall. Gateways before 0.13.0 give none.
+    a recall.
     """
 
     role: str | None
@@ -1281,8 +1281,7 @@ class RecordSummary(Record):
 
 
 class RecordTask(Record):
-    """A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only
-    those.
+    """A step that a record waits for. `event` and `reason` are for people.
 
     - `events`: The events that complete it. The first goes forward.
     - `code`: Why it is there, such as `recall_open`. Empty for an ordinary next step.
@@ -1327,7 +1326,7 @@ class HoldAtLane(Record):
 
 
 class PlacedHold(Record):
-    """One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`.
+    """One hold.
 
     - `names`: The plates, containers and MRN that it stops.
     - `reason`: It may begin with a reason's code and a colon. Empty if none was given.
@@ -1516,7 +1515,7 @@ class LaneFigures(Record):
 
 
 class TrafficDocument(Record):
-    """- `unaided`: The crossings that needed no person; null if the validator is too old.
+    """- `unaided`: The crossings that needed no person.
     - `blocked`: How long stopped trucks have blocked each lane.
     - `days`: For averages: the days of the period from the first crossing ever until today.
     """
@@ -1525,7 +1524,7 @@ class TrafficDocument(Record):
     by_post: list[PostTraffic]
     trucks: int
     mass_g: int
-    unaided: int | None
+    unaided: int
     causes: list[LaneCause]
     blocked: list[LaneBlockage] | None
     lanes: list[LaneFigures] | None

@@ -298,7 +298,7 @@ export interface Breach {
   statement: string | null;
 }
 
-/** A result, a pending result or a reference that was added to a record. Its `role` is `ordinary`, `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only acknowledges or closes a recall. Gateways before 0.13.0 give none. */
+/** A result, a pending result or a reference that was added to a record. Its `role` is `ordinary`, `recall`, `recalled_crossing`, `lift`, `retraction` or `recall_reply`, which only acknowledges or closes a recall. */
 export interface Note {
   role?: string;
   kind: string;
@@ -1126,7 +1126,7 @@ export interface RecordSummary {
   vehicle: string;
 }
 
-/** A step that a record waits for. `event` and `reason` are for people. Gateways before 0.13.0 give only those. */
+/** A step that a record waits for. `event` and `reason` are for people. */
 export interface RecordTask {
   /** The events that complete it. The first goes forward. */
   events?: Array<string>;
@@ -1164,7 +1164,7 @@ export interface HoldAtLane {
   state: "confirmed" | "waiting" | "silent" | "lifted";
 }
 
-/** One hold. Gateways before 0.13.0 give no `kind`, `recall` or `signer`. */
+/** One hold. */
 export interface PlacedHold {
   id: string;
   kind?: "officer" | "alarm" | "recall";
@@ -1333,8 +1333,8 @@ export interface TrafficDocument {
   by_post: Array<PostTraffic>;
   trucks: number;
   mass_g: number;
-  /** The crossings that needed no person; null if the validator is too old. */
-  unaided: number | null;
+  /** The crossings that needed no person. */
+  unaided: number;
   causes: Array<LaneCause>;
   /** How long stopped trucks have blocked each lane. */
   blocked?: Array<LaneBlockage>;

@@ -13,6 +13,8 @@ from comity._contracts.kernel.machine import DECLARANT, TERMINAL
 from comity._contracts.queries.lists import ALL, WORK, all_terminals
 from comity._contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 
+# Problems that mean the validators give no lists: they are still building them, or that query fails.
+NO_LISTS = ("index_incomplete", "validators_unreachable")
 # The maximum number of records scanned for one page, however few of them match.
 SCAN_MAX_RECORDS = 2_000
 BATCH_MAX_RECORDS = 500

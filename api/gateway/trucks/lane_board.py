@@ -59,6 +59,12 @@ def _photos_in(status: Mapping[str, Any]) -> list[str]:
     return [photo["sha256"] for truck in status["trucks"] for photo in truck["photos"]][:MAX_PHOTOS_PER_LANE]
 
 
+def _assumed_orders(truck: Mapping[str, Any]) -> list[str]:
+    """A report need not list its orders, and its truck must still be held. A lane answers `not_now` to a misfit."""
+    orders = ["read_again", "aside"] if truck["in_lane"] and truck["action"] == "wait" else ["recall", "dismiss"]
+    return [*orders, "release" if truck["held"] else "hold"]
+
+
 def _milestones_at(step: str) -> list[str]:
     if step not in LANE_STEPS:
         return []
@@ -153,7 +159,8 @@ class LaneBoard:
             lane_ms, is_silent = status.pop("now_ms") + age_ms, age_ms >= SILENT_AFTER_S * 1000
             for truck in status["trucks"]:
                 truck["waited_ms"] = max(0, lane_ms - truck["since_ms"])
-                truck["orders"] = truck.get("orders") or []
+                if truck.get("orders") is None:
+                    truck["orders"] = _assumed_orders(truck)
             for name in ("holds", "lifted_holds", "other_holds", "local_lifts", "alarms", "created_ms"):
                 status.pop(name, None)
             for name in ("stops", "unlisted_stops", "sent_holds"):

@@ -49,6 +49,9 @@ class FakeGateway:
     def has_attachment(self, sha256: str) -> bool:
         return sha256 in self.kept
 
+    def attachments_about(self, subject: str) -> list[dict[str, Any]]:
+        return []
+
     def attachment(self, sha256: str, *, statement_id: str | None = None) -> bytes:
         self.asked.append(sha256)
         if sha256 not in self.kept:

@@ -13,6 +13,7 @@ from urllib.parse import quote
 import httpx
 import pytest
 
+from comity._api.client.errors import UnexpectedAnswer
 from comity._api.gateway.records.periods import Period, PeriodSource
 from comity._api.gateway.server.certificates import GatewayCertificates
 from comity._api.gateway.unreadable_records import UnreadableRecords
@@ -21,7 +22,6 @@ from comity._contracts.official_documents.ids import document_id
 from comity._nodes.config.gateway import load_gateway_config
 from comity.client import (
     NotFound,
-    ProblemError,
     UntrueAnswer,
 )
 from comity.verify import verify
@@ -132,9 +132,9 @@ def test_days_select_trips_and_a_gateway_that_ignores_them_is_refused(world, pla
             asked = day + timedelta(shift)
             found = carrier.movements(vehicle=vehicle, first=asked, last=asked, utc_offset_min=14 * 60)
             assert (mrn in [each.mrn for each in found]) == (shift == 0)
-    earlier_release = AlteringTransport("/movements", lambda body: body.replace(b'"selection"', b'"other"'))
-    with pytest.raises(ProblemError, match="ignores a vehicle"):
-        next(connected(world, CARRIER, transport=earlier_release).movements(vehicle=plate))
+    unfiltered = AlteringTransport("/movements", lambda body: body.replace(b'"selection"', b'"other"'))
+    with pytest.raises(UnexpectedAnswer, match="selection"):
+        next(connected(world, CARRIER, transport=unfiltered).movements(vehicle=plate))
 
 
 def test_a_filter_that_is_not_applied_is_named(world):

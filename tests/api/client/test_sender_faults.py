@@ -364,18 +364,6 @@ def test_parts_are_kept_apart_checked_as_a_whole_and_limited(world):
     assert sum(put(other, 99, b"x", digest=each) > 0 for each in (digest, *(bytes([n]) * 32 for n in range(4)))) == 4
 
 
-def test_a_gateway_that_takes_no_parts_gets_the_photo_whole(world):
-    mrn, real = started(world), httpx.HTTPTransport()
-
-    def without_parts(request):
-        request.url = request.url.copy_with(path=request.url.path.replace("/parts", "/unknown"))
-        return real.handle_request(request)
-
-    with real, connected(world, GATE, transport=httpx.MockTransport(without_parts)) as gate:
-        gate.movement(mrn).read(seals=[], photo=(photo := photo_of(mrn, 1, 100_000)))
-    assert world.client(GATE).attachment(hashlib.sha256(photo).hexdigest()) == photo
-
-
 @pytest.mark.parametrize("fault", ["full", "full from the start", "locked", "read-only"])
 def test_an_incident_needs_no_outbox_while_a_gateway_answers(world, tmp_path, monkeypatch, fault):
     who = enrolled(world, "truck")

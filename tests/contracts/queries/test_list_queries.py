@@ -18,16 +18,16 @@ def test_a_mistake_does_not_widen_a_query(facets):
 
 
 @pytest.mark.parametrize(
-    ("post", "recognised", "with_imports", "name", "marks"),
+    ("post", "recognised", "with_imports", "marks"),
     [
-        ("", None, False, "trade", ()),
-        ("", False, False, "trade", ("",)),
-        ("KZBAH", None, False, "shares", ("recognised", "")),
-        ("", None, True, "shares", ()),
-        ("", True, True, "shares", ("recognised",)),
+        ("", None, False, ("recognised", "")),
+        ("", False, False, ("",)),
+        ("KZBAH", None, False, ("recognised", "")),
+        ("", None, True, ()),
+        ("", True, True, ("recognised",)),
     ],
 )
-def test_the_importers_headings_are_listed_only_on_request(post, recognised, with_imports, name, marks):
+def test_the_importers_headings_are_listed_only_on_request(post, recognised, with_imports, marks):
     query = trade_query(post=post, flow=BILATERAL, recognised=recognised, with_imports=with_imports)
-    assert query.name == name
+    assert query.name == "shares"
     assert query.facets[-1] == marks

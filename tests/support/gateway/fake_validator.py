@@ -81,7 +81,7 @@ class FakeLedger:
     # What validators say of further cosignatures; None: they collect none.
     further: wire.FurtherReply | None = None
     trust_file: bytes = b"comity trust v1\n"
-    # False while the validators rebuild the lists of their records.
+    # False if the validators fail to read the lists of their records.
     has_lists: bool = True
     final_size: int = 0
     finalise_at_once: bool = True
@@ -374,7 +374,7 @@ class FakeValidator(service.ValidatorServicer):
         """List records by scanning all of them, as a reference for a validator's indexes."""
         self.calls.append("List")
         if not self.ledger.has_lists:
-            return wire.ListedReply(size=self.size, complete=False)
+            await context.abort(grpc.StatusCode.INTERNAL, "the lists cannot be read")
         if self.indexed is not None:
             return wire.ListedReply(size=self.size, complete=False, covered=self.indexed)
         wanted = [tuple(each.values) for each in request.facets]

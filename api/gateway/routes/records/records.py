@@ -26,7 +26,7 @@ from comity._api.gateway.models.records import (
     ParticipantPage,
     ParticipantResponse,
 )
-from comity._api.gateway.records.lists import ListedPage, listed_page, listed_records, viewers_of
+from comity._api.gateway.records.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
 from comity._api.gateway.records.summaries import visible_to
 from comity._api.gateway.records.trip_filter import ALL_TRIPS, TripFilterDep, trip_page
 from comity._api.gateway.records.trips import by_key
@@ -237,7 +237,7 @@ async def list_movements(
         views = await _still_visible_views(gateway, caller, found.found)
         page = ListedPage(views, found.next)
     except Problem as problem:
-        if problem.code != "index_incomplete":
+        if problem.code not in NO_LISTS:
             raise
         page = await _scan_page(gateway, MOVEMENT_PREFIX, wanted_and_visible, after, limit)
     return list_response("movements", page.views, page.next, filters, gateway.cursors, selection)
@@ -371,7 +371,7 @@ async def list_participants(
         query = list_query(PARTICIPANTS, viewer=ALL, role=role or None, flagged=FLAGGED if flagged_min else None)
         page = await listed_page(gateway, *query, after, limit, lambda each: each.flagged >= flagged_min)
     except Problem as problem:
-        if problem.code != "index_incomplete":
+        if problem.code not in NO_LISTS:
             raise
         page = await _scan_page(gateway, PARTICIPANT_PREFIX, wanted, after, limit)
     return list_response("participants", page.views, page.next, filters, gateway.cursors)

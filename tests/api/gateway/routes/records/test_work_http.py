@@ -153,6 +153,8 @@ def test_the_filter_values_match_the_contracts_states() -> None:
 
 
 async def test_trade_statistics_are_for_customs_and_need_valid_months(running: ServedGateway) -> None:
+    wheat = replace(declaration().content, goods=(Goods("100199", "Wheat", 7, 0),))
+    put_declaration(running.ledger, replace(declaration(), content=wheat, lodged_ms=1_773_532_800_000))
     found = TradeStatistics.model_validate(
         await get(running, "/v1/statistics/trade", **{"from": "2026-03", "to": "2026-05"})
     )
