@@ -12,8 +12,8 @@ import { parseCrossing } from "../../verify/checks.js";
 import { parseCheckpoint, parseNote } from "../../verify/notes.js";
 import {
   afterRecording,
-  classify,
   ClientError,
+  classify,
   NotFound,
   ProblemError,
   problem,

@@ -1,15 +1,6 @@
 // Requests to one gateway, with tokens, retries and paging. Every request that is repeated is safe to repeat.
 
-import {
-  ClientError,
-  errorOf,
-  NotFinal,
-  ProblemError,
-  problem,
-  Unavailable,
-  Unreachable,
-  UntrueAnswer,
-} from "./errors.js";
+import { ClientError, errorOf, NotFinal, ProblemError, Unavailable, Unreachable, UntrueAnswer } from "./errors.js";
 import type { Event } from "./records.js";
 
 export type Query = Record<string, string | number | boolean | undefined>;
