@@ -97,8 +97,9 @@ async def test_validators_that_halted_on_a_trucks_acceptance_reject_it_and_go_on
     for name in NAMES:
         assert "execution_failed" in await old.conditions(name)
     async with gateway_of(old.processes, "cn-gacc") as url, AsyncClient(url) as sender:
-        with pytest.raises(RejectedStatement, match="execution_failed") as rejected:
+        with pytest.raises(RejectedStatement) as rejected:
             await sender.trying_once().submit(acceptance.raw)
+    assert rejected.value.outcome == "execution_failed"
     assert classify(rejected.value) == "refused"
     await old.send(*lot.CORRECTION, lot.ACCEPT, *lot.TO_THE_END)
     await old.assert_nothing_is_lost()
