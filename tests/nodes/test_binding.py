@@ -3,6 +3,7 @@
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -83,7 +84,9 @@ class Live:
         metrics = self.node.metrics
         with ThreadPoolExecutor(1) as threads:
             checks = SignatureChecker(lambda issuer, kid: self.key.public, metrics, threads)
-            intake = SubmissionHandler(self.node.chain, checks, self, self.limits, metrics, lambda: (True, "ready"))
+            intake = SubmissionHandler(
+                self.node.chain, checks, self, self.limits, metrics, lambda: (True, "ready"), confirm=AsyncMock()
+            )
 
             async def requests():
                 items = [{"tag": tag, "statement": each.raw} for tag, each in enumerate(statements)]

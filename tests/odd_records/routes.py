@@ -97,7 +97,9 @@ class _ProvingPool(LocalPool):
         async def latest():
             return SimpleNamespace(size=border.size, prove=lambda key: parse_status_proof(border.status_proof(key)))
 
-        self._service._proving = ProofService(border.chain, SimpleNamespace(latest=latest), None)
+        self._service._proving = ProofService(
+            border.chain, SimpleNamespace(latest=latest), None, is_current=lambda note: True
+        )
         self._service._status = SimpleNamespace(latest_final=lambda: (border.size, note), cosigned_at=lambda _: {})
 
     async def trust_file(self, *_):

@@ -109,7 +109,8 @@ def test_a_decision_is_never_about_a_version_that_the_officer_has_not_named(gate
 
 @pytest.mark.parametrize(("group", "name"), [(declaration, "declaration"), (movement, "escort")])
 def test_every_event_has_a_command_whose_options_differ(group, name):
-    events = {each.replace("_", "-") for each in CONTRACTS[name, default_versions()[name]].schemas}
+    schemas = CONTRACTS[name, default_versions()[name]].schemas
+    events = {each.replace("_", "-") for each, schema in schemas.items() if not schema.superseded_by}
     elsewhere = {"lodge", "request-amendment", "correct", "attach", "position"}
     assert {each for each in events - group.commands.keys() if not each.endswith("-import")} <= elsewhere
     for command in group.commands.values():

@@ -204,8 +204,8 @@ def test_binary_output_lost_to_a_full_disk_is_detected_too(tmp_path: Path) -> No
 def test_the_descriptors_of_closed_streams_are_not_reused_for_files(closed: tuple[int, ...], tmp_path: Path) -> None:
     """Started as `comity ... >&-`, libraries would otherwise print into one of our files."""
     script = (
-        "import sys; from comity._nodes.terminal import plain_streams\n"
-        "with plain_streams():\n"
+        "import sys; from comity._nodes.terminal import escaping_streams\n"
+        "with escaping_streams():\n"
         f"    file = open({str(tmp_path / 'store')!r}, 'w')\n"
         "    sys.exit(0 if file.fileno() > 2 else 7)\n"
     )
@@ -215,9 +215,7 @@ def test_the_descriptors_of_closed_streams_are_not_reused_for_files(closed: tupl
 
 
 def test_characters_that_the_terminal_cannot_encode_are_escaped() -> None:
-    script = (
-        "import click; from comity._nodes.terminal import plain_streams as p\nwith p(): click.echo('Срок 等 \\udcff')"
-    )
+    script = "import click; from comity._nodes.terminal import escaping_streams as p\nwith p(): click.echo('Срок 等 \\udcff')"
     for encoding in ("cp1251", "koi8-r", "ptcp154"):
         raw = subprocess.run(
             [sys.executable, "-c", script],

@@ -31,12 +31,16 @@ def collector(world):
     return ExtraCosignatureCollector("kz-kgd-1", world.chain, world.store, policy, keys_of("kz-kgd-1"))
 
 
+def service_on(world, collector=None):
+    return ProofService(world.chain, None, None, collector, is_current=lambda note: True)
+
+
 def proven_size(reply, policy):
     return verify_proof(parse_proof(reply.proof), leaf_hash(reply.statement), parse_policy(policy)).size
 
 
 async def test_a_statement_that_is_not_final_has_neither_proof_nor_receipts(world):
-    service = ProofService(world.chain, None, None)
+    service = service_on(world)
     proof = service.proof(1)
     receipts = await service.receipts(1, "")
     assert (proof.found, proof.final, proof.proof) == (True, False, b"")
@@ -45,8 +49,8 @@ async def test_a_statement_that_is_not_final_has_neither_proof_nor_receipts(worl
 
 def test_a_proof_with_extra_cosignatures_waits_for_them(world, collector):
     size = finalise(world)
-    service = ProofService(world.chain, None, None, collector)
-    for each in (service, ProofService(world.chain, None, None)):
+    service = service_on(world, collector)
+    for each in (service, service_on(world)):
         reply = each.proof(1, further=True)
         assert (reply.final, reply.proof) == (True, b"")
     collector.begin(0, NOW_S, 30)
@@ -58,7 +62,7 @@ def test_a_proof_moves_to_the_newest_checkpoint_once_the_keys_of_the_first_are_r
     collector.begin(0, NOW_S, 30)
     world.append()
     newest = finalise(world)
-    assert proven_size(ProofService(world.chain, None, None).proof(1), world.policy()) == first
+    assert proven_size(service_on(world).proof(1), world.policy()) == first
     service = ProofService(world.chain, None, None, collector, is_current=lambda note: note == world.note())
     plain = service.proof(1)
     extra = service.proof(1, further=True)
@@ -67,8 +71,8 @@ def test_a_proof_moves_to_the_newest_checkpoint_once_the_keys_of_the_first_are_r
 
 
 def test_extra_cosigners_are_reported_only_while_the_policy_names_some(world, collector):
-    assert not ProofService(world.chain, None, None).further_reply().asked
-    service = ProofService(world.chain, None, None, collector)
+    assert not service_on(world).further_reply().asked
+    service = service_on(world, collector)
     size = finalise(world)
     collector.begin(0, NOW_S, 30)
     reply = service.further_reply()
@@ -80,7 +84,7 @@ def test_extra_cosigners_are_reported_only_while_the_policy_names_some(world, co
 def service_of(network):
     network.finalise(network.append(network.world.enrol(), changes=dict.fromkeys("abc", bytes(10_000))))
     node = network.nodes["kz-kgd-1"]
-    return ProofService(node.chain, node.final_state, node.attesting)
+    return ProofService(node.chain, node.final_state, node.attesting, is_current=lambda note: True)
 
 
 async def test_the_receipt_of_one_authority_comes_without_the_statement(clock):

@@ -14,6 +14,7 @@ from comity._ledger.state.statemap import StateMap
 from comity._ledger.store.interface import MemoryStore
 from comity._ledger.tlog.policy import parse_policy
 from comity._nodes.validator.indexes import dwell_index, log_index, state_lists
+from comity._nodes.validator.indexes.block_indexes import open_without_lists
 from comity._nodes.validator.indexes.record_index import RecordIndex, index_keys
 from comity._nodes.validator.statesync.restore_archive import verify_by_reexecution
 from tests.support.contracts import corridor as c
@@ -53,7 +54,16 @@ def border():
 def restored(border):
     store, chain = MemoryStore(), border.chain
     with ThreadPoolExecutor(1) as pool:
-        verify_by_reexecution(iter(border.entries()), chain.size, chain.root, chain.genesis, store, pool, "restored")
+        verify_by_reexecution(
+            iter(border.entries()),
+            chain.size,
+            chain.root,
+            chain.genesis,
+            store,
+            pool,
+            "restored",
+            open_indexes=open_without_lists,
+        )
     return store
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from typing import Any
+from unittest.mock import AsyncMock
 
 from comity._api.proto import validator_pb2
 from comity._ledger.chain.chain import Chain
@@ -39,6 +40,7 @@ async def answers_of(
 ) -> tuple[Any, Asked]:
     asked = Asked()
     queue: Any = asked
+    more.setdefault("confirm", AsyncMock())
     submissions = SubmissionHandler(chain, checks, queue, limits, metrics, lambda: readiness, **more)
     items = [validator_pb2.SubmitRequest.Item(tag=tag, statement=each.raw) for tag, each in enumerate(statements)]
 

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 from structlog.testing import capture_logs
@@ -69,7 +70,9 @@ async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.Monk
     checks = SignatureChecker(find_key, node.metrics, ThreadPoolExecutor(1))
     queue: Any = Asked()
     limits = RejectionLimits(HandClock(0))
-    submissions = SubmissionHandler(node.chain, checks, queue, limits, node.metrics, lambda: (True, "ready"))
+    submissions = SubmissionHandler(
+        node.chain, checks, queue, limits, node.metrics, lambda: (True, "ready"), confirm=AsyncMock()
+    )
     statement = sign_statement(
         PrivateKey.generate(), kind="registry.enrol", iss="kz/nobody", sub="kz/x", iat_s=1, cti=bytes(16), payload={}
     )
@@ -101,7 +104,13 @@ async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said:
     queue: Any = Asked()
     with capture_logs() as events:
         submissions = SubmissionHandler(
-            node.chain, checks, queue, RejectionLimits(HandClock(0)), node.metrics, lambda: (True, "ready")
+            node.chain,
+            checks,
+            queue,
+            RejectionLimits(HandClock(0)),
+            node.metrics,
+            lambda: (True, "ready"),
+            confirm=AsyncMock(),
         )
 
         async def requests() -> AsyncIterator[Any]:

@@ -16,6 +16,8 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.proto.peer_pb2 import FetchPiece
 from comity._nodes.setup.provisioning.rehearsal_network import init_network
 from comity._nodes.validator.environment import Environment
+from comity._nodes.validator.indexes.block_indexes import open_all_indexes, open_without_lists
+from comity._nodes.validator.indexes.record_index import index_keys
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.ordering.log_retention import BUCKET, COUNT_BYTES, LogRetention
 from comity._nodes.validator.ordering.raft_store import RaftStore
@@ -104,7 +106,7 @@ def test_a_validator_keeps_what_its_configuration_says(tmp_path: Path) -> None:
     config = load_validator_config(network.validators[0].config)
     config = replace(config, tuning=replace(config.tuning, order_tail_entries=100, order_tail_bytes=64 * 1024))
     identity, environment = load_identity(config), Environment()
-    stores = open_stores(config, identity, environment)
+    stores = open_stores(config, identity, environment, open_indexes=open_all_indexes)
     entries = [Entry(1, index, EntryType.NORMAL, bytes(4096)) for index in range(1, 201)]
     stores.order.write(HardState(1), entries, sync=True)
     stores.chain.advance(200)
@@ -124,6 +126,8 @@ def test_a_validator_keeps_what_its_configuration_says(tmp_path: Path) -> None:
         fetch=nobody,
         peers=list,
         policies=lambda: [identity.policy],
+        index_keys=index_keys,
+        open_indexes=open_without_lists,
     )
     assert snapshots.compactable() == 0  # of all that nothing is final yet
     stores.chain.put_cosigned(stores.chain.size, b"a note")

@@ -31,6 +31,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from comity._nodes.setup.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.environment import Environment
+from comity._nodes.validator.indexes.block_indexes import open_all_indexes, open_without_lists
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.membership.active_keys import read_active_keys
@@ -119,7 +120,16 @@ def newcomer(corridor: ArchivedNetwork, directory: Path, notes: Sequence[bytes] 
 
 def restore_into(config: ValidatorConfig, archive: Path, policy: bytes, **options: object) -> object:
     identity = load_identity(config)
-    return restore(archive, config, identity, policy, open_store=open_checksummed, threads=1, **options)  # type: ignore[arg-type]
+    return restore(
+        archive,
+        config,
+        identity,
+        policy,
+        open_store=open_checksummed,
+        open_indexes=open_without_lists,
+        threads=1,
+        **options,
+    )
 
 
 def forged(corridor: ArchivedNetwork, directory: Path, entries: list[bytes]) -> Path:
@@ -271,7 +281,15 @@ def test_restored_data_is_durable_before_it_becomes_the_ledger(
         return store
 
     config = newcomer(corridor, tmp_path / "new")
-    restore(corridor.archive, config, load_identity(config), corridor.policy, open_store=opened, threads=1)
+    restore(
+        corridor.archive,
+        config,
+        load_identity(config),
+        corridor.policy,
+        open_store=opened,
+        open_indexes=open_without_lists,
+        threads=1,
+    )
     assert done[-3:] == ["written", "flushed", "synced"]
 
 
@@ -346,7 +364,7 @@ def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_
     config = newcomer(corridor, tmp_path / "new", notes)
     restore_into(config, archive, corridor.policy)
     identity = load_identity(config)
-    stores = open_stores(config, identity, Environment())
+    stores = open_stores(config, identity, Environment(), open_indexes=open_all_indexes)
     keys_in_force = read_active_keys(config, identity, stores.chain, DataFiles())
     participation = MembershipView(config, identity, stores.roster, keys_in_force)
     assert participation.policy_of_note(note).check(parse_note(note)).satisfied
