@@ -215,7 +215,10 @@ def test_the_descriptors_of_closed_streams_are_not_reused_for_files(closed: tupl
 
 
 def test_characters_that_the_terminal_cannot_encode_are_escaped() -> None:
-    script = "import click; from comity._nodes.terminal import escaping_streams as p\nwith p(): click.echo('Срок 等 \\udcff')"
+    script = (
+        "import click; from comity._nodes.terminal import escaping_streams as p\n"
+        "with p(): click.echo('Срок 等 \\udcff')"
+    )
     for encoding in ("cp1251", "koi8-r", "ptcp154"):
         raw = subprocess.run(
             [sys.executable, "-c", script],
