@@ -9,7 +9,7 @@ from __future__ import annotations
 import datetime
 import json
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from typing import Any, TypeVar
@@ -117,6 +117,15 @@ class Salvage:
         return "; ".join(self.faults)
 
 
+def decode_as(data: bytes, encodings: Sequence[str]) -> str:
+    """Decode a device's text in the first of its encodings that fits, or in the form of Unicode that JSON allows."""
+    unicode = json.detect_encoding(data)
+    for encoding in encodings if encodings and unicode == "utf-8" else (unicode,):
+        with suppress(UnicodeError):
+            return data.decode(encoding).strip("\0 \t\r\n")
+    raise Unreadable(f"is not in {' or '.join(encodings) or 'UTF-8'}: set `encoding` in the reader's map")
+
+
 def parse_lenient_json(payload: bytes) -> dict[str, Any]:
     """Parse a message as a JSON object, even if a text in it is in a national encoding. That text is garbled."""
     try:
@@ -125,9 +134,8 @@ def parse_lenient_json(payload: bytes) -> dict[str, Any]:
         if not isinstance(error.__cause__, UnicodeDecodeError):
             raise
     # In GBK the second byte of a character may be a backslash, so the text cannot be read byte by byte.
-    for encoding in ("gb18030", "latin-1"):
-        with suppress(UnicodeDecodeError, Unreadable):
-            return parse_json_object(payload.decode(encoding).encode())
+    with suppress(UnicodeError, Unreadable):
+        return parse_json_object(decode_as(payload, ("gb18030", "latin-1")).encode())
     raise Unreadable("is not valid JSON")
 
 

@@ -188,10 +188,20 @@ class Operations:
         return self._run(self._driver.draft(ucr, format_name, version))
 
     def import_declaration(
-        self, document: bytes, *, home: str = "", partner: str = "", carrier: str = "", ucr: str = ""
+        self,
+        document: bytes,
+        *,
+        home: str = "",
+        partner: str = "",
+        carrier: str = "",
+        ucr: str = "",
+        encoding: str = "",
     ) -> dict[str, Any]:
-        """Turn a national declaration, WCO XML or a goods list into a payload to sign, with a report."""
-        query = {"home": home, "partner": partner, "carrier": carrier, "ucr": ucr}
+        """Turn a national declaration, WCO XML or a goods list into a payload to sign, with a report.
+
+        `encoding` is that of a CSV file that is not in UTF-8, such as `kz1048`.
+        """
+        query = {"home": home, "partner": partner, "carrier": carrier, "ucr": ucr, "encoding": encoding}
         return self._run(self._driver.import_declaration(document, query))
 
     def participant(self, participant_id: str) -> dict[str, Any]:
@@ -268,8 +278,9 @@ class Operations:
         """Return what the ledger would do if the caller signed this now."""
         return self._run(self._driver._trial({"kind": kind, "subject": subject, "payload": dict(payload)}))
 
-    def _tare_list(self, data: bytes) -> dict[str, Any]:
-        return self._run(self._driver._put("/v1/tare-lists", "application/octet-stream", data, "POST"))
+    def _tare_list(self, data: bytes, encoding: str) -> dict[str, Any]:
+        path = f"/v1/tare-lists?encoding={exchange.segment(encoding)}" if encoding else "/v1/tare-lists"
+        return self._run(self._driver._put(path, "application/octet-stream", data, "POST"))
 
     def _attested_tare(self, mrn: str, plates: Mapping[str, str]) -> dict[str, Any]:
         return self._run(self._driver.queried(f"/v1/movements/{exchange.segment(mrn)}/attested-tare", plates))

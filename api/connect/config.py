@@ -8,6 +8,7 @@ from fractions import Fraction
 from pathlib import Path
 from typing import Annotated, Any
 
+from comity._api.documents.formats.interface import CSV_ENCODINGS
 from comity._api.runtime.settings import Key, OneOf, Range
 from comity._contracts.payloads import SCHEMAS
 from comity._ledger.keys.loader import KeyLocation
@@ -107,6 +108,7 @@ class Input:
     decides_on_newest_file: bool = False  # whether a reference that several files share means the newest accepted one
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
+    encoding: Annotated[str, OneOf(CSV_ENCODINGS)] = ""  # of its CSV files; it overrides a saved answer
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.errors import CsvEncodingError, FormatError
 from comity._api.messages import Message
 
 _HIDDEN = "…"
@@ -18,7 +18,7 @@ _SHOWN_PROBLEMS = 5
 # The parameters that are places, counts or names of the product's own. Any other may be a value, and so is hidden.
 _SHOWN_PARAMETERS = frozenset(
     {"field", "place", "path", "cell", "row", "rows", "column", "item", "n", "count", "limit"}
-    | {"table", "choices", "version", "needed", "library", "command", "direction"}
+    | {"table", "choices", "version", "needed", "library", "command", "direction", "encoding"}
 )
 # A contract's or a parser's own text ends with what it got.
 _QUOTED_VALUE = re.compile(r"(?<=, got )(?!none$).*", re.DOTALL)
@@ -37,7 +37,8 @@ def problems_text(problems: Sequence[Any]) -> str:
 
 def refusal_text(error: FormatError) -> str:
     """Return why a file cannot be read."""
-    return ": ".join(filter(None, (error.found, error.where, without_values(error.message))))
+    text = ": ".join(filter(None, (error.found, error.where, without_values(error.message))))
+    return f"{text}; `encoding` is a setting of the input" if isinstance(error, CsvEncodingError) else text
 
 
 def _redacted(message: Message) -> Message:

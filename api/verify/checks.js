@@ -142,8 +142,8 @@ const START_IN_RUSSIAN = "ЖАК"; // the same keys on a Russian layout
 // Return the text of a scanned code, undoing changes by Caps Lock or an editor; null for other
 // input.
 function scannedText(data) {
-  if (![0x3a, 0x0d, 0x0a, 0x09, 0x20, 0xef, 0xff, 0xfe, 0xd0].includes(data[0])) return null;
-  const lines = new TextDecoder(encodingOf(data)).decode(data).split(/[\r\n]+/);
+  if (![0x3a, 0x0d, 0x0a, 0x09, 0x20, 0xef, 0xd0].includes(data[0])) return null;
+  const lines = new TextDecoder().decode(data).split(/[\r\n]+/);
   const text = lines
     .filter((line) => line.trim())
     .map((line) => line.replace(/^\t+|\t+$/g, ""))

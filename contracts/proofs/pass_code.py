@@ -22,7 +22,7 @@ CODE_START: Final = b":FR"
 _START = CODE_START.decode()
 _START_IN_RUSSIAN = "ЖАК"  # the same keys in the Russian layout
 # The possible first bytes of a scanned text: a colon, an empty line, a byte order mark, or a Cyrillic letter in UTF-8.
-_FIRST_BYTES = (b":", b"\r", b"\n", b"\t", b" ", b"\xef", b"\xff", b"\xfe", b"\xd0")
+_FIRST_BYTES = (b":", b"\r", b"\n", b"\t", b" ", b"\xef", b"\xd0")
 _VALUES = {letter: value for value, letter in enumerate(ALPHABET)}
 
 

@@ -29,7 +29,7 @@ def parse_private_key(pem: bytes) -> PrivateKeyTypes:
     try:
         return serialization.load_pem_private_key(pem, password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:
-        raise Malformed("bad_key", "pem contains no unencrypted private key") from error
+        raise Malformed("bad_key", "pem contains no unencrypted private key, or is not saved as UTF-8") from error
 
 
 def der_of(pem: bytes) -> bytes:

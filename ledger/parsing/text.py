@@ -1,21 +1,17 @@
-"""Decodes text files: any UTF encoding and any line endings give the same text.
+"""Decodes text files, as UTF-8 or in the encoding that somebody has stated.
 
-UTF-8 is the default. A byte order mark, or the zero bytes of UTF-16 and UTF-32, indicate another encoding. Legacy code
-pages cannot be detected reliably, so such a file is refused. The message shows its first non-ASCII word in each likely
-code page, so that the author can choose the right one and convert the file.
+No encoding is ever guessed. Most bytes are valid in several code pages, so a guess could change a name that is then
+signed for ever.
 """
 
 from __future__ import annotations
 
 import codecs
-import json
 import re
 import unicodedata
 from collections.abc import Iterator, Mapping
 
 MAX_SHOWN_CHARS = 40
-# The legacy encodings that are common in Kazakhstan and China.
-CODE_PAGES = ("WINDOWS-1251", "GB18030", "WINDOWS-1252")
 # Magic bytes of binary formats that are often mistaken for text files.
 _BINARY_FORMATS = (
     (b"PK\x03\x04", "an Excel workbook or another zip archive: save the sheet as `CSV UTF-8`"),
@@ -24,8 +20,6 @@ _BINARY_FORMATS = (
     (b"\x1f\x8b", "a compressed file: unpack it first"),
 )
 _LINE_END = re.compile(r"\r\n?")
-_WORD = re.compile(rb"[A-Za-z\x80-\xff]+")
-_END_OF_A_WORD = re.compile(rb"[A-Za-z\x80-\xff]+\Z")
 
 
 class UnparsableInput(ValueError):
@@ -40,37 +34,54 @@ class UnparsableInput(ValueError):
         self.field = field
 
 
-def decode_text(data: bytes) -> str:
-    """Decode a text file, without its byte order mark and with `\\n` line endings. Raises UnparsableInput."""
+class WrongEncoding(UnparsableInput):
+    """A file is not in the encoding in which it was read."""
+
+
+class AmbiguousEncoding(WrongEncoding):
+    """A file gives one text in its stated encoding, and another in UTF-8."""
+
+
+def decode_text(data: bytes, encoding: str = "utf-8") -> str:
+    """Decode a text file, without its byte order mark and with `\\n` line endings. Raises UnparsableInput.
+
+    A file that begins with UTF-8's byte order mark has stated its own encoding, which overrides `encoding`.
+    """
     for start, what in _BINARY_FORMATS:
         if data.startswith(start):
             raise UnparsableInput(f"expected text, got {what}")
-    encoding = detect_utf(data)
+    if data.startswith(codecs.BOM_UTF8):
+        data, encoding = data.removeprefix(codecs.BOM_UTF8), "utf-8"
+    refusal = f"is not {encoding.upper()}: save it as UTF-8"
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
-        if encoding not in ("utf-8", "utf-8-sig"):
-            raise UnparsableInput(
-                f"is truncated or is not text: it begins as {encoding.upper()} but is not valid in that encoding"
-            ) from error
-        raise _not_utf8(data, error.start) from error
-    zero = text.find("\0")
-    if zero >= 0:
-        raise UnparsableInput("expected text, got a zero byte: is the file damaged?", text.count("\n", 0, zero) + 1)
+        raise WrongEncoding(refusal, data.count(b"\n", 0, error.start) + 1) from error
+    if "\0" in text:  # UTF-16 can be valid in other encodings
+        raise WrongEncoding(f"has a zero byte, so it {refusal}", text.count("\n", 0, text.index("\0")) + 1)
+    # A code page accepts nearly any bytes, so it would garble a file that has since been saved as UTF-8.
+    if encoding != "utf-8" and not data.isascii() and _is_utf8(data):
+        raise AmbiguousEncoding(
+            f"is stated to be {encoding.upper()}, but is also valid UTF-8: save it as UTF-8, and state that instead",
+            next(number for number, line in enumerate(data.split(b"\n"), 1) if not line.isascii()),
+        )
     return _LINE_END.sub("\n", text)
 
 
+def _is_utf8(data: bytes) -> bool:
+    try:
+        data.decode()
+    except UnicodeDecodeError:
+        return False
+    return True
+
+
 def decode_pem(data: bytes) -> bytes:
-    """Convert a PEM file to UTF-8, because PowerShell saves redirected output as UTF-16."""
+    """Remove the byte order mark and the Windows line endings that an editor may have given a PEM file."""
     try:
         return decode_text(data).encode()
     except UnparsableInput:
         return data  # the PEM parser reports the error
-
-
-def detect_utf(data: bytes) -> str:
-    """Detect the UTF encoding from the byte order mark or the position of zero bytes (RFC 4627 section 3)."""
-    return json.detect_encoding(data)
 
 
 def non_empty_lines(text: str) -> Iterator[tuple[int, str]]:
@@ -96,23 +107,3 @@ def look_alike_error(character: str) -> str:
     if character and character.isspace() and not character.isascii():
         return f"expected an ordinary space, got {unicodedata.name(character, 'another one').lower()}, as web pages use"
     return ""
-
-
-def _not_utf8(data: bytes, at: int) -> UnparsableInput:
-    data = data.removeprefix(codecs.BOM_UTF8)
-    before = _END_OF_A_WORD.search(data[max(at - MAX_SHOWN_CHARS, 0) : at])
-    after = _WORD.match(data[at : at + MAX_SHOWN_CHARS])
-    word = (before[0] if before else b"") + (after[0] if after else b"")
-    readings = []
-    for page in CODE_PAGES:
-        try:
-            read = word.decode(page)
-        except UnicodeDecodeError:
-            continue
-        if read.isprintable():
-            readings.append(f"{read!r} in {page}")
-    said = f": its first non-ASCII word is {', '.join(readings)}" if readings else ""
-    return UnparsableInput(
-        f"is not UTF-8: save it as UTF-8 (in Excel: `CSV UTF-8`), or convert it with `iconv`{said}",
-        data.count(b"\n", 0, at) + 1,
-    )

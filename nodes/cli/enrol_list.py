@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity._nodes.cli.connection import open_client
+from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import sign_and_send
@@ -26,12 +27,18 @@ if TYPE_CHECKING:
 
 
 def enrol_list(
-    gateway: str, key: KeyLocation, registrar: str, path: Path, roles: tuple[str, ...], defaults: dict[str, Any]
+    gateway: str,
+    key: KeyLocation,
+    registrar: str,
+    path: Path,
+    encoding: str,
+    roles: tuple[str, ...],
+    defaults: dict[str, Any],
 ) -> list[dict[str, Any]]:
     """Enrol the rows that are not enrolled yet, and return each row's result. A faulty row stops everything."""
     from comity._api.documents.formats.enrolment_list import settle_expiries
 
-    listed = _read(path, roles or ("truck",))
+    listed = _read(path, encoding, roles or ("truck",))
     with open_client(gateway, registrar, key) as client:
         settle_expiries(listed, _utc_offset_min(client, registrar), time.time_ns() // 1_000_000)
         _stop_if_faulty(path, listed)
@@ -91,18 +98,18 @@ def _is_interactive() -> bool:
     return sys.stdin.isatty() and sys.stderr.isatty()
 
 
-def _read(path: Path, roles: tuple[str, ...]) -> list[ListedParticipant]:
+def _read(path: Path, encoding: str, roles: tuple[str, ...]) -> list[ListedParticipant]:
     from comity._api.documents.formats.enrolment_list import read_enrolment_list
     from comity._api.documents.formats.errors import FormatError
     from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 
     try:
         with path.open("rb") as file:
-            listed = read_enrolment_list(file.read(MAX_LIST_BYTES + 1), roles)
+            listed = read_enrolment_list(file.read(MAX_LIST_BYTES + 1), roles, encoding)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_USAGE)
     except FormatError as error:
-        stop(f"{path}: {error}", EXIT_USAGE)
+        stop(f"{path}: {with_encoding_advice(error)}", EXIT_USAGE)
     _stop_if_faulty(path, listed)
     return listed
 

@@ -30,6 +30,7 @@ from comity._nodes.cli.connection import (
     signing_as,
 )
 from comity._nodes.cli.corridor import place_of_post
+from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.enrol_request import requested_key
 from comity._nodes.cli.gateway_errors import is_proxy_error
@@ -115,6 +116,7 @@ def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | N
     metavar="STEP",
     help="For a terminal: a step that it may sign, such as offer. Repeat for each. Without any, it may sign all.",
 )
+@encoding_option
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def enrol(
     gateway: str,
@@ -132,6 +134,7 @@ def enrol(
     valid_from: int | None = None,
     valid_until: int | None = None,
     steps: tuple[str, ...] = (),
+    encoding: str = "",
 ) -> None:
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
@@ -157,7 +160,7 @@ def enrol(
             stop("--list takes the ids and keys from the file: leave out --participant and --public-key", EXIT_USAGE)
         if is_dry_run():
             stop("--dry-run tries one enrolment; a list is always checked whole before anything is signed", EXIT_USAGE)
-        _enrol_list.report(_enrol_list.enrol_list(gateway, key, registrar, list_path, roles, given), as_json)
+        _enrol_list.report(_enrol_list.enrol_list(gateway, key, registrar, list_path, encoding, roles, given), as_json)
         return
     public = None if public_key is None else read_public_key(public_key)
     if request is not None:

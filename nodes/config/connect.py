@@ -75,6 +75,7 @@ legal_basis = { agreement = "Smart Customs", article = "4", effective = 2025-07-
 [in.tacheng]
 folder = "from-tacheng"
 mappings = "suppliers"                # saved answers about spreadsheets
+encoding = "gb18030"                  # of CSV files, if they are not in UTF-8
 sheet_fields = { destination_country = "KZ" }   # as `comity import --set`
 ```
 

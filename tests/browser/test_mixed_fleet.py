@@ -151,6 +151,7 @@ def test_300_tares_are_attested_and_adopted_in_three_reviews(computers, corridor
         page = computers.enter(corridor, authority=side, language=language)
         go(page, "#/tares")
         upload(page, "input[type=file]", file.name, file.read_bytes())
+        page.click("[data-encoding=gb18030]")
         expect(page.locator("#tares tbody tr").first).to_contain_text(fault)
         page.click("[data-sign]")
         expect(page.locator("#counts")).to_contain_text(f"{final}300")
@@ -159,6 +160,8 @@ def test_300_tares_are_attested_and_adopted_in_three_reviews(computers, corridor
     final = catalogue()["sign.step.final"]
     review(CN, "zh", "皮重应在", final[3])
     importing = partial(command, corridor, f"{CN}/officer", "equipment", "import", file)
+    assert "the option is --encoding" in importing(status=2).output
+    importing = partial(importing, "--encoding", "gb18030")
     assert "nothing was signed" in importing(status=2).output
     fault, counts = importing("--yes", status=1).stdout.splitlines()
     assert (fault.split(":")[0], counts) == ("row 302, CN/甘F99999", "300 attested, 1 faulty")

@@ -134,3 +134,19 @@ def test_the_grid_opens_at_the_items_with_every_column(corridor, computers):
     expect(page.locator("[data-total=value]")).to_contain_text("3,000.00 USD")
     page.click("[data-point=consignee]")
     expect(page.locator("[data-cell=A3]")).to_be_in_viewport()
+
+
+def test_a_csv_file_in_a_code_page_is_read_once_the_broker_has_chosen_its_encoding(corridor, computers):
+    page = computers.enter(corridor, "declarant", link={"to": "lodge"}, language="kk")
+    kazakh = "Наименование;Код ТН ВЭД;Вес брутто, кг\nБидай ұны;110100;500\n".encode("kz1048")
+    chinese = "品名,商品编码,毛重(kg)\n轮胎,401110,500\n".encode("gbk")
+    for data, encoding, name in ((kazakh, "kz1048", "Бидай ұны"), (chinese, "gb18030", "轮胎")):
+        upload(page, "#import", f"{encoding}.csv", data)
+        expect(page.locator("[role=alert]")).to_contain_text("мәтін UTF-8 кодтауында емес")
+        page.click(f"[data-encoding={encoding}]")
+        expect(field(page, "goods.0.description")).to_have_value(name)
+
+    # A changed layout reads the file again.
+    page.get_by_label("C").and_(page.locator(".sheet-grid select")).last.select_option("net_mass")
+    expect(page.locator("#confirm-layout")).to_be_visible()
+    expect(page.locator(".sheet-items")).to_contain_text("轮胎")

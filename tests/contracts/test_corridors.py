@@ -23,7 +23,7 @@ AMUR = AMUR_FILE.read_text()
 BAKHTY, DOSTYK = "KZ/BAKHTY@46672000,82735000", "KZ/DOSTYK@45250000,82480000"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_file_survives_editors_the_ledger_and_being_written_again(encoding):
     corridor = parse_corridor_file(AMUR.replace("\n", "\r\n").replace("+09:00", "UTC-3:30").encode(encoding))
     assert corridor.derived_parameters() == {"posts": "RU/KANIKURGAN CNHEK", "zones": "RU-0330 CN+0800"}

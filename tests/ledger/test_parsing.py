@@ -20,9 +20,9 @@ from comity._ledger.parsing.xml_encoding import xml_to_utf8
 LETTER = "Астык Агро\n\n塔城面粉厂\n"
 
 
-@pytest.mark.parametrize("codec", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-32"])
+@pytest.mark.parametrize("codec", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("line_end", ["\n", "\r\n", "\r"])
-def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_end: str) -> None:
+def test_text_is_the_same_with_a_byte_order_mark_and_with_any_line_ends(codec: str, line_end: str) -> None:
     data = ("a" + LETTER).replace("\n", line_end).encode(codec)
     assert decode_text(data) == "a" + LETTER
     assert list(non_empty_lines(decode_text(data))) == [(1, "aАстык Агро"), (3, "塔城面粉厂")]
@@ -31,17 +31,26 @@ def test_text_is_the_same_in_every_utf_and_with_any_line_ends(codec: str, line_e
 @pytest.mark.parametrize(
     ("data", "says"),
     [
-        (LETTER[:11].encode("cp1251"), "line 1: is not UTF-8: save it as UTF-8 .*'Астык' in WINDOWS-1251"),
-        ("\n塔城".encode("gb18030"), "line 2: is not UTF-8: .*'塔城' in GB18030"),
-        ("Müller".encode("cp1252"), "'Müller' in WINDOWS-1252"),
         (b"PK\x03\x04...", "an Excel workbook"),
         (b"%PDF-1.7", "a PDF"),
-        (b"one\ntw\0o", "line 2: expected text, got a zero byte"),
-        ("one".encode("utf-16")[:-1], "is truncated"),
     ],
 )
 def test_binary_formats_are_named_in_the_error(data: bytes, says: str) -> None:
     with pytest.raises(UnparsableInput, match=says):
+        decode_text(data)
+
+
+@pytest.mark.parametrize("codec", ["kz1048", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
+def test_text_that_is_not_utf8_is_refused_with_advice(codec: str) -> None:
+    with pytest.raises(UnparsableInput, match=r"is not UTF-8: save it as UTF-8$"):
+        decode_text("flour,ұны\n".encode(codec))
+
+
+@pytest.mark.parametrize("codec", ["utf-16-le", "utf-16-be"])
+def test_utf16_without_a_mark_is_refused_although_its_bytes_are_valid_utf8(codec: str) -> None:
+    data = "flour,Астык\n".encode(codec)
+    assert data.isascii()
+    with pytest.raises(UnparsableInput, match="has a zero byte"):
         decode_text(data)
 
 
@@ -59,6 +68,7 @@ def xml(encoding: str, content: str) -> str:
     [
         (xml("windows-1251", "Астык"), "cp1251"),
         (xml("windows-1251", "Astyk"), "cp1251"),
+        (xml("KZ-1048", "Бидай ұны"), "kz1048"),
         (xml("GBK", "塔城面粉厂"), "gb18030"),
         (xml("UTF-8", "Астык"), "utf-8"),
         (xml("windows-1251", "Астык"), "utf-16"),
@@ -73,7 +83,7 @@ def test_xml_is_read_by_its_byte_order_mark_or_else_its_declaration(text: str, c
     ("encoding", "says"),
     [
         ("rot13", "line 1: expected one of the encodings"),
-        ("cp1251", "line 2: declares cp1251, but is also valid UTF-8"),
+        ("cp1251", "line 2: is stated to be CP1251, but is also valid UTF-8"),
     ],
 )
 def test_the_encoding_of_xml_is_never_guessed(encoding: str, says: str) -> None:
@@ -171,7 +181,7 @@ def test_empty_lines_in_json_lines_are_skipped() -> None:
 
 def test_toml_is_the_same_with_a_mark_and_windows_line_ends_and_faults_have_lines() -> None:
     text = 'name = "бахты"\n\n[[peers]]\nname = "a"\n[[peers]]\nname = "b"\n'
-    saved = (text.encode("utf-8-sig"), text.replace("\n", "\r\n").encode(), text.encode("utf-16"))
+    saved = (text.encode("utf-8-sig"), text.replace("\n", "\r\n").encode())
     for data in (*saved, "\ufeff" + text, text.replace("\n", "\r")):  # the gateway gets a mapping as text
         document = TomlText(data)
         assert document.values == {"name": "бахты", "peers": [{"name": "a"}, {"name": "b"}]}

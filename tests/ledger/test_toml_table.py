@@ -34,7 +34,7 @@ every_user = pytest.mark.parametrize("read", [as_configuration, as_scenario, as_
 
 
 @every_user
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n"])
 def test_encoding_and_line_ends_change_nothing(tmp_path, read, encoding, newline):
     path = tmp_path / "file.toml"

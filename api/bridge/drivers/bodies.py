@@ -5,13 +5,12 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from contextlib import suppress
 from email.parser import BytesParser
 from typing import Any
 from xml.etree import ElementTree
 
-from comity._api.bridge.report import Unreadable
-from comity._ledger.parsing.text import UnparsableInput, detect_utf
+from comity._api.bridge.report import Unreadable, decode_as
+from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.xml_encoding import xml_to_utf8
 
 MAX_ELEMENTS = 250_000
@@ -49,15 +48,6 @@ def parse_xml(document: bytes | str, advice: str = "") -> ElementTree.Element:
         return ElementTree.fromstring(text)
     except (UnparsableInput, ElementTree.ParseError, UnicodeError) as error:
         raise Unreadable(f"is not valid XML ({error}){advice}") from error
-
-
-def decode_as(data: bytes, encodings: Sequence[str]) -> str:
-    """Decode text in the first encoding that fits. UTF-16 and a byte order mark are recognised by themselves."""
-    detected = detect_utf(data)
-    for encoding in encodings if encodings and detected == "utf-8" else (detected,):
-        with suppress(UnicodeError):
-            return data.decode(encoding).strip("\0 \t\r\n")
-    raise Unreadable(f"is not in {' or '.join(encodings) or 'UTF-8'}: set `encoding` in the reader's map")
 
 
 def parse_tree(document: bytes, encodings: Sequence[str]) -> Any:

@@ -16,6 +16,9 @@ An input recognises each message by its content:
 - `{"id": "7", "kind": "declaration.release", "subject": UCR, "payload": {}}` becomes that statement. `code` may replace
   `kind`, and `reference` may replace `subject`.
 
+JSON must be in UTF-8, and XML in the encoding that it declares. For CSV that is not in UTF-8, set the input's
+[`encoding`](docs/reference/spreadsheets.md#encodings).
+
 The log names the UCR of each message that led to a statement.
 """
 
@@ -38,6 +41,7 @@ from comity._api.documents.formats import registry, xml
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity._api.documents.formats.questions import with_encoding
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.saved import load_saved
 from comity._api.documents.inbound.inputs import DeclarationFile, ReceiptFile, read_input
@@ -80,8 +84,7 @@ Document = Decision | Export | DeclarationFile | ReceiptFile
 
 
 def _looks_like_json(data: bytes) -> bool:
-    # Without NUL bytes and byte order marks, UTF-16 begins like UTF-8.
-    return data[:256].translate(None, b"\x00\xef\xbb\xbf\xff\xfe").lstrip()[:1] in (b"{", b"[")
+    return data[:256].removeprefix(codecs.BOM_UTF8).lstrip()[:1] in (b"{", b"[")
 
 
 def is_incomplete(data: bytes) -> bool:
@@ -115,7 +118,7 @@ def _check_money(data: bytes, paths: Iterable[str]) -> None:
 
 
 def canonical_form(data: bytes) -> bytes:
-    """Return the same bytes for a message in any encoding, with any line ends, indentation or order of members."""
+    """Return the same bytes for a message with any line ends, indentation, order of members or XML encoding."""
     with suppress(FormatError, UnparsableInput, ValueError):
         if _looks_like_json(data):
             return json.dumps(_parse_message(data), sort_keys=True, default=repr).encode()
@@ -187,7 +190,8 @@ def _import_declaration(file: InputFile, tables: CodeTables) -> DeclarationFile:
 
 def read_options(source: Input, tables: CodeTables) -> ReadOptions:
     """The saved answers are read for each message, so that a new answer applies without a restart."""
-    return ReadOptions(tables, saved=load_saved(source.mappings) if source.mappings else ())
+    saved = load_saved(source.mappings) if source.mappings else ()
+    return ReadOptions(tables, with_encoding({}, source.encoding), saved=saved)
 
 
 def _is_declaration(file: InputFile) -> bool:

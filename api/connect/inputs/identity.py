@@ -4,7 +4,7 @@ The `cti` of a message's statements follows from its identity, so the ledger tak
 
 ### Repeats
 
-Your system may send a message twice, even in another encoding or through another input. The second one changes nothing.
+Your system may send a message twice, even reformatted or through another input. The second one changes nothing.
 The connector recognises it by the first of these identities that the message has:
 
 | identity | the same identity with other content |

@@ -40,15 +40,14 @@ import hashlib
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
 from comity._api.documents.formats import model, registry
 from comity._api.documents.formats.codes import CodeTables
-from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.errors import CsvEncodingError, FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
-from comity._api.documents.formats.interface import InputFile
+from comity._api.documents.formats.interface import CSV_ENCODINGS, InputFile, ReadOptions
 from comity._api.documents.formats.lodging import differences
 from comity._api.documents.formats.names import number_key, plain_key
 from comity._api.documents.formats.ucr import is_of_another_secret, successor
@@ -212,10 +211,24 @@ def _is_guess(result: ImportResult, candidate: Candidate) -> bool:
     original = candidate.original()
     if not original or hashlib.sha256(original).digest() == result.file_sha256:
         return False
-    with suppress(FormatError):
-        lodged = import_file(InputFile(original), ImportOptions()).sheets
-        return bool(lodged) and _numbers_in_text(lodged[0]) not in map(_numbers_in_text, result.sheets)
-    return True
+    ours, readings = list(map(_numbers_in_text, result.sheets)), _readings_of(original)
+    return all(each.sheets and _numbers_in_text(each.sheets[0]) not in ours for each in readings)
+
+
+def _readings_of(original: bytes) -> list[ImportResult]:
+    """Read a lodged file, only to compare it. The ledger does not keep a CSV file's encoding, so each is possible."""
+    readings = []
+    for encoding in CSV_ENCODINGS:
+        options = ImportOptions(read=ReadOptions(columns={"encoding": encoding}))
+        try:
+            readings.append(import_file(InputFile(original), options))
+        except CsvEncodingError:
+            continue
+        except FormatError:
+            pass
+        if encoding == "utf-8":
+            break
+    return readings
 
 
 def _numbers_in_text(sheet: Mapping[str, Any]) -> list[str]:
@@ -286,9 +299,11 @@ def _kind_of(document: Content) -> str:
 
 
 def _identifiers_in(original: bytes) -> dict[str, set[str]]:
-    with suppress(FormatError):
-        return _identifiers(import_file(InputFile(original), ImportOptions()).payload.get("content", {}))
-    return {}
+    found: dict[str, set[str]] = defaultdict(set)
+    for reading in _readings_of(original):
+        for kind, numbers in _identifiers(reading.payload.get("content", {})).items():
+            found[kind] |= numbers
+    return dict(found)
 
 
 def _is_headless(result: ImportResult, lodged: Content) -> bool:

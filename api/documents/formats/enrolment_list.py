@@ -3,7 +3,8 @@
 ### Lists of participants
 
 To enrol many trucks, drop a workbook or CSV on that screen, or use `comity enrol --list`. The headings may also be
-Russian, Kazakh or Chinese.
+Russian, Kazakh or Chinese. CSV must be in UTF-8, or in
+[an encoding that you state](docs/reference/spreadsheets.md#encodings).
 
 | column | content |
 | --- | --- |
@@ -113,9 +114,9 @@ class ListedParticipant:
         return not _PRIVILEGED_ROLES.isdisjoint(self.payload["roles"])
 
 
-def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",)) -> list[ListedParticipant]:
+def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",), encoding: str = "") -> list[ListedParticipant]:
     """Read every row. `roles` applies to rows that name none. Raises FormatError if the file has no such table."""
-    rows = _READER.read(data)
+    rows = _READER.read(data, encoding)
     for row in rows:
         if "valid_until" not in row.columns:
             _refuse_unread_expiry(row)

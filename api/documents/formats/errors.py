@@ -31,6 +31,13 @@ class FormatError(ValueError):
         return str(located(self.found, located(self.where, self.message)))
 
 
+class CsvEncodingError(FormatError):
+    """A CSV file is not in the encoding in which it was read. Only for CSV can the user state another."""
+
+    def __init__(self, message: Message, where: str = "") -> None:
+        super().__init__("encoding", message, where=where)
+
+
 class MissingExtraError(FormatError):
     """A library of the extra `formats` is not installed."""
 

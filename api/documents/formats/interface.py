@@ -22,6 +22,8 @@ from comity._contracts.declaration.procedure_marks import OTHER, RELEASE
 from comity._contracts.kernel.identify import IdentifierKind
 
 MAX_FILE_BYTES = 16 * 1024 * 1024
+# What a user may state as the encoding of a CSV file. KZ-1048 is Windows-1251 with the Kazakh letters.
+CSV_ENCODINGS = ("utf-8", "kz1048", "windows-1251", "gb18030", "windows-1252", "utf-16")
 
 
 @dataclass(frozen=True)

@@ -23,7 +23,7 @@ from comity._api.documents.formats.profiles.profile import (
     Section,
 )
 from comity._api.messages import Message, located, message_of
-from comity._ledger.parsing.text import UnparsableInput
+from comity._ledger.parsing.text import UnparsableInput, WrongEncoding
 from comity._ledger.parsing.toml_table import read_limited
 from comity._ledger.parsing.toml_text import TomlSyntaxError, TomlText
 
@@ -73,6 +73,8 @@ def parse_profile(data: bytes, name: str) -> Profile:
         message = message_of(error.message)
         if isinstance(error, TomlSyntaxError):
             message = Message("profile.not_toml", detail=message)
+        elif isinstance(error, WrongEncoding):
+            message = Message("import.unreadable_text", detail=message)
         where = Message("import.line", line=error.line) if error.line else ""
         raise FormatError("malformed", message, found=name, where=where) from error
     return _Parser(text, name).parse()

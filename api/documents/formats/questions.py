@@ -65,6 +65,11 @@ def with_answers(mapping: Mapping[str, Any], answers: Mapping[str, str]) -> dict
     return dict(mapping)
 
 
+def with_encoding(mapping: Mapping[str, Any], encoding: str) -> dict[str, Any]:
+    """Return a mapping with the encoding that a user has stated outside it, if any."""
+    return with_answers(mapping, {"encoding": encoding} if encoding else {})
+
+
 def overlaid(below: Mapping[str, Any], above: Mapping[str, Any]) -> dict[str, Any]:
     """Return one mapping over another. Their tables are merged, and an empty entry does not hide a filled one."""
     merged = dict(below)

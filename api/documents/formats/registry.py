@@ -41,7 +41,7 @@ from comity._api.documents.formats.wco.xml_reader import XmlRefused, read_docume
 from comity._api.documents.formats.xml import looks_like_xml
 from comity._api.messages import Message, message_of
 from comity._contracts.kernel.identify import canonical
-from comity._ledger.parsing.text import detect_utf
+from comity._ledger.parsing.xml_encoding import markup_of
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
 _ATTACH = Message("import.attach")
@@ -108,7 +108,7 @@ def is_wco(file: InputFile) -> bool:
 def detect(file: InputFile) -> Format:
     """Return the format of a file, or raise a FormatError that says what the file is instead."""
     _check_size(file)
-    if _WEB_PAGE.match(file.data[:1024].decode(detect_utf(file.data), "replace").lstrip("\ufeff")):
+    if _WEB_PAGE.match(markup_of(file.data[:1024])):
         message = Message("import.unsupported", advice=_SAVE_AS_XLSX)
         raise FormatError("unknown_format", message, found=Message("import.web_page"))
     for each in formats().values():
@@ -133,7 +133,8 @@ def detect(file: InputFile) -> Format:
             read_document(file.data)  # only to learn what is wrong, which this reader can tell without lxml
         except XmlRefused as error:
             raise FormatError(error.code, message_of(error), found="XML") from error
-    raise FormatError("unknown_format", expected, found=Message("import.unknown_format"))
+    message = Message("import.text_as_utf8", expected=expected)
+    raise FormatError("unknown_format", message, found=Message("import.unknown_format"))
 
 
 def read(file: InputFile, options: ReadOptions, report: Report, name: str = "") -> tuple[Format, Declaration]:

@@ -53,15 +53,15 @@ class ListReader:
     no_table: str
     normalise: Callable[[str], str] = bare_text
 
-    def read(self, data: bytes) -> list[ListRow]:
+    def read(self, data: bytes, encoding: str) -> list[ListRow]:
         """Raises FormatError if the file has no such table, or is too large."""
         if len(data) > MAX_LIST_BYTES:
             raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_LIST_BYTES, got=len(data)))
-        from comity._api.documents.formats.tabular.mapping import ColumnMapping
+        from comity._api.documents.formats.tabular.mapping import parse_mapping
         from comity._api.documents.formats.tabular.reader import read_sheets
 
-        # By the headings, the CSV reader recognises the separator and the code page.
-        sheets = read_sheets(InputFile(data), ColumnMapping(), Report(), self._count_headings)
+        # By the headings, the CSV reader recognises the separator.
+        sheets = read_sheets(InputFile(data), parse_mapping({"encoding": encoding}), Report(), self._count_headings)
         rows = [row for sheet in sheets if not sheet.hidden for row in self._rows(sheet)]
         if not rows:
             raise FormatError("malformed", Message(self.no_table))

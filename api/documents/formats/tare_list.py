@@ -4,7 +4,8 @@
 
 To attest the empty masses of many vehicles at once, an officer uploads a spreadsheet. It has one tractor, trailer or
 container in each row, and is refused if a second column has plates. A column of the firm's inventory numbers is
-ignored. The headings may also be Russian, Kazakh or Chinese.
+ignored. The headings may also be Russian, Kazakh or Chinese. CSV must be in UTF-8, or in
+[an encoding that you state](docs/reference/spreadsheets.md#encodings).
 
 | column | content |
 | --- | --- |
@@ -126,10 +127,10 @@ class ListedTare:
     problem: Message | None = None
 
 
-def read_tare_list(data: bytes) -> list[ListedTare]:
+def read_tare_list(data: bytes, encoding: str = "") -> list[ListedTare]:
     """Read every row. Raises FormatError if the file has no such table."""
     names = Names(ColumnMapping(), CodeTables())
-    listed = [_listed(row, names) for row in _READER.read(data)]
+    listed = [_listed(row, names) for row in _READER.read(data, encoding)]
     first_rows: dict[str, ListedTare] = {}
     for tare in listed:
         for value in filter(None, (tare.subject, tare.particulars.get("tag"))):

@@ -18,8 +18,8 @@ from comity._api.documents.formats.errors import FormatError, require
 from comity._api.documents.formats.model import MAX_ITEMS
 from comity._api.documents.formats.report import Report, Value
 from comity._api.messages import Message
-from comity._ledger.parsing.text import UnparsableInput, detect_utf
-from comity._ledger.parsing.xml_encoding import xml_to_utf8
+from comity._ledger.parsing.text import UnparsableInput
+from comity._ledger.parsing.xml_encoding import marked_encoding, markup_of, xml_to_utf8
 
 MAX_XML_BYTES = 16 * 1024 * 1024
 MAX_DEPTH = 32
@@ -154,7 +154,7 @@ def parse(data: bytes, report: Report, *, item: str = "") -> Element:
 def outline(data: bytes) -> tuple[tuple[str, str], ...]:
     """Return namespace and name of the outermost elements at the start of a file. Needs no lxml and never raises."""
     # Names are ASCII in every format here, so a wrong encoding must not prevent detection: `parse` reports it.
-    text = data[:_OUTLINE_BYTES].decode(detect_utf(data), "replace").encode("ascii", "replace")
+    text = markup_of(data[:_OUTLINE_BYTES]).encode("ascii", "replace")
     text = _XML_DECLARATION.sub(b"", text)
     if _DOCTYPE.match(text):
         return ()
@@ -181,14 +181,14 @@ def outline(data: bytes) -> tuple[tuple[str, str], ...]:
 
 def looks_like_xml(data: bytes) -> bool:
     """Whether the first character of a file, after blanks, is `<`."""
-    return data[:1024].decode(detect_utf(data), "replace").lstrip().startswith("<")
+    return markup_of(data[:1024]).lstrip().startswith("<")
 
 
 def _utf8(data: bytes) -> bytes:
     if len(data) > MAX_XML_BYTES:
         raise FormatError("too_large", Message("enrol_list.too_large", limit=MAX_XML_BYTES, got=len(data)))
     try:
-        document = xml_to_utf8(data.lstrip() if detect_utf(data) == "utf-8" else data)
+        document = xml_to_utf8(data.lstrip() if marked_encoding(data) == "utf-8" else data)
     except UnparsableInput as error:
         raise FormatError(
             "encoding",

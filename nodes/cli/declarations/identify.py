@@ -76,7 +76,7 @@ def _as_typed(found: Identification) -> Identification:
 
 
 def _read_stdin_lines() -> list[str]:
-    """Read the non-empty lines of standard input, in any common text encoding."""
+    """Read the non-empty lines of standard input."""
     data = sys.stdin.buffer.read(MAX_PIPED_BYTES + 1)
     if len(data) > MAX_PIPED_BYTES:
         click.echo(f"error: standard input: too large: expected at most {MAX_PIPED_BYTES} bytes", err=True)

@@ -13,6 +13,7 @@ from comity._api.documents.formats.errors import FormatError, MissingExtraError
 from comity._api.documents.formats.interface import ReadOptions
 from comity._api.documents.formats.tabular.saved import files_to_save, load_saved
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
+from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.declarations.import_run import ImportJob, input_file
 from comity._nodes.cli.keys import write_all_or_none
 from comity._nodes.cli.offline import stop
@@ -52,6 +53,7 @@ def write_mapping(paths: Sequence[Path], options: ReadOptions, out: Path) -> Non
                 stop(f"{file.name}: --write-mapping: expected a spreadsheet, got {found.title}", EXIT_USAGE)
         text = tabular.draft_mapping(files[0], options, files[1:])
     except FormatError as error:
-        stop(f"{first}: {error}", EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_FAILED)
+        status = EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_FAILED
+        stop(f"{first}: {with_encoding_advice(error)}", status)
     write_all_or_none((out, text.encode(), PRIVATE_FILE_MODE))
     click.echo(f"wrote {out}: edit it, then import {first} with --mapping {out}")

@@ -43,6 +43,7 @@ from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.statement import Statement
 from comity._nodes.cli.connection import signed_statement
+from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.declarations.import_json import json_bytes
 from comity._nodes.cli.declarations.import_network import Gateway
 from comity._nodes.cli.keys import private_key
@@ -102,7 +103,8 @@ def read_job(file: Path, goods: tuple[Path, ...], options: ImportOptions, schema
     except (FormatError, XmlRefused) as error:
         if error.code in ("bad_option", "bad_table"):
             stop(f"{file}: {error}", EXIT_USAGE)
-        return ImportJob(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
+        message = with_encoding_advice(error)
+        return ImportJob(file, report={"file": str(file), "ready": False, "refused": error.code, "message": message})
     return ImportJob(file, result, hashlib.sha256(raw).digest(), goods=goods)
 
 

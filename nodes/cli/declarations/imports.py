@@ -20,7 +20,7 @@ from comity._api.documents.formats.already_lodged import Candidate
 from comity._api.documents.formats.importing import ImportOptions, format_names
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
 from comity._api.documents.formats.previous_leg import PreviousLeg
-from comity._api.documents.formats.questions import with_answers
+from comity._api.documents.formats.questions import with_answers, with_encoding
 from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.documents.formats.ucr import secret_of
 from comity._api.runtime.rare_collections import rare_collections
@@ -29,6 +29,7 @@ from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.json_text import parse_json_text
 from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
+from comity._nodes.cli.csv_encoding import encoding_option
 from comity._nodes.cli.declarations import import_run, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_json import json_bytes
@@ -67,6 +68,7 @@ class _Arguments:
     mapping_path: Path | None
     answers: tuple[str, ...]
     mappings_folder: Path | None
+    encoding: str
     sheet: str
     goods_sheet: str
     mapping_out: Path | None
@@ -151,6 +153,7 @@ class _Arguments:
     show_envvar=True,
     help="Spreadsheets: a folder with one file for each supplier, which keeps your answers, codes and --set parties.",
 )
+@encoding_option
 @click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read, or several as A/B.")
 @click.option("--goods-sheet", default="", metavar="NAME", help="The sheet to read from --goods, if not --sheet.")
 @click.option(
@@ -416,6 +419,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
 
 def _read_options(arguments: _Arguments) -> ReadOptions:
     mapping = with_answers(_mapping(arguments.mapping_path), _pairs("--answer", arguments.answers, str.rpartition))
+    mapping = with_encoding(mapping, arguments.encoding)
     saved = saved_mappings(arguments.mappings_folder)
     previous = PreviousLeg(
         [read_policy(path) for path in arguments.other_ledgers],

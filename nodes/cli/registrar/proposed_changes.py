@@ -198,13 +198,10 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
     from comity._contracts.governance.extra_cosigners import fingerprint
     from comity._ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
 
-    data = read_small_file(path)
     try:
-        text = agreed_lines(decode_pem(data))  # an editor may have saved it in UTF-16
-    except LedgerError as error:
+        text = agreed_lines(decode_text(read_small_file(path)).encode())
+    except (LedgerError, UnparsableInput) as error:
         stop(f"{path}: {error}", EXIT_USAGE)
-    except UnicodeEncodeError:
-        stop(f"{path}: {_not_text(data)}", EXIT_USAGE)
     validators = {} if text is None else _validators_by_key(client.membership()["text"])
     for witness in () if text is None else parse_agreed(text).witnesses:
         if witness.key.public_key in validators:
@@ -217,15 +214,6 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
     present = client.governance().get("further_cosigners")
     change: dict[str, Any] = {} if present is None else {"from": fingerprint(present["text"])}
     return change if text is None else change | {"to": text}
-
-
-def _not_text(data: bytes) -> str:
-    """Return an error message for data that is not UTF-8 text."""
-    try:
-        decode_text(data)
-    except UnparsableInput as error:
-        return str(error)
-    return "expected text in UTF-8"
 
 
 def _validators_by_key(register: str) -> dict[bytes, str]:

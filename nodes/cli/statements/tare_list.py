@@ -8,6 +8,7 @@ from typing import Any, BinaryIO
 
 import click
 
+from comity._nodes.cli.csv_encoding import encoding_option, with_encoding_advice
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.record_text import fields_text
@@ -21,17 +22,18 @@ _RESULTS = {"register": "proposed", "revise": "proposed", "attest": "attested", 
 
 @click.command("import")
 @click.argument("file", type=click.File("rb"))
+@encoding_option
 @click.option("--yes", is_flag=True, help="Sign without asking.")
 @click.option("--dry-run", "only_review", is_flag=True, help="Show the review, and sign nothing.")
 @with_session
-def import_tares(session: Session, file: BinaryIO, yes: bool, only_review: bool) -> None:
+def import_tares(session: Session, file: BinaryIO, encoding: str, yes: bool, only_review: bool) -> None:
     """Propose, attest or adopt the tares of a workbook or CSV, after one review.
 
     FILE has the columns plate and tare, and may have country, tag and type. The first officer to import it proposes
     its rows, a colleague attests them, and an officer of the other side adopts them. A wrong row is named and left
     out, and the exit status is then 1. Importing the file again signs only what is missing.
     """
-    rows = _read(session, file)
+    rows = _read(session, file, encoding)
     due = [row for row in rows if row.get("payload")]
     review = list(table(("ROW", "PLATE OR CONTAINER", "STEP", ""), [_review_cells(row) for row in rows]))
     if only_review:
@@ -49,17 +51,17 @@ def import_tares(session: Session, file: BinaryIO, yes: bool, only_review: bool)
     _report(session, [{"state": row["step"], "detail": row.get("problem")} | row for row in rows])
 
 
-def _read(session: Session, file: BinaryIO) -> list[dict[str, Any]]:
+def _read(session: Session, file: BinaryIO, encoding: str) -> list[dict[str, Any]]:
     from comity._api.client.http import ProblemError
     from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 
     try:
-        return list(session.client._tare_list(file.read(MAX_LIST_BYTES + 1))["rows"])
+        return list(session.client._tare_list(file.read(MAX_LIST_BYTES + 1), encoding)["rows"])
     except ProblemError as error:
         if error.code == "not_found":
             stop("only an officer can import tares", EXIT_FAILED)
         if error.code in ("bad_document", "too_large"):
-            stop(f"{file.name}: {error}", EXIT_USAGE)
+            stop(f"{file.name}: {with_encoding_advice(error)}", EXIT_USAGE)
         raise
 
 

@@ -231,13 +231,13 @@ def saved(text: str, separator: str, above: str = "", codec: str = "utf-8") -> b
     "data",
     [
         saved(GOODS, ";"),
-        saved(GOODS, "\t", codec="utf-16"),
+        saved(GOODS, "\t"),
         saved(GOODS, ",", "TN VED as of 1 January 2026,,,,\n,,,,\n", "utf-8-sig"),
         saved(GOODS, ";", "sep=;\n"),
         saved(GOODS.replace("hscode,description", "Код ТН ВЭД,Наименование"), ";"),
         saved(GOODS.replace("1005900001", "1005 90 000 1").replace("100199,", "1001.99 ,"), ","),
     ],
-    ids=["semicolons", "tabs in UTF-16", "a title", "Excel's own line", "Russian headings", "codes in groups"],
+    ids=["semicolons", "tabs", "a title", "Excel's own line", "Russian headings", "codes in groups"],
 )
 def test_a_table_of_goods_is_the_same_however_a_spreadsheet_saves_it(
     tmp_path: Path, tables: ReferenceTables, data: bytes

@@ -108,13 +108,13 @@ def test_a_validator_process_exits_with_2(tmp_path: Path, key: bytes, words: str
     assert (done.returncode, words in done.stderr) == (2, True)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_password_is_read_as_any_editor_saves_it(tmp_path: Path, encoding: str) -> None:
     (tmp_path / "password").write_bytes("пароль 1\r\n".encode(encoding))
     assert read_password(tmp_path / "password") == "пароль 1"
 
 
-@pytest.mark.parametrize("content", [b"", b"hunter2\nhunter3\n", b"hunter2\xe9"])
+@pytest.mark.parametrize("content", [b"", b"hunter2\nhunter3\n", b"hunter2\xe9", "hunter2".encode("utf-16")])
 def test_a_wrong_password_file_is_named_but_not_quoted(tmp_path: Path, content: bytes) -> None:
     (tmp_path / "password").write_bytes(content)
     with pytest.raises(CredentialError, match="password: ") as raised:

@@ -37,7 +37,7 @@ def test_a_text_only_reader_delivers_the_complete_pass() -> None:
         PASS.decode()
     assert CODE.isascii()
     assert CODE.startswith(CODE_START)
-    saved = [CODE.decode().encode(codec) for codec in ("utf-8-sig", "utf-16")]
+    saved = [CODE.decode().encode("utf-8-sig")]
     saved += [empty_line + CODE for empty_line in (b"\n", b"\r\n", b" \n", b"\t\n")]
     for typed in (
         CODE,

@@ -120,7 +120,7 @@ def test_a_complete_line_ignores_even_a_damaged_context(folder):
     assert "kz.toml: gateways: expected a list" in run("queue", 2).stderr
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_context_may_be_saved_by_any_editor(folder, encoding):
     (folder / "kz.toml").write_text((folder / "kz.toml").read_text(), encoding=encoding, newline="\r\n")
     assert connection("queue") == KZ

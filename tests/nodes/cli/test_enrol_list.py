@@ -28,7 +28,9 @@ def test_a_registrar_among_trucks_gets_a_warning_and_at_a_terminal_a_question(
     monkeypatch.setattr(_enrol_list, "sign_and_send", lambda *arguments: [{"index": 1} for _ in arguments[-1]])
     monkeypatch.setattr(_enrol_list, "_is_interactive", lambda: is_interactive)
     results = []
-    command = click.Command("enrol", callback=lambda: results.extend(_enrol_list.enrol_list("", "", "", sheet, (), {})))
+    command = click.Command(
+        "enrol", callback=lambda: results.extend(_enrol_list.enrol_list("", "", "", sheet, "", (), {}))
+    )
     warnings = run_command(command=command, input=answer).stderr
     assert [each["state"] for each in results] == states
     assert (warnings.count("WARNING"), "row 3 enrols kz/b as customs.registrar" in warnings) == (1, True)

@@ -45,13 +45,15 @@ def sign(key: Path, name: str, data: bytes) -> Any:
     ("name", "data"),
     [
         ("p.json", WRITTEN.encode("utf-8-sig")),
-        ("p.txt", WRITTEN.replace("\n", "\r\n").encode("utf-16")),
+        ("p.txt", WRITTEN.replace("\n", "\r\n").encode("utf-8-sig")),
         ("P.JSON", WRITTEN.replace("24500000", "24500000.0").encode()),
         ("P.CBOR", cbor.encode(PAYLOAD)),
         ("payload", cbor.encode(PAYLOAD)),
     ],
 )
-def test_a_payload_is_the_same_in_any_encoding_and_under_any_file_name(key: Path, name: str, data: bytes) -> None:
+def test_a_payload_is_the_same_with_a_byte_order_mark_and_under_any_file_name(
+    key: Path, name: str, data: bytes
+) -> None:
     result = sign(key, name, data)
     assert result.exit_code == EXIT_OK, result.output
     assert parse_statement((key.parent / "s.cose").read_bytes()).payload == PAYLOAD
@@ -80,9 +82,14 @@ def test_a_payload_error_names_its_line_and_nothing_is_signed(key: Path, old: st
 def test_the_kind_of_a_key_file_is_detected_from_its_content(key: Path) -> None:
     shown = run_command("keys", "show", key).output
     (key.parent / "K.PUB").write_bytes(Path(f"{key}.pub").read_bytes())
-    (key.parent / "piped.pub").write_bytes(key.read_text().replace("\n", "\r\n").encode("utf-16"))
+    (key.parent / "piped.pub").write_bytes(key.read_text().replace("\n", "\r\n").encode("utf-8-sig"))
     for name in ("K.PUB", "piped.pub"):
         assert run_command("keys", "show", key.parent / name).output == shown
+
+
+def test_a_key_that_was_saved_as_utf16_is_refused_with_advice(key: Path) -> None:
+    key.write_bytes(key.read_text().encode("utf-16"))
+    assert "is not saved as UTF-8" in run_command("keys", "show", key, status=2).output
 
 
 @pytest.mark.parametrize(

@@ -117,7 +117,7 @@ def test_a_key_in_a_file_is_checked_too(tmp_path: Path) -> None:
     assert "good_for: log, cosigner" in checked.output
 
 
-@pytest.mark.parametrize("encoding", ["ascii", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["ascii", "utf-8-sig"])
 def test_a_public_key_is_read_as_pem_but_a_private_key_is_not(tmp_path: Path, encoding: str) -> None:
     key = PrivateKey.generate()
     public = load_pem_private_key(key.to_pem(), None).public_key()

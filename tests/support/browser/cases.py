@@ -105,7 +105,7 @@ def good() -> tuple[Case, ...]:
         Case("back.pass", signed(replace(crossing_pass().facts, state="sent_back")).encode()),
         Case("typed.pass", encode_pass_code(crossing_pass().encode()).encode() + b"\r\n"),
         Case("pasted.pass", b"\r\n" + encode_pass_code(crossing_pass().encode()).encode()),
-        Case("saved.pass", encode_pass_code(crossing_pass().encode()).lower().encode("utf-16")),
+        Case("saved.pass", encode_pass_code(crossing_pass().encode()).lower().encode("utf-8-sig")),
         Case("mailed.pass", re.sub(b"(.{76})", rb"\1\r\n", encode_pass_code(crossing_pass().encode()).encode())),
         Case("a.crossing", book.certificate(record=False)),
         Case("recorded.crossing", book.certificate()),

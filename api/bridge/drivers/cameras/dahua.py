@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import Any
 
 from comity._api.bridge.drivers.cameras.capture import Capture
-from comity._api.bridge.report import Unreadable
+from comity._api.bridge.report import Unreadable, decode_as
 
 PATH_PREFIX = "NotificationInfo"
 _PICTURES = ("NormalPic", "VehiclePic", "CutoutPic")
@@ -36,11 +36,10 @@ def read(payload: bytes) -> Capture | None:
 
 
 def _parse_json(payload: bytes) -> dict[str, Any]:
-    for encoding in ("utf-8-sig", "gb18030"):
-        with suppress(ValueError, RecursionError):
-            message = json.loads(payload.decode(encoding), strict=False)
-            if isinstance(message, dict):
-                return message
+    with suppress(ValueError, RecursionError, Unreadable):
+        message = json.loads(decode_as(payload, ("utf-8", "gb18030")), strict=False)
+        if isinstance(message, dict):
+            return message
     raise Unreadable("expected a JSON object")
 
 

@@ -44,7 +44,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from comity._api.bridge.drivers.bodies import JPEG_START, decode_as, multipart_parts, parse_tree
+from comity._api.bridge.drivers.bodies import JPEG_START, multipart_parts, parse_tree
 from comity._api.bridge.drivers.cameras.capture import MAX_POST_BYTES
 from comity._api.bridge.drivers.indicators.driver import parse_mass_g
 from comity._api.bridge.drivers.paths import FieldPath, entries
@@ -55,7 +55,7 @@ from comity._api.bridge.lane.devices.message import (
     MAX_REPEATED_ENTRIES,
     READING_FIELDS,
 )
-from comity._api.bridge.report import MAX_NAME_CHARS, Unreadable
+from comity._api.bridge.report import MAX_NAME_CHARS, Unreadable, decode_as
 
 HERE: Final = FieldPath("", ())
 _FLAGS: Final = {"true": True, "1": True, "false": False, "0": False}

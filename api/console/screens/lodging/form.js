@@ -13,7 +13,6 @@ import {
   CheckboxField,
   DropZone,
   documentKindName,
-  ErrorNotice,
   FileField,
   FormError,
   html,
@@ -21,7 +20,6 @@ import {
   Loaded,
   MassField,
   MoneyField,
-  messageText,
   Notice,
   NumberField,
   Page,
@@ -38,6 +36,7 @@ import { ONWARD_SUFFIXES } from "../journeys/onward.js";
 import { unavailableText } from "../records/decision.js";
 import { cachedView } from "../records/profiles.js";
 import { ReasonField, reasonValues } from "../records/reason-field.js";
+import { UnreadableFile } from "../records/unreadable.js";
 import {
   copyOf,
   currencyOf,
@@ -77,8 +76,11 @@ export const PARTICIPANT_PATTERN = "^[a-z0-9][a-z0-9./_-]{0,63}$";
 
 function FromFile({ form, kind }) {
   const [reading, setReading] = useState(/** @type {any} */ (null));
+  // An encoding holds for the files that were dropped together, and never for the next ones.
+  const dropped = useRef({ files: /** @type {File[]} */ ([]), encoding: "" });
   const { run, busy, error } = useAction(async (/** @type {File | File[]} */ chosen, /** @type {any} */ given) => {
     const file = Array.isArray(chosen) ? await mainFile(chosen) : chosen;
+    const encoding = dropped.current.files.includes(file) ? dropped.current.encoding : (reading?.encoding ?? "");
     const { home, partner, content } = withoutFile(form.values);
     // A sheet names no countries, and the gateway needs them to find an earlier lodging of it.
     const route = { "fields.dispatch_country": content.origin, "fields.destination_country": content.destination };
@@ -87,7 +89,7 @@ function FromFile({ form, kind }) {
       const answer = Object.entries({ ...route, ...answers }).flatMap(([key, text]) =>
         text ? [`${key}=${text}`] : [],
       );
-      return get(query("v1/import", { home, partner, answer }), options);
+      return get(query("v1/import", { home, partner, answer, encoding }), options);
     };
     const found = given
       ? { ...reading, report: await read({ ...reading.saved, ...given }) }
@@ -95,7 +97,7 @@ function FromFile({ form, kind }) {
     const { report } = found;
     const isOpen = report.questions.length > 0 || Boolean(given && !given.confirm);
     if (given && !isOpen) saveLayouts(found);
-    setReading({ ...found, file, given: given ?? {}, isOpen });
+    setReading({ ...found, file, encoding, given: given ?? {}, isOpen });
     // Nothing of an earlier reading stays, and nothing is filled in until the layout is settled.
     const typed = withoutFile(form.values, file === reading?.file);
     form.replace(isOpen ? typed : imported(typed, report, file, kind !== LODGE));
@@ -103,6 +105,10 @@ function FromFile({ form, kind }) {
     if (!isOpen && report.elements.some(({ fate, value }) => fate === "fault" && value))
       setTimeout(() => form.validate());
   });
+  const take = (files, encoding) => {
+    dropped.current = { files, encoding };
+    run(files, undefined);
+  };
   const answer = (more) => run(reading.file, { ...reading.given, confirm: "", ...more });
   const reset = () => {
     forgetLayouts(reading);
@@ -112,10 +118,10 @@ function FromFile({ form, kind }) {
   const isFilled = Boolean(original || reading) || kind !== LODGE;
   const forget = () => form.replace({ ...form.values, original: undefined });
   return html`
-    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && run(files, undefined)}>
+    <${DropZone} id="import" class="sr-only" compact=${isFilled} multiple accept=".xml,.xlsx,.xls,.ods,.csv,.tsv,.txt,${ONWARD_SUFFIXES}" onFiles=${(files) => files.length && take(files, "")}>
       <strong>${t(busy ? "lodge.reading" : "lodge.drop")}</strong> ${!isFilled && html`<span class="hint">${t("lodge.formats")}</span>`}
     <//>
-    ${error?.code === "bad_document" ? html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageText(error.problem.detail_message, error.message)}<//>` : html`<${ErrorNotice} error=${error} />`}
+    <${UnreadableFile} error=${error} onEncoding=${(encoding) => take(dropped.current.files, encoding)} />
     ${original && html`<${Notice} tone="success" title=${t("lodge.imported", { name: original.name })} action=${html`<${Button} small onClick=${forget}>${t("lodge.detach")}<//>`}>${t("lodge.imported.about")}<//>`}
     ${reading && html`<${FileReading} reading=${reading} answer=${answer} reset=${reset} busy=${busy} />`}
     <${Remarks} remarks=${form.values.remarks} />

@@ -39,11 +39,14 @@ export async function readWithSaved(read) {
 
 const storageKeys = ({ id, report }) => [id, report.layouts[0]?.id].filter(Boolean).map(storageKey);
 
-/** Keep the layouts of all the files of a consignment. The form has the parties and the countries itself. */
+/**
+ * Keep the layouts of all the files of a consignment. The form has the parties and the countries itself, and a layout
+ * is found only once the encoding is known.
+ */
 export function saveLayouts(reading) {
   const entries = reading.report.layouts.flatMap(({ answers }, at) =>
     Object.entries(answers)
-      .filter(([key]) => !/^(buyer$|fields\.)/.test(key))
+      .filter(([key]) => !/^(buyer$|encoding$|fields\.)/.test(key))
       .map(([key, text]) => [`file${at + 1}.${key}`, text]),
   );
   for (const key of storageKeys(reading)) localStorage.setItem(key, JSON.stringify(Object.fromEntries(entries)));

@@ -5,7 +5,9 @@ import { GatewayError, get } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { sign } from "../../core/outbox.js";
 import { errorText } from "../../core/terms.js";
-import { DropZone, ErrorNotice, failureText, html, messageSentence, Notice, useAction } from "../../ui/index.js";
+import { DropZone, failureText, html, useAction } from "../../ui/index.js";
+import { useRef } from "../../vendor/hooks.js";
+import { UnreadableFile } from "./unreadable.js";
 
 const SEQUENCE_STATEMENTS = 50;
 
@@ -53,14 +55,17 @@ export async function signAll(rows, statementOf, report) {
 }
 
 export function ListDrop({ onFile, children }) {
-  const { run, busy, error } = useAction(onFile);
-  const unreadable = html`<${Notice} tone="danger" role="alert" title=${t("lodge.unreadable")}>${messageSentence(error?.problem.detail_message, error?.message ?? "")}<//>`;
+  const dropped = useRef(null);
+  const { run, busy, error } = useAction((/** @type {any} */ file, /** @type {string} */ encoding) => {
+    dropped.current = file;
+    return onFile(file, encoding);
+  });
   return html`
     <div class="stack">
-      <${DropZone} id="list" accept=".xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file)}>
+      <${DropZone} id="list" accept=".xlsx,.csv,.tsv,.txt" onFiles=${([file]) => file && run(file, "")}>
         <strong>${t(busy ? "lodge.reading" : "enrol.drop")}</strong> <span class="hint">${t("enrol.formats")}</span>
       <//>
-      ${error?.code === "bad_document" ? unreadable : html`<${ErrorNotice} error=${error} />`}
+      <${UnreadableFile} error=${error} onEncoding=${(encoding) => run(dropped.current, encoding)} />
       ${children}
     </div>
   `;

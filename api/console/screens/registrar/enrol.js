@@ -56,7 +56,7 @@ const COLUMN_NAMES = {
 const FIELD_OF_COLUMN = { id: "id", key: "file", roles: "role" };
 const MAX_KEY_FILE_BYTES = 8_192;
 
-const readParticipants = (body, role) => readList(query("v1/enrolment-lists", { role }), body);
+const readParticipants = (body, role, encoding = "") => readList(query("v1/enrolment-lists", { role, encoding }), body);
 const enrolmentOf = ({ id, payload }) => ({ kind: "registry.enrol", subject: id, payload: withBytes(payload) });
 
 function OneKey({ onRows }) {
@@ -64,7 +64,8 @@ function OneKey({ onRows }) {
   const read = async ({ id, role, file }) => {
     const bytes = new Uint8Array(await file.slice(0, MAX_KEY_FILE_BYTES).arrayBuffer());
     const text = new TextDecoder().decode(bytes);
-    if (text.includes("PRIVATE")) throw new FormError(t("enrol.private"), "file");
+    // In UTF-16, zero bytes stand between the letters.
+    if (text.replaceAll("\0", "").includes("PRIVATE")) throw new FormError(t("enrol.private"), "file");
     // A .pub file is binary; any other form of a key is text.
     const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
     const list = toCsv([
@@ -105,7 +106,7 @@ function Start({ onRows }) {
   return html`
     <div class="split">
       <${Card} title=${t("enrol.many")} actions=${html`<${Button} small variant="quiet" icon="download" onClick=${template}>${t("enrol.template")}<//>`}>
-        <${ListDrop} onFile=${async (file) => onRows(await readParticipants(file, "truck"))}>
+        <${ListDrop} onFile=${async (file, encoding) => onRows(await readParticipants(file, "truck", encoding))}>
           <${Facts} items=${[[id, t("form.example", { text: exampleId() })], [key, t("enrol.key.column")], [optional.join(", "), t("enrol.optional_columns")]]} />
         <//>
       <//>

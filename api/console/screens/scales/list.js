@@ -2,6 +2,7 @@
 
 import { saveBlob, toCsv } from "../../core/files.js";
 import { decimal, mass } from "../../core/format.js";
+import { query } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { href } from "../../core/router.js";
 import { actionName } from "../../core/terms.js";
@@ -73,7 +74,7 @@ export function TareList() {
   const template = () => saveBlob(new Blob([toCsv([headings])], { type: "text/csv" }), "tares.csv");
   const start = html`
     <${Card} title=${t("enrol.many")} actions=${html`<${Button} small variant="quiet" icon="download" onClick=${template}>${t("enrol.template")}<//>`}>
-      <${ListDrop} onFile=${async (file) => setRows(await readList("v1/tare-lists", file))}><p>${t("tares.headings")}</p><//>
+      <${ListDrop} onFile=${async (file, encoding) => setRows(await readList(query("v1/tare-lists", { encoding }), file))}><p>${t("tares.headings")}</p><//>
     <//>
   `;
   return html`

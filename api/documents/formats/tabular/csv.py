@@ -1,4 +1,31 @@
-"""Reads CSV as spreadsheets save it. The separator and code page are those with which the headings are recognised."""
+"""Reads CSV as spreadsheets save it. The separator is the one with which the headings are recognised.
+
+## Encodings
+
+A CSV file is read as UTF-8, which Excel writes as *CSV UTF-8*. Excel's plain *CSV* and *Unicode Text* are refused
+unless you state their encoding. Comity never guesses it, because a wrong guess would change names that are then signed.
+A workbook needs none of this.
+
+| encoding | for |
+| --- | --- |
+| `kz1048` | Kazakh, and Russian. Read as `windows-1251`, its `ұны` would become `ўны` |
+| `windows-1251` | Russian |
+| `gb18030` | Chinese, including GBK and GB 2312 |
+| `windows-1252` | Western European languages |
+| `utf-16` | *Unicode Text*, and the output of Windows PowerShell, with their byte order mark |
+
+- **The commands** `comity import`, `comity enrol --list` and `comity equipment import` take `--encoding`.
+- **The console** offers the encodings when it refuses a file.
+- **The connector** takes `encoding` in an input, for all its CSV files.
+- **The HTTP API** takes the parameter `encoding` wherever it takes a spreadsheet. In the Python SDK's `lodge`, it is
+  one of the `answers`.
+- **A [mapping](#the-mapping)** has the key `encoding`. It is saved for the supplier, and then applies to that
+  supplier's files that are not UTF-8, unless you state another.
+
+Check the names in the result, because a code page accepts nearly any file. A file that Excel saved as *CSV UTF-8* is
+marked as such, and is read so whatever you state. An unmarked file that is valid both in UTF-8 and in the stated code
+page is refused, unless it is plain ASCII.
+"""
 
 from __future__ import annotations
 
@@ -10,14 +37,16 @@ from functools import partial
 from io import StringIO
 from itertools import islice
 
-from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.errors import CsvEncodingError, FormatError
+from comity._api.documents.formats.interface import CSV_ENCODINGS
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.tabular.grid import Kind, Sheet
 from comity._api.documents.formats.tabular.headings import MAX_ROWS_TO_HEADING, heading_score
 from comity._api.documents.formats.tabular.mapping import ColumnMapping
 from comity._api.messages import Message
 from comity._ledger.parsing.table import SEPARATORS
-from comity._ledger.parsing.text import CODE_PAGES, UnparsableInput, decode_text, detect_utf
+from comity._ledger.parsing.text import AmbiguousEncoding, UnparsableInput, WrongEncoding, decode_text
+from comity._ledger.parsing.xml_encoding import markup_of
 
 HeadingCounter = Callable[[list[str]], int]  # how many fields of a row are known headings
 
@@ -33,7 +62,7 @@ _CONTROL = re.compile(r"[\x00-\x08\x0e-\x19]")
 
 def looks_like_csv(data: bytes) -> bool:
     """Whether a file is text with a separator, and is neither XML, JSON nor PDF."""
-    start = data[:_SAMPLE_CHARS].decode(detect_utf(data), "replace").lstrip()
+    start = markup_of(data[:_SAMPLE_CHARS]).lstrip()
     if start.startswith(("<", "{", "[", "%PDF-")) or len(_CONTROL.findall(start)) > 1 + len(start) // 100:
         return False
     return any(separator in start for separator in SEPARATORS)
@@ -41,7 +70,7 @@ def looks_like_csv(data: bytes) -> bool:
 
 def read_sheet(data: bytes, mapping: ColumnMapping, report: Report, count: HeadingCounter | None = None) -> Sheet:
     count = count or partial(heading_score, mapping=mapping)
-    text = _decode(data, mapping, report, count)
+    text = _decode(data, mapping.encoding or "utf-8")
     if stated := _SEPARATOR_LINE.match(text):
         separator, text = stated[1], text[stated.end() :]
     else:
@@ -83,22 +112,13 @@ def _score(text: str, separator: str, count: HeadingCounter) -> int:
     return best
 
 
-def _decode(data: bytes, mapping: ColumnMapping, report: Report, count: HeadingCounter) -> str:
+def _decode(data: bytes, encoding: str) -> str:
     try:
-        return decode_text(data)
+        return decode_text(data, encoding)
+    except AmbiguousEncoding as error:
+        raise CsvEncodingError(Message("sheet.encoding_ambiguous", encoding=encoding.upper())) from error
+    except WrongEncoding as error:
+        message = Message("sheet.encoding", encoding=encoding.upper(), choices=CSV_ENCODINGS)
+        raise CsvEncodingError(message, Message("import.line", line=error.line)) from error
     except UnparsableInput as error:
-        refusal = error
-    readings = {}
-    for page in (mapping.encoding,) if mapping.encoding else CODE_PAGES:
-        with suppress(UnicodeError, UnparsableInput):
-            readings[page] = decode_text(data.decode(page).encode())
-    scores = {page: max(_score(text, each, count) for each in SEPARATORS) for page, text in readings.items()}
-    if mapping.encoding in readings:
-        return readings[mapping.encoding]
-    # English headings read the same in every code page, and so decide nothing.
-    as_ascii = max(_score(data[:_SAMPLE_CHARS].decode("ascii", "replace"), each, count) for each in SEPARATORS)
-    best = [page for page, score in scores.items() if score > as_ascii and score == max(scores.values())]
-    if len(best) != 1:
-        raise FormatError("encoding", Message("sheet.encoding", detail=refusal)) from refusal
-    report.note(f"the file is not UTF-8: it was read as {best[0]}, in which its headings are recognised")
-    return readings[best[0]]
+        raise FormatError("malformed", Message("import.unreadable_text", detail=error.message)) from error

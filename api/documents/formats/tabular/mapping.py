@@ -14,7 +14,7 @@ once, draft the file with `--write-mapping`.
   with `amounts`, `quantities` or `masses` instead.
 - A key for one of several files or sheets begins with its number, as in `file2.items` or `sheet3.columns.value`.
   Without one, `items` and `[cells]` are for the first table, and other keys for all.
-- `decimal` is `"."` or `","`. `encoding` is the code page of a CSV file, such as `"windows-1251"`.
+- `decimal` is `"."` or `","`. `encoding` is [that of a CSV file](#encodings), such as `"kz1048"`.
 - `[columns]` gives a heading or a letter for `description`, `specification`, `article`, `tariff_code`, `origin`,
   `quantity`, `unit`, `net_mass`, `net_mass_unit`, `gross_mass`, `gross_mass_unit`, `packages`, `unit_price`, `value`,
   `currency` or `line_number`.
@@ -50,10 +50,10 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from comity._api.documents.formats.errors import FormatError
+from comity._api.documents.formats.interface import CSV_ENCODINGS
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.tabular.grid import MAX_CELLS
 from comity._api.messages import Message
-from comity._ledger.parsing.text import CODE_PAGES
 from comity._ledger.parsing.toml_table import TomlTable
 
 # What a column can hold. The first five are added up, and are checked against total rows.
@@ -69,7 +69,7 @@ POSITION = "#"
 _MASS_UNITS = "kg|t|g|lb|jin"
 # What each setting may be, as a pattern. It is kept in lower case, unless it is a currency.
 _SETTINGS = {
-    "encoding": "|".join((*CODE_PAGES, "KZ1048")).lower(),
+    "encoding": "|".join(CSV_ENCODINGS),
     "decimal": "[.,]",
     "currency": "[A-Z]{3}",
     "amounts": "[A-Z]{3}",

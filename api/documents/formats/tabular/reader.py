@@ -30,7 +30,6 @@ firm's name, such as `1. Maj AD`, so you are asked.
 - Ditto marks, merged codes and names, and a name that continues in the next row.
 - A line's figures beside those of one carton, if they are the carton's times the number of cartons.
 - The currency or unit of mass in the text around the table, if the column names none.
-- CSV in Windows-1251 or GB18030, if the headings show the code page.
 
 These give a warning:
 
@@ -63,12 +62,11 @@ Save these as plain `.xlsx` first: `.xlsb`, workbooks with a password, and web p
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any
 
-from comity._api.documents.formats.errors import FormatError, require
+from comity._api.documents.formats.errors import CsvEncodingError, FormatError, require
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import MAX_ITEMS, Declaration
@@ -198,16 +196,16 @@ def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[
     # The console keeps its answers itself, and sends them under `saved`.
     sent = with_answers({}, given.pop("saved", {}))
     parse_mapping(sent)
+    mapping = parse_mapping(with_saved(given, sent))
     try:
-        mapping = parse_mapping(with_saved(given, sent))
         sheets = read_sheets(file, mapping, report)
-        seller = _seller(sheets, given, options.saved) if options.saved else ""
-        saved = sent or find_saved(options.saved, sheets, seller or mapping.supplier)
-    except FormatError as error:
-        saved = _saved_with_encoding(file, options) if error.code == "encoding" else {}
-        if not saved:
+    except CsvEncodingError:
+        encodings = set() if mapping.encoding else _suppliers_encodings(file, options.saved, mapping.supplier)
+        if len(encodings) != 1:
             raise
-        sheets = read_sheets(file, parse_mapping(saved), report)
+        sheets = read_sheets(file, replace(mapping, encoding=encodings.pop()), report)
+    seller = _seller(sheets, given, options.saved) if options.saved else ""
+    saved = sent or find_saved(options.saved, sheets, seller or mapping.supplier)
     return sheets or [Sheet("", report)], given, saved
 
 
@@ -231,12 +229,16 @@ def _mapping_of(at: int, given: Values, saved: Values, *, is_first: bool) -> Col
     return parse_mapping(with_saved(given, saved))
 
 
-def _saved_with_encoding(file: InputFile, options: ReadOptions) -> Mapping[str, Any]:
-    for saved in (each for each in options.saved if each.get("encoding")):
+def _suppliers_encodings(file: InputFile, saved: Iterable[Values], supplier: str) -> set[str]:
+    """Return the encodings that were stated for this file's supplier. Headings alone may be another supplier's too."""
+    found = set()
+    for each in (each for each in saved if each.get("encoding") and each.get("supplier")):
         with suppress(FormatError):
-            if find_saved([saved], read_sheets(file, parse_mapping(saved), Report()), ""):
-                return saved
-    return {}
+            mapping = parse_mapping(each)
+            sheets = read_sheets(file, mapping, Report())
+            if "encoding" in find_saved([each], sheets, _seller(sheets, {}, [each]) or supplier):
+                found.add(mapping.encoding)
+    return found
 
 
 def read_sheets(

@@ -18,6 +18,8 @@ from comity._api.documents.formats.tabular.grid import Kind, Sheet
 from comity._api.documents.formats.tabular.workbook import MAX_MERGED_RANGES, cell_text, damage_refused, sheets_to_open
 from comity._api.messages import Message
 
+_FIRST_UNICODE_VERSION = 80  # Excel 97
+
 
 def read_sheets(data: bytes, report: Report, chosen: str) -> list[Sheet]:
     """Return every worksheet. Raise FormatError if the workbook is damaged, encrypted or exceeds a limit."""
@@ -28,6 +30,8 @@ def read_sheets(data: bytes, report: Report, chosen: str) -> list[Sheet]:
             if "encrypted" in str(error):
                 raise FormatError("unsupported_format", Message("sheet.encrypted")) from error
             raise
+        if book.biff_version < _FIRST_UNICODE_VERSION and book.codepage is None:  # xlrd would assume Latin-1
+            raise FormatError("encoding", Message("import.unsupported", advice=Message("import.save_as_xlsx")))
         sheets: list[Sheet] = []
         for number in sheets_to_open(book.sheet_names(), chosen):
             name = book.sheet_names()[number]

@@ -18,7 +18,7 @@ and prevents signing.
   currency units.
 - Tariff codes have 6, 8, 10 or 13 digits. Containers, UCRs and countries are validated.
 - A field with one value must agree everywhere that it appears. Repeated containers and documents count once.
-- The declared encoding is used: UTF-8, UTF-16, Windows-1251, KOI8-R, GB 18030 and a few others.
+- The declared encoding is used: UTF-8, UTF-16 with a byte order mark, KZ-1048, Windows-1251, GB 18030 and a few others.
 - DTDs, custom entities, processing instructions, foreign namespaces, mixed content and garbled text are refused.
   Nothing external is read, except your own schemas with `--xsd FOLDER` (extra `wco`).
 """

@@ -32,6 +32,7 @@ from comity._api.gateway.routes.common import (
     problems,
     read_body,
 )
+from comity._api.gateway.routes.csv_encoding import CsvEncoding
 from comity._api.messages import Message, located, message_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.registry.record import decode_participant, key_index_key, participant_key
@@ -98,11 +99,12 @@ async def post_enrolment_list(
     gateway: GatewayDep,
     caller: AnyRegistrar,
     role: Annotated[str, Query(max_length=32, description="The role of rows that name none.")] = "truck",
+    encoding: CsvEncoding = "",
 ) -> Response:
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:
-            listed = await gateway.work.imports.run(caller, read_enrolment_list, data, (role,))
+            listed = await gateway.work.imports.run(caller, read_enrolment_list, data, (role,), encoding)
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     own_key = participant_key(caller.id)

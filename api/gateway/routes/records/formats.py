@@ -25,7 +25,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import ImportOptions, ImportResult, import_file
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions, WriteOptions
 from comity._api.documents.formats.previous_leg import PreviousLeg
-from comity._api.documents.formats.questions import with_answers
+from comity._api.documents.formats.questions import with_answers, with_encoding
 from comity._api.documents.formats.wco import notifications as wco
 from comity._api.documents.history import MAX_HISTORY_ENTRIES, Authority, History, RecordedStatement
 from comity._api.gateway.access.access import Principal
@@ -45,6 +45,7 @@ from comity._api.gateway.routes.common import (
     problems,
     read_body,
 )
+from comity._api.gateway.routes.csv_encoding import CsvEncoding
 from comity._api.gateway.routes.final_movement import final_movement
 from comity._api.gateway.routes.records import lists_request as _lists
 from comity._api.gateway.routes.records import onward_request as _onward
@@ -434,6 +435,7 @@ async def post_import(
         list[str] | None,
         Query(alias="answer", max_length=200, description="`KEY=VALUE` of a reading in `questions`. Repeat for each."),
     ] = None,
+    encoding: CsvEncoding = "",
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if media_type not in (*_IMPORT_MEDIA_TYPES, _onward.MEDIA_TYPE, _lists.MEDIA_TYPE):
@@ -442,7 +444,7 @@ async def post_import(
         raise Problem("bad_request", "answer: expected KEY=VALUE")
     try:
         columns = with_answers(TomlText(mapping).values, dict(each.rsplit("=", 1) for each in answers or ()))
-        read = ReadOptions(gateway.code_tables, columns, sheet)
+        read = ReadOptions(gateway.code_tables, with_encoding(columns, encoding), sheet)
     except UnparsableInput as error:
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):

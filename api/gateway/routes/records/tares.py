@@ -23,6 +23,7 @@ from comity._api.gateway.routes.common import (
     read_body,
     validate_identifier,
 )
+from comity._api.gateway.routes.csv_encoding import CsvEncoding
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.subjects import MrnInPath
 from comity._api.messages import Message, located, message_json
@@ -80,11 +81,13 @@ _PROBLEMS = ("bad_request", *AUTHENTICATION, "not_found", "validators_unreachabl
         **problems(*_PROBLEMS, "bad_document", "too_large", "body_too_slow", "overloaded"),
     },
 )
-async def post_tare_list(request: Request, gateway: GatewayDep, caller: AnyOfficer) -> Response:
+async def post_tare_list(
+    request: Request, gateway: GatewayDep, caller: AnyOfficer, encoding: CsvEncoding = ""
+) -> Response:
     with gateway.attaching.uploading(caller):
         data = await read_body(request, MAX_LIST_BYTES)
         try:
-            listed = await gateway.work.imports.run(caller, _read_list, data)
+            listed = await gateway.work.imports.run(caller, _read_list, data, encoding)
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     version = await evaluate(gateway, lambda working, _: contract_version(working, "equipment"))
@@ -96,11 +99,11 @@ async def post_tare_list(request: Request, gateway: GatewayDep, caller: AnyOffic
     )
 
 
-def _read_list(data: bytes) -> list[ListedTare]:
+def _read_list(data: bytes, encoding: str) -> list[ListedTare]:
     # The readers of spreadsheets would slow down every start of a gateway.
     from comity._api.documents.formats.tare_list import read_tare_list
 
-    return read_tare_list(data)
+    return read_tare_list(data, encoding)
 
 
 def next_step(listed: ListedTare, raw: bytes | None, officer: Principal, version: int) -> dict[str, Any]:

@@ -48,7 +48,7 @@ class Sent:
 
 
 def _saved_again(text, rng, attempt):
-    if attempt and rng.random() < 0.3:
+    if attempt and rng.random() < 0.3 and text.startswith("<"):
         return text.replace('encoding="UTF-8"', 'encoding="UTF-16"').encode("utf-16")
     return text.replace("\n", "\r\n" if attempt % 2 else "\n").encode(rng.choice(("utf-8", "utf-8-sig")))
 

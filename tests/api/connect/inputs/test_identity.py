@@ -60,7 +60,7 @@ REPEATS = {
     ],
     "second input": lambda o: [(control(o, serial=77),), (control(o, serial="77", attempt=2), "amqp", "m9")],
     "receipt": lambda _: [(receipt(),), (receipt("10:31:05.000", "\r\n"), "amqp", "m9")],
-    "no id": lambda o: [(control(o),), (json.dumps(dict(reversed(control(o).items()))).encode("utf-16"),)],
+    "no id": lambda o: [(control(o),), (json.dumps(dict(reversed(control(o).items()))).encode("utf-8-sig"),)],
 }
 
 

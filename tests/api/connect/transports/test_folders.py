@@ -23,7 +23,7 @@ XML = '<?xml version="1.0" encoding="{}"?>\n<DEC_RESULT><NOTE>放行</NOTE></DEC
 JSON = '{"kind": "declaration.release", "payload": {"note": "放行"}}'
 MESSAGES = [
     *(XML.format(encoding).encode(encoding) for encoding in ("utf-8", "utf-16", "gb18030")),
-    *(JSON.encode(encoding) for encoding in ("utf-8", "utf-8-sig", "utf-16")),
+    *(JSON.encode(encoding) for encoding in ("utf-8", "utf-8-sig")),
 ]
 
 

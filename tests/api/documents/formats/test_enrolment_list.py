@@ -37,13 +37,9 @@ def workbook(*rows):
     "data",
     [
         f"id,key,valid until\nkz/truck/a,{HEX},2027-12-31\n".encode(),
-        f"Парк\n\nУчастник;Открытый ключ;Действует до\r\n;;\r\nKZ/Truck/A ;{HEX.upper()};31.12.2027\r\n".encode(
-            "cp1251"
-        ),
-        f"有效期至\t公钥\t编号\n2027年12月31日\t{base64.b64encode(KEY.public.cose_key).decode()}\tkz/truck/a".encode(
-            "gbk"
-        ),
-        f'ID,Public key,Expires,Colour\nkz/truck/a,"{pem_of(KEY)}",2027/12/31,red\n'.encode("utf-16"),
+        f"Парк\n\nУчастник;Открытый ключ;Действует до\r\n;;\r\nKZ/Truck/A ;{HEX.upper()};31.12.2027\r\n".encode(),
+        f"有效期至\t公钥\t编号\n2027年12月31日\t{base64.b64encode(KEY.public.cose_key).decode()}\tkz/truck/a".encode(),
+        f'ID,Public key,Expires,Colour\nkz/truck/a,"{pem_of(KEY)}",2027/12/31,red\n'.encode("utf-8-sig"),
         workbook(
             ["Fleet"], [], [None, "id", "key", "valid_until"], [None, "kz/truck/a", HEX, datetime.date(2027, 12, 31)]
         ),
@@ -54,6 +50,14 @@ def test_every_spelling_gives_the_same_participant(data):
     assert [(each.id, each.payload, each.problems) for each in read_enrolment_list(data)] == [
         ("kz/truck/a", PAYLOAD, {})
     ]
+
+
+def test_a_list_in_a_code_page_is_read_only_if_that_is_stated():
+    data = f"Участник;Открытый ключ;Описание\nkz/truck/a;{HEX};Бидай ұны\n".encode("kz1048")
+    with pytest.raises(FormatError, match="not in UTF-8"):
+        read_enrolment_list(data)
+    (listed,) = read_enrolment_list(data, encoding="kz1048")
+    assert listed.payload["description"] == "Бидай ұны"
 
 
 def test_each_fault_is_named_by_row_and_column():

@@ -262,7 +262,6 @@ def test_extending_does_not_overwrite_a_broader_section_that_says_otherwise(chin
     "save",
     [
         lambda text: text.replace("\n", "\r\n").encode("utf-8-sig"),
-        lambda text: text.encode("utf-16"),
         lambda text: text.replace("CodeTS", "codets").replace("[[product]]", "[[Product]]").encode(),
         lambda text: text.replace('"9405"', "9405").replace('"1001990001"', '" １００１.99 0001 "').encode(),
     ],
@@ -295,6 +294,7 @@ def test_a_wrong_profile_is_refused_with_its_line(chinese, old, new, words):
 def test_a_legacy_encoding_an_empty_file_and_a_large_one_are_refused(chinese):
     for data, words in (
         (chinese.encode("gb18030"), "save it as UTF-8"),
+        (chinese.encode("utf-16"), "save it as UTF-8"),
         (b"", "format"),
         (
             (chinese + '[[product]]\ncode = "100199"\ndescription = "a"\n' * 500).encode(),

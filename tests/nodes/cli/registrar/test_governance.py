@@ -182,7 +182,7 @@ def test_a_validator_is_not_proposed_as_an_extra_cosigner(
         assert (result.exit_code == EXIT_USAGE) is refused, result.output
 
 
-@pytest.mark.parametrize("encoding", ["utf-16", "cp1251"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_the_file_of_extra_cosigners_may_be_saved_by_any_editor(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path, encoding: str
 ) -> None:

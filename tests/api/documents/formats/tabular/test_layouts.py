@@ -84,19 +84,9 @@ def test_every_layout_gives_the_same_goods_and_reports_every_cell(layout, save):
     assert all(value.to or value.why for value in report.values)
 
 
-@pytest.mark.parametrize(
-    ("headings", "separator", "encoding"),
-    [(RUSSIAN, ";", "cp1251"), (CHINESE, ",", "gbk"), (RUSSIAN, "\t", "utf-16"), (CHINESE, "|", "utf-8-sig")],
-)
-def test_separator_and_code_page_follow_from_the_headings(headings, separator, encoding):
-    assert read_cleanly(as_csv([headings, WHEAT, BEEF], separator, encoding)) == EXPECTED
-
-
-def test_a_code_page_is_not_guessed_from_english_headings():
-    data = as_csv([HEADINGS, changed(WHEAT, "Description", "Пшеница")], encoding="cp1251")
-    with pytest.raises(FormatError, match=r"line 2.*'Пшеница' in WINDOWS-1251.*`encoding`"):
-        read(data)
-    assert read_cleanly(data, encoding="windows-1251").items[0].description == "Пшеница"
+@pytest.mark.parametrize(("headings", "separator"), [(RUSSIAN, ";"), (CHINESE, ","), (RUSSIAN, "\t"), (CHINESE, "|")])
+def test_the_separator_follows_from_the_headings(headings, separator):
+    assert read_cleanly(as_csv([headings, WHEAT, BEEF], separator)) == EXPECTED
 
 
 def test_merged_headings_are_read():

@@ -99,7 +99,7 @@ def test_999_items_are_read_and_1000_are_refused():
         (b"a,b\n" + b"1,1\n" * 60_000, "at most 100000 cells"),
         (b"a,b\n" + b"," * 1_100_000, "1000000 fields"),
         (b'Goods,Qty\nTea,5\n"Rice,6\n', "row 3: expected CSV"),
-        (b"Goods,Qty\nTe\0a,5\n", "line 2: expected text, got a zero byte"),
+        (b"Goods,Qty\nTe\0a,5\n", "line 2: the text is not in UTF-8"),
     ],
     ids=range(7),
 )

@@ -139,10 +139,9 @@ def test_paths_count_siblings_of_one_name_and_lines_are_the_documents() -> None:
         ("Астык Агро", "utf-8", "UTF-8"),
         ("Астык Агро", "utf-8-sig", "UTF-8"),
         ("Астык Агро", "utf-16", "UTF-16"),
-        # Saved again by an editor that leaves the first line alone: a mark, or the zero bytes, say what it is.
+        # Saved again by an editor that leaves the first line alone: its mark says what it is.
         ("Астык Агро", "utf-8-sig", "windows-1251"),
         ("Астык Агро", "utf-16", "UTF-8"),
-        ("Астык Агро", "utf-16-le", "UTF-8"),
         ("Астык Агро", "cp1251", "Windows-1251"),
         ("Астык Агро", "koi8-r", "KOI8-R"),
         ("塔城面粉厂", "gb18030", "GB18030"),
@@ -161,8 +160,9 @@ def test_a_document_is_read_in_the_encoding_that_it_has(name: str, codec: str, d
 @pytest.mark.parametrize(
     ("codec", "declared", "says"),
     [
-        ("utf-8", "windows-1251", "line 2, column 1: declares windows-1251, but is also valid UTF-8"),
-        ("cp1251", "UTF-8", "line 2, column 1: is not UTF-8: .*'Астык' in WINDOWS-1251"),
+        ("utf-8", "windows-1251", "line 2, column 1: is stated to be CP1251, but is also valid UTF-8"),
+        ("cp1251", "UTF-8", "line 2, column 1: is not UTF-8: save it as UTF-8"),
+        ("utf-16-le", "UTF-16", "is not UTF-8: save it as UTF-8"),
         ("utf-8", "EBCDIC-CP-US", "expected one of the encodings UTF-8, UTF-16, .*got 'ebcdic-cp-us'"),
         ("cp1251", "ISO-8859-5", "line 2, .*the wrong encoding"),
     ],
