@@ -26,16 +26,14 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Network:
-    """Each authority's country, and the version of `declaration` in force. Empty if the gateway was not reached."""
+    """Each authority's country. Empty if the gateway was not reached."""
 
     authorities: Mapping[str, str] = field(default_factory=dict)
-    contract_version: int | None = None
 
 
 def network_of(client: Client) -> Network:
     authorities = {each["name"]: each["country"] for each in client.status()["authorities"]}
-    versions = {each["name"]: each["version"] for each in client.governance()["contracts"]}
-    return Network(authorities, versions.get("declaration"))
+    return Network(authorities)
 
 
 def find_lodged(

@@ -17,6 +17,7 @@ from comity._api.connect.session import Session
 from comity._api.connect.store import FILE_NAME, Store
 from comity._api.connect.transports.folder_reader import read_limited, waiting_files
 from comity._api.connect.workers import start_outputs
+from comity._api.protocol.required_versions import OutdatedLedger
 
 
 def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
@@ -37,10 +38,16 @@ def dry_run(session: Session, progress: Progress) -> Iterator[dict[str, str]]:
             event = RecordEvent.decode(raw)
             detail = f"{event.kind} about {event.subject}"
             yield {"channel": channel, "name": event.sequence, "action": "send", "detail": detail}
-        judge = session.judge(store)
+        judge, obstacle = session.judge(store), ""
+        try:
+            session.check_contract_versions(store)
+        except OutdatedLedger as error:
+            obstacle = str(error)
         for source in config.inputs:
             for path, _ in waiting_files(source.transport.path) if isinstance(source.transport, Folder) else ():
-                action, detail = _judged(judge, source, path.name, read_limited(path))
+                action, detail = (
+                    ("wait", obstacle) if obstacle else _judged(judge, source, path.name, read_limited(path))
+                )
                 yield {"channel": source.name, "name": path.name, "action": action, "detail": detail}
 
 

@@ -34,7 +34,7 @@ from comity._api.connect.transports.folder_reader import FolderReader
 from comity._api.connect.transports.folders import FolderWriter
 from comity._api.connect.transports.webhook_listener import WebhookListener
 from comity._api.connect.transports.webhooks import WebhookSender
-from comity._api.connect.workers import LedgerWorker, Part, WhenCaughtUp, Worker
+from comity._api.connect.workers import LedgerWorker, Part, WhenLedgerReady, Worker
 from comity._api.runtime.program_metrics import serving_metrics
 from comity._ledger.atomic_files import lock_exclusively
 
@@ -202,10 +202,11 @@ class Connector:
         reader = self._start(_LEDGER, following)
         catch_up = partial(following.wait_past, wake=reader.wake)
         if config.routine is not None:
-            self._start(_ROUTINE, WhenCaughtUp(RoutineClerk(config.routine, session, store, catch_up), following))
+            clerk = RoutineClerk(config.routine, session, store, catch_up)
+            self._start(_ROUTINE, WhenLedgerReady(clerk, following, session, store))
         if config.inputs:
             decider = Decider(config, session.ledger, inbox, session.judge(store), catch_up, self._stopping.is_set)
-            self._start(_DECISIONS, WhenCaughtUp(decider, following))
+            self._start(_DECISIONS, WhenLedgerReady(decider, following, session, store))
 
     def _is_settled(self) -> bool:
         """Return whether every worker has found nothing to do since the last work of any."""

@@ -27,8 +27,11 @@ from comity._api.connect.store import DataMismatchError, Store
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.ucr import secret_of
+from comity._api.protocol.required_versions import FREIGHT_CONTRACTS, check_required_versions, versions_in_force
 from comity._api.runtime.program_metrics import export_signer
+from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.machine import SYSTEM
+from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
 from comity._ledger.algorithms import PrivateKey
 
@@ -91,6 +94,15 @@ class Session:
         self.verify_store(store)
         store.claim(self.ledger.genesis_sha256, self.me.id)
         store.set_meta("reads", self._reads)
+
+    def check_contract_versions(self, store: Store) -> None:
+        """Raise OutdatedLedger if the ledger lacks a version that the connector's statements need."""
+        if self.reads_whole_log:  # statements are tried on the state in the store, which may be behind the gateway's
+            working = WorkingSet(store)
+            in_force = {name: contract_version(working, name) for name in FREIGHT_CONTRACTS}
+        else:
+            in_force = versions_in_force(self.ledger.client.governance())
+        check_required_versions(in_force)
 
     def follower(self, store: Store, sink: EventSink) -> LogFollower | StreamFollower:
         if self.reads_whole_log:

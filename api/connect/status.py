@@ -11,6 +11,10 @@ A message that cannot be processed or delivered is saved in `data/dead-letters`.
 a declaration's values, which `comity import` shows. The dead letter itself is not sealed, so delete it when done.
 To retry an incoming dead letter, send it again. For an outgoing one, use `replay`.
 
+If the ledger lacks the contract versions of the previous release, the connector signs nothing, and `status` and the log
+name the versions to activate. It still takes and keeps incoming messages, and delivers outgoing ones. After the
+activation it goes on by itself, and the time that it has waited does not count towards `patience_hours`.
+
 Metrics begin with `comity_connect_`. [The alerts](docs/examples/connect-alerts.yaml) use `failing`,
 `caught_up_timestamp_seconds`, `oldest_waiting_seconds`, `dead_letters`, `data_loss` and `tables_set_aside_records`.
 There are also `position`, `lag_entries`, `tables_lag_entries`, `waiting_messages` and `messages_total`.

@@ -13,12 +13,14 @@ from typing import Protocol
 
 from comity._api.client.errors import ClientError
 from comity._api.connect.errors import NotTakenError, backoff_s, origin_of
+from comity._api.connect.inputs.inbox import Inbox
 from comity._api.connect.review import Progress, replay
 from comity._api.connect.session import Session
 from comity._api.connect.status import record_trouble
 from comity._api.connect.store import Store
 from comity._api.connect.transports.folder_reader import FolderReader
 from comity._api.documents.formats.errors import MissingExtraError
+from comity._api.protocol.required_versions import OutdatedLedger
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.token import KeyUnavailable
 
@@ -188,15 +190,30 @@ class LedgerWorker:
             time.sleep(0.01)  # a gateway that is behind is not asked in a tight loop
 
 
-class WhenCaughtUp:
-    """Holds a part back until the log has been read, so that it never judges by the state of long ago."""
+class WhenLedgerReady:
+    """Holds a part that signs back until the log has been read, and the ledger has the required contract versions.
 
-    def __init__(self, part: Part, following: LedgerWorker) -> None:
+    So it never judges by the state of long ago, or by rules under which a good message would be refused.
+    """
+
+    def __init__(self, part: Part, following: LedgerWorker, session: Session, store: Store) -> None:
         self._part = part
         self._following = following
+        self._session = session
+        self._store = store
+        self._has_versions = False  # versions only rise, so one success is enough
 
     def step(self) -> bool:
-        return bool(self._following.caught_up_s) and self._part.step()
+        if not self._following.caught_up_s:
+            return False
+        if not self._has_versions:
+            try:
+                self._session.check_contract_versions(self._store)
+            except OutdatedLedger:
+                Inbox(self._store).restart_patience()
+                raise
+            self._has_versions = True
+        return self._part.step()
 
     def close(self) -> None:
         self._part.close()

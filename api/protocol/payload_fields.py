@@ -17,11 +17,6 @@ def fields_of(kind: str, version: int | None = None) -> frozenset[str]:
     return frozenset(() if schema is None else (each.name for each in schema.fields))
 
 
-def version_in_force(governance: Mapping[str, Any], contract: str) -> int:
-    """Return a contract's version from the answer of `GET /v1/governance`, or 0 if the network does not use it."""
-    return next((int(each["version"]) for each in governance["contracts"] if each["name"] == contract), 0)
-
-
 def decision_subject(kind: str, declaration: Mapping[str, Any], contract_version: int | None) -> dict[str, Any]:
     """Return the fields that bind a decision to the view of the declaration on which it was made."""
     request = (declaration["amendment"] or {}).get("statement")

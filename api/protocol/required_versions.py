@@ -14,6 +14,8 @@ from comity._contracts.release_history import previous_release, versions_of
 from comity._ledger.errors import Malformed
 
 FREIGHT_CONTRACTS = ("declaration", "escort", "document", "trip", "equipment", "weather")
+# They place and lift holds. Customs must be able to stop a truck on any ledger.
+_HOLD_KINDS = ("escort.incident", "escort.resume", "escort.note")
 
 
 class OutdatedLedger(Malformed):
@@ -23,6 +25,11 @@ class OutdatedLedger(Malformed):
 def required_versions() -> dict[str, int]:
     """Return the lowest version of each freight contract for which this release can make statements."""
     return {name: version for name, version in versions_of(previous_release()).items() if name in FREIGHT_CONTRACTS}
+
+
+def needs_required_versions(kind: str) -> bool:
+    """Return whether a form or a command signs this kind of statement only on a ledger with the required versions."""
+    return kind.partition(".")[0] in FREIGHT_CONTRACTS and kind not in _HOLD_KINDS
 
 
 def versions_in_force(governance: Mapping[str, Any]) -> dict[str, int]:

@@ -170,6 +170,14 @@ def _gateway_status() -> dict[str, Any] | None:
             return None  # the statement is also saved for later, so the command works while the gateway is offline
 
 
+def require_contract_versions(client: Client, kind: str) -> None:
+    """End the command if the ledger is too old for this kind of statement. Call it before any upload."""
+    from comity._api.protocol.required_versions import needs_required_versions, refusal_text, versions_in_force
+
+    if needs_required_versions(kind) and (refusal := refusal_text(versions_in_force(client.governance()))):
+        stop(refusal, EXIT_FAILED)
+
+
 def signed_statement(
     key: PrivateKey,
     kind: str,
@@ -181,12 +189,15 @@ def signed_statement(
 ) -> Statement:
     """Check a payload and sign it, bound to the ledger of the running command (`command_ledger`).
 
-    `source` is the payload's file, which an error message then names.
+    `source` is the payload's file, which an error message then names. With `client`, a ledger that is too old for
+    the statement ends the command.
     """
     from comity._contracts.equipment.subjects import ledger_subject
     from comity._contracts.kernel.schema import PayloadError
     from comity._contracts.payloads import validate_signable
 
+    if client is not None:
+        require_contract_versions(client, kind)
     sub = ledger_subject(kind, sub)
     try:
         validate_signable(kind, sub, {str(name): value for name, value in payload.items()})

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from comity._contracts.equipment.subjects import ledger_subject
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import CTI_BYTES, sign_statement
-from comity._nodes.cli.connection import command_ledger, rejection_advice
+from comity._nodes.cli.connection import command_ledger, rejection_advice, require_contract_versions
 from comity._nodes.cli.dry_run import is_dry_run
 
 if TYPE_CHECKING:
@@ -43,6 +43,8 @@ def sign_and_send(
     """Send each kind, subject and payload. Yield its `index`, or else its `state` and the reason."""
     from comity._api.client.http import Overloaded, ProblemError, Unavailable
 
+    for kind in {kind for kind, _, _ in statements}:
+        require_contract_versions(client, kind)
     for start in range(0, len(statements), _BATCH):
         ledger = command_ledger(client)
         raws = [

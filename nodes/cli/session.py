@@ -14,7 +14,13 @@ import click
 
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
+from comity._nodes.cli.connection import (
+    gateway_option,
+    open_client,
+    require_contract_versions,
+    signed_statement,
+    signer_options,
+)
 from comity._nodes.cli.dry_run import dry_run_option, is_dry_run
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import read_policy, stop
@@ -69,6 +75,7 @@ class Session:
 
         if not files:
             return []
+        require_contract_versions(self.client, "document.issue")
         if policy_path is None:
             stop("--policy is needed to seal the files to both authorities", EXIT_USAGE)
         try:

@@ -13,7 +13,7 @@ from comity._api.connect.config import ROUTINE_STEPS, ConnectorConfig, Routine, 
 from comity._api.connect.routine.clerk import RoutineClerk
 from comity._api.connect.session import Secrets, Session
 from comity._api.connect.store import Store
-from comity._api.connect.workers import LedgerWorker, WhenCaughtUp, Worker
+from comity._api.connect.workers import LedgerWorker, WhenLedgerReady, Worker
 from comity._ledger.keys.loader import private_key
 from comity._nodes.demo.authoring.scenario import Scenario
 from comity._nodes.demo.network import RunningNetwork
@@ -49,7 +49,9 @@ def routine_steps(
             clerk = RoutineClerk(routine, session, store, catch_up, partial(may_take, side.name))
             for worker in (
                 reader,
-                Worker("routine", WhenCaughtUp(clerk, following), store, stopping, _POLL_S, lambda: None),
+                Worker(
+                    "routine", WhenLedgerReady(clerk, following, session, store), store, stopping, _POLL_S, lambda: None
+                ),
             ):
                 worker.start()
                 stack.callback(worker.join, _STOP_S)

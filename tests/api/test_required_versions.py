@@ -5,6 +5,7 @@ from comity._api.protocol.required_versions import (
     OutdatedLedger,
     check_required_versions,
     missing_versions,
+    needs_required_versions,
     required_versions,
 )
 from comity._contracts.catalogue import default_versions
@@ -39,3 +40,15 @@ def test_the_refusal_names_every_version_to_activate_in_each_language():
     message = refusal.value.args[0]
     for language in LANGUAGES:
         assert "weather 2" in render(language, message.code, message.params)
+
+
+@pytest.mark.parametrize("kind", ["declaration.lodge", "escort.resolve", "document.issue", "equipment.attest"])
+def test_a_statement_about_freight_needs_the_versions(kind):
+    assert needs_required_versions(kind)
+
+
+@pytest.mark.parametrize(
+    "kind", ["escort.incident", "escort.resume", "escort.note", "registry.enrol", "governance.approve"]
+)
+def test_holds_the_registry_and_governance_need_none(kind):
+    assert not needs_required_versions(kind)

@@ -3,16 +3,13 @@
 import re
 import time
 
-import pytest
 from playwright.sync_api import expect
 
-from comity._contracts.catalogue import default_versions
 from comity._contracts.escort.special_cases import GENERAL_FORMS
 from comity._nodes.demo.pictures import picture
-from comity._nodes.setup.provisioning import rehearsal_network
 from tests.browser.scenes import address
 from tests.support.browser.console import PHONE, confirm, downloaded, give_reason, go, sign
-from tests.support.harnesses.demo_network import CN, RunningDemo
+from tests.support.harnesses.demo_network import CN
 
 COUNT_CLICKS = "() => { window.clicks = 0; addEventListener('pointerdown', () => { clicks += 1; }, true); }"
 HISTORY = """async (mrn) =>
@@ -200,39 +197,17 @@ def test_a_dispute_that_an_earlier_program_has_signed_is_countersigned_in_the_sa
     assert corridor.record(trip)["state"] == "handed_over"
 
 
-@pytest.fixture
-def corridor_of_version_5(tmp_path, monkeypatch):
-    monkeypatch.setattr(
-        rehearsal_network, "default_versions", lambda: default_versions() | {"escort": 5, "document": 2}
-    )
-    corridor = RunningDemo(tmp_path)
-    yield corridor
-    corridor.close()
-
-
-def test_a_ruling_under_version_5_denies_reports_divides_the_load_and_replaces_removals(
-    computers, corridor_of_version_5
-):
-    corridor = corridor_of_version_5
+def test_a_ruling_denies_reports_and_a_later_one_lifts_its_breaches(computers, corridor):
     trip = corridor.offered()
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)
     # The truck really crossed two hours before the gate's reports, with more than was declared.
     go(kz, address("sign", "escort.rule", trip.mrn))
     kz.check("[data-name=result][value=handed_over]")
     kz.fill("[name=happened_ms]", local_time(time.time() - 7200, 5))
-    kz.check("[name='#divided']")
-    share = kz.get_by_role("textbox", name=trip.ucr)
-    share.fill("0")
+    kz.check("[name='#restates']")
+    kz.fill("[name='account.0.mass_g']", "90 t")
+    kz.fill("[name=loaded_g]", "90 t")
     give_reason(kz, "outage")
-    kz.click("[data-review]")
-    expect(kz.locator(".error-summary")).to_contain_text("At least one declaration")
-    share.fill("90 t")
-    kz.click("#removals summary")
-    kz.click("[data-add=removed]")
-    kz.fill("[name='removed.0.ucr']", trip.ucr)
-    kz.fill("[name='removed.0.mass_g']", "1 t")
-    kz.check("[data-name='removed.0.fate'][value=destroyed]")
-    kz.check("[data-name='removed.0.abroad'][value=true]")
     sign(kz, "refused")
     expect(kz.locator(".progress")).to_contain_text("mark the report as wrong")
     kz.click("[data-retry]")
@@ -245,26 +220,22 @@ def test_a_ruling_under_version_5_denies_reports_divides_the_load_and_replaces_r
     record = corridor.record(trip)
     assert (record["state"], [lot["mass_g"] for lot in record["lots"]]) == ("handed_over", [90_000_000])
     assert [step["void"] for step in record["steps"] if step["what"] == "offered"] == [True]
-    assert [each["mass_g"] for each in record["account"] if each["status"] == "destroyed"] == [1_000_000]
     assert "excess" in {each["kind"] for each in record["breaches"]}
 
-    # Both were wrong: it crossed just now, with what was declared, and nothing was destroyed.
+    # Both were wrong: it crossed just now, with what was declared.
     go(cn, "#/help")
     go(cn, address("sign", "escort.rule", trip.mrn))
     cn.check("[data-name=result][value=handed_over]")
     cn.fill("[name=happened_ms]", local_time(time.time() + 59, 8))
-    cn.check("[name='#divided']")
-    cn.get_by_role("textbox", name=trip.ucr).fill(str(trip.mass_g // 1000))
+    cn.check("[name='#restates']")
+    for name in ("account.0.mass_g", "loaded_g"):
+        cn.fill(f"[name='{name}']", str(trip.mass_g // 1000))
     cn.check("[name=lift_breaches]")
-    cn.click("#removals summary")
-    cn.check("[name='#none_removed']")
     give_reason(cn, "data_error")
-    cn.click("[data-review]")
-    expect(cn.locator(".review")).to_contain_text("Any removals on record are cancelled")
-    confirm(cn)
+    sign(cn)
     go(kz, address("movement", trip.mrn))
     kz.click("#next-step .primary[data-action='escort.rule']")
-    countersign(kz, re.compile("(?=.*Lift the breaches)(?=.*Any removals on record are cancelled)", re.S))
+    countersign(kz, "Lift the breaches")
     record = corridor.record(trip)
     assert (record["breaches"], [lot["mass_g"] for lot in record["lots"]]) == ([], [trip.mass_g])
     assert [(each["status"], each["mass_g"]) for each in record["account"]] == [("crossed", trip.mass_g)]

@@ -263,7 +263,7 @@ def test_a_warning_and_a_refusal_of_the_importer_are_shown_in_the_readers_langua
     expect(page.locator(".remarks li")).to_have_text(["E2：总价不等于数量乘以单价"])
     for language, refusal in (
         ("zh", "RAR压缩包：应为报关单或商品清单：请先解压"),
-        ("ru", "архив RAR: требуется декларация на товары или список товаров: сначала распакуйте его"),
+        ("ru", "Архив RAR: требуется декларация на товары или список товаров: сначала распакуйте его"),
     ):
         speak(page, language)
         upload(page, "#import", f"goods-{language}.rar", b"Rar!\x1a\x07\x00")

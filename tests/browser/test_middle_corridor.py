@@ -28,7 +28,7 @@ from tests.support.browser.console import (
 from tests.support.commands import run_command
 from tests.support.paths import ROOT
 
-ONWARD = "--other-ledger policy/cn-kz.trust --home kz-kgd --partner az-dgk --contract-version 4"
+ONWARD = "--other-ledger policy/cn-kz.trust --home kz-kgd --partner az-dgk"
 BOTH = "--policy policy/cn-kz.trust --policy policy/kz-az.trust"
 # Each command, and what it prints if it is to exit with 1.
 COMMANDS = {

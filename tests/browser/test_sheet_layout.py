@@ -147,6 +147,6 @@ def test_a_csv_file_in_a_code_page_is_read_once_the_broker_has_chosen_its_encodi
         expect(field(page, "goods.0.description")).to_have_value(name)
 
     # A changed layout reads the file again.
-    page.get_by_label("C").and_(page.locator(".sheet-grid select")).last.select_option("net_mass")
+    page.get_by_label("C бағанында не бар").select_option("net_mass")
     expect(page.locator("#confirm-layout")).to_be_visible()
     expect(page.locator(".sheet-items")).to_contain_text("轮胎")

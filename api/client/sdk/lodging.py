@@ -57,7 +57,7 @@ from comity._api.documents.formats.already_lodged import Search, is_unverified, 
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.importing import WCO, ImportOptions, ImportResult
 from comity._api.documents.formats.interface import InputFile, ReadOptions
-from comity._api.documents.formats.lodging import readable_hashes, seal_prepared, takes_files
+from comity._api.documents.formats.lodging import readable_hashes, seal_prepared
 from comity._api.documents.formats.preparing import prepare
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.ucr import secret_of
@@ -165,7 +165,7 @@ class _Lodging:
         else:
             file = read_document(Path(consignment.source))
             self._result = _of_file(file, replace(options, ucr_secret=secret_of(self._identity.key)))
-            self._original = file if takes_files(self._result, network.contract_version) else None
+            self._original = file if "content" in self._result.payload else None
 
     def record_once(self) -> Result[Any]:
         with self._adapter.exclusively(self._result.subject):
@@ -280,7 +280,6 @@ def _options(consignment: Consignment, goods: Sequence[Document], home: str, net
         amendment_reason=consignment.reason,
         read=ReadOptions(columns=answers),
         authorities=network.authorities,
-        contract_version=network.contract_version,
     )
 
 

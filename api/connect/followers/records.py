@@ -12,7 +12,7 @@ from comity._api.documents.attachments.documents import Document
 from comity._api.documents.formats.importing import ImportResult
 from comity._contracts.catalogue import read_record
 from comity._contracts.declaration.record import number_key
-from comity._contracts.execute import BlockExecution, contract_key
+from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import row_of
 from comity._contracts.registry.record import Participant
@@ -67,10 +67,6 @@ class Records:
         key = number_key(self.me.country, number)
         raw = self._store.get(key)
         return [] if raw is None else list(map(str, row_of(key, raw)))
-
-    def contract_version(self, name: str) -> int | None:
-        version = self._row(contract_key(name))
-        return None if version is None else int(version)
 
     def cti(self, intent: Intent) -> bytes:
         others = (bound_cti(self._ledger, intent.subject, seed) for seed in intent.other_seeds)

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from comity._api.client.errors import NotFound, ProblemError
+from comity._api.client.errors import NotFound
 from comity._api.client.responses import Event, StreamedEnding, member
 from comity._api.connect.followers.events import AFFECTED, DEADLINE, RecordEvent
 from comity._api.connect.followers.follower import NOTE, Batch, EventSink
@@ -70,12 +70,7 @@ class StreamFollower:
     def _events(self, first: int, until: int) -> Iterator[Event | StreamedEnding]:
         """Yield statements and endings by entry. A ruling on a list is hidden, so only its endings show it."""
         client = self._ledger.client
-        try:
-            endings = {(each.index, each.mrn): each for each in client._endings(first, "", until)}
-        except ProblemError as error:
-            if error.code != "bad_request":
-                raise
-            endings = {}  # a gateway from before release 0.9.0
+        endings = {(each.index, each.mrn): each for each in client._endings(first, "", until)}
         statements: Iterator[Event | StreamedEnding] = client.events(first=first, until=until)
         yield from heapq.merge(statements, endings.values(), key=lambda each: each.index)
 

@@ -244,7 +244,9 @@ class Decider:
             self._retry_order.keep(message.seq, keys)
         else:
             self._wake_successors(message)
-        if isinstance(error, NotYetError) and error.may_wait(message.attempts, message.received_s, self._patience_s):
+        if isinstance(error, NotYetError) and error.may_wait(
+            message.attempts, message.waiting_since_s, self._patience_s
+        ):
             self._inbox.park(message, backoff_s(message.attempts, _LONGEST_RETRY_S), str(error), error.awaited)
             return
         waited = f"it has waited for {self._patience_s / 3600:g} hours: " if isinstance(error, NotYetError) else ""

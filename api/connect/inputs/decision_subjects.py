@@ -68,7 +68,7 @@ def with_subject(
     by_first_reference: bool = False,
     by_newest_file: bool = False,
 ) -> Intent:
-    """Return the intent with the version and amendment that it is about, if the contract in force takes them.
+    """Return the intent with the version and amendment that it is about, if its kind takes them.
 
     `own_versions` is how many versions the earlier steps of the same message have made. `stated` is the version in the
     message, for a statement that has no such field. With `by_first_reference`, the reference of the lodged file stands
@@ -111,8 +111,8 @@ def with_subject(
     is_named = "version" in payload or "amendment" in payload
     if not is_named and takes_version:
         _name_only_version(payload, kind, record, linked, own_versions)
-    if "version" not in fields_of(kind, records.contract_version("declaration")):
-        _check_here(record, kind, payload.pop("version", record.version), payload.pop("amendment", None), key)
+    if not takes_version:
+        _check_version(record, payload.pop("version", record.version), key)
     return replace(intent, payload=payload, names_version=is_named)
 
 
@@ -194,11 +194,9 @@ def _name_amendment(payload: dict[str, Any], record: Declaration, statements: se
         raise BadMessageError(f"the amendment that it names is not the one that is pending for {key}")
 
 
-def _check_here(record: Declaration, kind: str, version: object, amendment: object, key: str) -> None:
-    """Compare for a contract version that cannot. Unlike the contract, this misses a change that is not final yet."""
-    if amendment not in (None, record.additions.amendment_statement):
-        raise BadMessageError(f"the amendment that it names is not the one that is pending for {key}")
-    if type(version) is int and version > record.version and kind not in _ANSWERS:
+def _check_version(record: Declaration, version: object, key: str) -> None:
+    """Compare for a statement that cannot name a version. This misses a change that is not final yet."""
+    if type(version) is int and version > record.version:
         raise NotYetError(f"version {version} of {key} is not accepted yet", key)
     if version != record.version:
         raise BadMessageError(f"it is about version {version!r:.20} of {key}, which has version {record.version}")

@@ -157,7 +157,6 @@ class ExportPlanner:
             carrier=source.carrier,
             overrides={} if file.xml_outline else source.sheet_fields,
             authorities=self._countries,
-            contract_version=self._records.contract_version("declaration"),
             ucr_secret=self._ucr_secret,
         )
         try:

@@ -34,11 +34,9 @@ from comity._api.documents.inbound.procedure import (
     plan_event,
     plan_returned_truck,
 )
-from comity._api.documents.inbound.stated_fields import payload_for_version
 from comity._contracts.catalogue import kind_parts
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.export_trucks import listed_trucks
-from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
 from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
@@ -103,8 +101,7 @@ class ImportPlanner:
         return plan_event(kind_parts(intent.kind)[1], intent.payload, recorded)[0].result is Result.ALREADY_RECORDED
 
     def _intent(self, identity: Identity, ucr: str, label: str, step: Step) -> Intent:
-        payload = payload_for_version(step, self._records.contract_version("declaration"))
-        return identity.intent(f"declaration.{step.event}", ucr, label, payload)
+        return identity.intent(f"declaration.{step.event}", ucr, label, step.payload_to_sign())
 
     def _intents_for_export(
         self, source: Input, linked: DeclarationLink, group: Group, identity: Identity, *, amend: bool
@@ -117,8 +114,7 @@ class ImportPlanner:
         steps = plan(group, recorded, amend=amend, exporting_country=record.home_country)
         if group.is_return:
             linked = DeclarationLink(linked.ucr, linked.number)  # a return counts whatever version it was drafted from
-            if self._can_assign():
-                steps += plan_returned_truck(group, recorded)
+            steps += plan_returned_truck(group, recorded)
         for step in steps:
             if step.result is Result.TO_RECORD:
                 label = "figures" if "figures" in step.payload else step.event
@@ -155,7 +151,7 @@ class ImportPlanner:
         """Yield what follows the approved refusal of a whole load, if this input may sign it."""
         steps = plan_approved_refusal(self._recorded_import(ucr, number))
         intents = [self._intent(identity, ucr, f"refusal {step.event}", step) for step in steps]
-        if self._can_assign() and all(intent.kind in source.kinds for intent in intents):
+        if all(intent.kind in source.kinds for intent in intents):
             yield from intents
 
     def concerns_partner(self, re_export: DeclarationFile) -> bool:
@@ -225,7 +221,3 @@ class ImportPlanner:
         record = self._records.get(declaration_key(ucr))
         imports = [] if record is None else declaration_view(record)["imports"]
         return next((each for each in imports if each["number"] == number), None)
-
-    def _can_assign(self) -> bool:
-        version = self._records.contract_version("declaration")
-        return version is None or version >= FIRST_ASSIGNING_VERSION

@@ -17,6 +17,7 @@ from comity._ledger.statement import CTI_BYTES
 
 WAITING, DONE, DEAD = "waiting", "done", "dead"
 _NAME_CHARS = 200
+_PATIENCE_START = "patience_start_s"
 # The prefixes of CloudEvents' bindings for HTTP, RabbitMQ and AMQP.
 _EVENT_HEADER = re.compile(r"(?:ce[-_]|cloudevents[_:])(id|source)", re.IGNORECASE)
 
@@ -48,7 +49,7 @@ class InboxMessage:
     input: str
     name: str
     digest: bytes = b""
-    received_s: float = 0.0
+    waiting_since_s: float = 0.0
     attempts: int = 0
     ids: SenderIds = NO_IDS
     is_from_format_1: bool = False
@@ -106,14 +107,18 @@ class Inbox:
 
     def ready(self, limit: int) -> list[InboxMessage]:
         rows = self._store.rows(
-            "SELECT seq, input, name, digest, received_s, attempts, transport_id, event_id, format "
+            "SELECT seq, input, name, digest, max(received_s, ?), attempts, transport_id, event_id, format "
             "FROM inbox INDEXED BY inbox_open WHERE status = ? AND not_before_s <= ? ORDER BY seq LIMIT ?",
-            *(WAITING, time.time(), limit),
+            *(self._store.meta(_PATIENCE_START, 0), WAITING, time.time(), limit),
         )
         return [
-            InboxMessage(seq, source, name, digest, received_s, attempts, SenderIds(*ids), stored_as == 1)
-            for seq, source, name, digest, received_s, attempts, *ids, stored_as in rows
+            InboxMessage(seq, source, name, digest, since_s, attempts, SenderIds(*ids), stored_as == 1)
+            for seq, source, name, digest, since_s, attempts, *ids, stored_as in rows
         ]
+
+    def restart_patience(self) -> None:
+        """Do not count the time until now against any message: nobody could sign what it may be waiting for."""
+        self._store.set_meta(_PATIENCE_START, int(time.time()))
 
     def claim(self, message: InboxMessage, contents: Mapping[bytes, bytes]) -> dict[bytes, Claim]:
         """Give the message those keys that no other has, and return the claim on each."""

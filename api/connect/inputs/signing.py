@@ -82,7 +82,7 @@ class Signer:
         record = self._records.get(intent.key)
         present = None if record is None else declaration_view(record)
         prepared = prepare(Draft(intent.kind, intent.subject, intent.payload, source), present)
-        # The other fields may be those of an older contract version, so `validate_signable` judges them.
+        # `validate_signable` judges the other fields.
         if prepared.content_problems:
             raise BadMessageError(f"{intent.kind}: {problems_text(prepared.content_problems)}")
         lodgement = seal_prepared(prepared, self._envelope_keys(), original=original)

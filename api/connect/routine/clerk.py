@@ -107,11 +107,7 @@ class RoutineClerk:
         left = sorted(self._left)
         room_bytes = MAX_ROUTINE_REPORT_BYTES - len(json.dumps({"steps": steps, "left": left, "unplanned": {}}))
         with suppress(ClientError):
-            try:
-                client._report_routine(steps, left, unplanned=reasons_within(self._unplanned, room_bytes))
-            except ProblemError as error:
-                if error.status == HTTPStatus.BAD_REQUEST:  # a gateway of 0.9.0 takes no reasons
-                    client._report_routine(steps, left)
+            client._report_routine(steps, left, unplanned=reasons_within(self._unplanned, room_bytes))
 
     def _note_reason(self, key: str, record: object, error: Exception) -> None:
         if isinstance(record, Trip):

@@ -8,6 +8,7 @@ import { hex } from "./bytes.js";
 import { HOUR_MS } from "./format.js";
 import { classify, GatewayError, get, orAway, request, scope, withTimeout } from "./gateway.js";
 import { Observable } from "./observable.js";
+import { requireVersions } from "./required-versions.js";
 import { session } from "./session.js";
 import { signStatement } from "./signing.js";
 import { readAll, remove, write } from "./store.js";
@@ -91,7 +92,8 @@ async function save(entry, changes) {
  * Sign a statement with the signed-in user's key, without sending it. Call this only from a `SignButton`.
  * @param {Statement} statement
  */
-export function sign(statement) {
+export async function sign(statement) {
+  await requireVersions(statement.kind);
   const { key } = session.value;
   if (!key) throw new GatewayError("token_untrusted", "the key is locked");
   return signStatement(key, scope().ledger, statement);

@@ -59,6 +59,7 @@ export function outcomeText(outcome) {
  * @param {{ code: string, message: string }} error
  */
 export function errorText({ code, message }) {
+  if (code === "outdated_ledger") return message;
   if (hasWord(`problem.${code}`)) return t(`problem.${code}`) + (EXPLAINED.includes(code) ? ` (${message})` : "");
   return outcomeText(code) || t("problem.other", { text: message });
 }

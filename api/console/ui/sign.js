@@ -10,9 +10,10 @@ import { t } from "../core/i18n.js";
 import { participantLabel } from "../core/names.js";
 import { useObservable } from "../core/observable.js";
 import { isUnsettled, outbox, submit } from "../core/outbox.js";
+import { outdatedLedger } from "../core/required-versions.js";
 import { session } from "../core/session.js";
 import { actionName, errorText, fieldName } from "../core/terms.js";
-import { useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { useActivation } from "./activation.js";
 import { Badge, Button, ErrorNotice, Facts, Notice, Steps, useAction } from "./basics.js";
 import { Form, FormError } from "./form.js";
@@ -215,6 +216,7 @@ export function StatementSummary({ statement, children }) {
  * A form that leads through a review to a signed statement, and then follows it.
  * @param {object} props
  * @param {FormState} props.form
+ * @param {string} [props.kind] of a statement about freight, so that a ledger that is too old is known before any typing
  * @param {(values: FormValues) => Reviewed | Promise<Reviewed>} props.build may throw a `FormError`
  * @param {(statement: Statement) => Content} [props.review] context to show besides the statement's fields
  * @param {(statement: Statement) => ReviewAids} [props.aids] those that depend on the language, which may change
@@ -226,8 +228,26 @@ export function StatementSummary({ statement, children }) {
  * @param {boolean} [props.danger]
  * @param {Content} [props.children] the fields
  */
-export function SignForm({ form, build, review, aids, beforeSign, done, onSign, onSigned, cancel, danger, children }) {
+export function SignForm({
+  form,
+  kind,
+  build,
+  review,
+  aids,
+  beforeSign,
+  done,
+  onSign,
+  onSigned,
+  cancel,
+  danger,
+  children,
+}) {
   const [{ statement, ids }, setStep] = useState(/** @type {{ statement?: Reviewed, ids?: string[] }} */ ({}));
+  const [refusal, setRefusal] = useState(/** @type {GatewayError | null} */ (null));
+  useEffect(() => {
+    if (kind) outdatedLedger(kind).then(setRefusal);
+  }, [kind]);
+  if (refusal) return html`<${ErrorNotice} error=${refusal} />`;
   if (statement && ids) {
     const retry = () => {
       form.save();

@@ -132,8 +132,7 @@ def proven_envelope_keys(client: KeySource, policy: bytes, *, known_size: int = 
         if not shown["keys"]:
             raise Untrue("envelope_key_missing", f"{authority} has published no envelope key yet")
         if not shown.get("status_proof"):
-            advice = "it needs release 0.13.0 or later"
-            raise _not_proven(f"the gateway gave no proof that the key of {authority} is current: {advice}")
+            raise _not_proven(f"the gateway gave no proof that the key of {authority} is current")
         try:
             public = _current_key(authority, base64.b64decode(shown["status_proof"]), policy, known_size)
         except (Malformed, ValueError, TypeError) as error:

@@ -53,8 +53,6 @@ from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity._contracts.kernel.identify import require_canonical
 
-# The first version of the contract `declaration` that can hold a national declaration.
-NATIONAL_CONTRACT_VERSION = 3
 MAX_REPORTED_VALUES = 100_000
 MAX_REPORTED_FINDINGS = 1_000  # of each: problems, warnings and notes
 _RANKS = {"fault": 0, "not carried": 1, "nowhere": 1}
@@ -84,9 +82,8 @@ class ImportOptions:
     goods: Sequence[InputFile] = ()  # goods lists that complete the file
     amendment_reason: str = ""  # makes it a request for an amendment
     read: ReadOptions = field(default_factory=ReadOptions)
-    # Of the network, if it is known: each authority's country, and the version of `declaration` in force.
+    # Of the network, if it is known: each authority's country.
     authorities: Mapping[str, str] = field(default_factory=dict)
-    contract_version: int | None = None
     goods_sheet: str = ""  # the sheet to read from `goods`, in place of `read.sheet`
     # Keys a derived UCR. Without it, whoever reads the UCR can test guesses of what it is derived from.
     ucr_secret: bytes = field(default=b"", repr=False)
@@ -214,7 +211,7 @@ def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
             report.problem(problem.message, problem.field)
     for warning in prepared.warnings:
         report.warn(warning)
-    _check_network(subject, content, options.contract_version, report)
+    _note_goods_list(subject, content, report)
     _check_transit_direction(declaration, options.authorities.get(payload.get("partner", ""), ""), report)
     if report.arrivals and not report.problems:
         country = (
@@ -300,8 +297,6 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
         options.fields,
         options.documents,
         options.with_others,
-        # Without knowing the network, make a payload that every version accepts.
-        options.contract_version or wco.DEFAULT_CONTRACT_VERSION,
     )
     try:
         imported = wco.import_declaration(file.data, given)
@@ -420,9 +415,6 @@ def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: Conte
     report.discard(replaced, "replaced by a value that was given with the import")
 
 
-def _check_network(subject: str, content: dict[str, Any], version: int | None, report: Report) -> None:
-    """Report if the network cannot take a national declaration, and note how its goods will travel."""
-    if version is not None and version < NATIONAL_CONTRACT_VERSION:
-        report.problem(Message("import.old_contract", version=version, needed=NATIONAL_CONTRACT_VERSION))
+def _note_goods_list(subject: str, content: dict[str, Any], report: Report) -> None:
     if not report.problems and (goods := fold_if_large(subject, content, bytes)[1]) is not None:
         report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")

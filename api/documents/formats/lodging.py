@@ -11,7 +11,7 @@ from typing import Any
 from comity._api.documents.attachments import kinds
 from comity._api.documents.attachments.documents import Document, seal_document
 from comity._api.documents.attachments.sealing import seal_content
-from comity._api.documents.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportResult
+from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.preparing import PreparedDraft
 from comity._contracts.declaration.citations import is_citation
 from comity._contracts.declaration.commitments import encode_openings
@@ -37,13 +37,6 @@ class Lodgement:
     openings: bytes = b""  # the declarant keeps them, to disclose a sealed field later
     # For the hash of each sealed document, the hash of its readable file.
     opened_files: Mapping[bytes, bytes] = field(default_factory=dict)
-
-
-def takes_files(result: ImportResult, contract_version: int | None) -> bool:
-    """Return whether files can be attached. A WCO import may be for a contract version that has no place for them."""
-    return "content" in result.payload and (
-        result.format != WCO or (contract_version or 0) >= NATIONAL_CONTRACT_VERSION
-    )
 
 
 def seal(

@@ -369,6 +369,13 @@ class FurtherCosigners(Model):
     proposal: str
 
 
+class OutdatedContracts(Model):
+    """What the ledger lacks for this release's lanes, connectors, forms and commands."""
+
+    versions: dict[str, int] = Field(description="By contract, the version to activate.")
+    kinds: list[str] = Field(description="The statements that forms and commands do not sign until then.")
+
+
 class GovernanceDocument(Model):
     """The open and approved proposals, and the contracts, legal bases and keys in force."""
 
@@ -377,6 +384,7 @@ class GovernanceDocument(Model):
     open: list[dict[str, Any]]
     approved: list[dict[str, Any]]
     contracts: list[ContractInForce]
+    outdated: OutdatedContracts | None = Field(default=None, description="null if the ledger lacks no version.")
     legal_basis: list[LegalBasisDocument]
     keys: list[AuthorityKeyDocument]
     further_cosigners: FurtherCosigners | None = Field(default=None, description="null if none are agreed on.")

@@ -10,7 +10,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
-from comity._nodes.cli.connection import command_ledger, gateway_option, open_client, signing_as
+from comity._nodes.cli.connection import (
+    command_ledger,
+    gateway_option,
+    open_client,
+    require_contract_versions,
+    signing_as,
+)
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_all
@@ -49,8 +55,9 @@ def _payload(event: str, reason: str) -> dict[Any, Any]:
 
 def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
     """List the decisions to take. Ends the command unless `officer` may take them and the declarant is suspended."""
-    from comity._api.protocol.payload_fields import decision_subject, version_in_force
+    from comity._api.protocol.payload_fields import decision_subject
 
+    require_contract_versions(client, "declaration.reject")
     signer, record = client.participant(officer)["record"], client.participant(declarant)["record"]
     if not {"customs.officer", "customs.system"} & set(signer["roles"]) or signer["authority"] != record["authority"]:
         stop(f"--as: expected an officer of {record['authority']}, got {officer}", EXIT_USAGE)
@@ -58,13 +65,10 @@ def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
     if "active" in states:
         advice = "a registrar must first sign registry.suspend_all or registry.revoke_all about it"
         stop(f"{declarant} still has an active key: {advice}", EXIT_USAGE)
-    # A gateway of an earlier release ignores the filter, so the declarant is checked here too.
     found = client.declarations(declarant=declarant, home=signer["authority"])
-    version = version_in_force(client.governance(), "declaration")
     return [
-        decision._replace(subject=tuple(decision_subject(f"declaration.{decision.event}", each, version).items()))
+        decision._replace(subject=tuple(decision_subject(f"declaration.{decision.event}", each, None).items()))
         for each in found
-        if each["declarant"] == declarant
         for decision in _decisions(each)
     ]
 

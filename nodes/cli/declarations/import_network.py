@@ -13,10 +13,10 @@ from comity._api.client.lodged import Network as Network
 from comity._api.client.lodged import find_lodged, network_of, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
-from comity._api.protocol.payload_fields import fields_of, version_in_force
+from comity._api.documents.formats.wco.importer import LODGE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import connect, open_client
+from comity._nodes.cli.connection import connect, open_client, require_contract_versions
 from comity._nodes.cli.gateway_errors import is_retryable
 from comity._nodes.cli.offline import stop
 from comity._nodes.cli.sending import send_one
@@ -40,6 +40,7 @@ class Gateway:
 
         try:
             with connect(self.url) as client:
+                require_contract_versions(client, LODGE)
                 return network_of(client)
         except ClientError:
             return Network()
@@ -66,11 +67,6 @@ class Gateway:
             if corrected_version is None:
                 return amendment, record
             return as_correction(amendment, record, corrected_version), record
-
-    def takes_field(self, kind: str, name: str) -> bool:
-        """Return whether the version of `declaration` in force has this field."""
-        with self._client() as client:
-            return name in fields_of(kind, version_in_force(client.governance(), "declaration"))
 
     def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
         """Send each statement after its files, and note the result in its report. Return whether any got no answer."""
@@ -107,11 +103,11 @@ class Gateway:
 
 
 def _lacking_documents(client: Client, ucr: str) -> list[str]:
-    """Return what would stop the goods for want of official documents. An older gateway does not know."""
+    """Return what would stop the goods for want of official documents."""
     from comity._api.client.http import ClientError
 
     try:
         coverage = client.required_documents("declarations", ucr)
     except ClientError:
-        return []
+        return []  # the declaration is lodged, so the command must not fail
     return [problem["message"] for kind in coverage["kinds"] for problem in kind["problems"]]

@@ -30,7 +30,7 @@ from comity._api.documents.formats.importing import (
     ImportResult,
 )
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
-from comity._api.documents.formats.lodging import Lodgement, seal_prepared, takes_files
+from comity._api.documents.formats.lodging import Lodgement, seal_prepared
 from comity._api.documents.formats.preparing import PreparedDraft, prepare
 from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
@@ -207,9 +207,9 @@ def fit_new_version(job: ImportJob, gateway: Gateway | None, corrected_version: 
         job.result, job.present = gateway.new_version(job.result, corrected_version)
 
 
-def reveal_sealed_groups(job: ImportJob, gateway: Gateway) -> None:
+def reveal_sealed_groups(job: ImportJob) -> None:
     """Make an amendment state what --open asks for: the contract rejects one that publishes sealed fields silently."""
-    if job.result is not None and job.result.kind == AMEND and gateway.takes_field(AMEND, "reveals"):
+    if job.result is not None and job.result.kind == AMEND:
         job.result = replace(job.result, payload={**job.result.payload, "reveals": list(SEALED_GROUPS)})
 
 
@@ -282,9 +282,9 @@ def _files_to_attach(
     job: ImportJob, result: ImportResult, signing: SigningOptions, options: ImportOptions, lists: tuple[Path, ...]
 ) -> list[Document]:
     """Return the original file and those given with it, or nothing if they cannot travel."""
-    possible = takes_files(result, options.contract_version)
+    possible = "content" in result.payload
     if signing.attachments and not possible:
-        stop(f"{job.file}: --attach needs a content, and version 3 of `declaration` (--contract-version)", EXIT_USAGE)
+        stop(f"{job.file}: --attach needs a file that has a declaration's content", EXIT_USAGE)
     if signing.attachments and not signing.envelope_keys:
         stop(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}", EXIT_USAGE)
     if not possible:

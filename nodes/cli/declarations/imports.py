@@ -23,6 +23,7 @@ from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.questions import with_answers, with_encoding
 from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.documents.formats.ucr import secret_of
+from comity._api.protocol.required_versions import refusal_text
 from comity._api.runtime.rare_collections import rare_collections
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity._ledger.keys.loader import KeyLocation
@@ -211,8 +212,8 @@ class _Arguments:
     "--contract-version",
     type=click.IntRange(1),
     metavar="N",
-    help="Version of the contract `declaration` on the network. --submit asks the gateway. Otherwise WCO XML is "
-    "imported for version 2, which keeps six digits of a tariff code and no document without its file.",
+    help="Offline: the network's version of the contract `declaration`, to be refused if that is too old. --submit "
+    "asks the gateway.",
 )
 @click.option("--xsd", "xsd", type=_folder, help="Folder of XML Schemas that WCO documents must be valid against.")
 @click.option("--out", type=_folder, help="Folder for payloads, reports, signed statements and sealed files.")
@@ -355,6 +356,8 @@ def _choose_folders(jobs: list[ImportJob], out: Path | None, *, is_saved: bool) 
 
 
 def _check_usage(arguments: _Arguments, files: list[Path]) -> None:
+    if refusal := refusal_text({"declaration": arguments.contract_version or 0}):
+        stop(refusal, EXIT_FAILED)
     signs = arguments.key is not None
     if signs != (arguments.iss is not None) or (arguments.gateway and not signs):
         stop("--key goes with --as and --out, and --submit with --key", EXIT_USAGE)
@@ -411,7 +414,6 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         read=_read_options(arguments),
         goods_sheet=arguments.goods_sheet,
         authorities=network.authorities,
-        contract_version=arguments.contract_version or network.contract_version,
         ucr_secret=b"" if arguments.key is None else secret_of(private_key(arguments.key)),
         cites=[read_small_file(path) for path in arguments.cites],
     )
@@ -497,7 +499,7 @@ def _sign(
         if not import_run.skip_if_lodged(job, earlier, reachable, options.ucr_secret):
             import_run.fit_new_version(job, reachable, arguments.corrected_version)
             if signing.leave_open and reachable is not None:
-                import_run.reveal_sealed_groups(job, reachable)
+                import_run.reveal_sealed_groups(job)
             import_run.sign(job, signing, options, (*job.goods, *arguments.cites))
         elif signing.attachments:
             job.report["warnings"].append("the files of --attach were neither sent nor compared with the lodged ones")

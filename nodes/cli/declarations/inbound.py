@@ -14,7 +14,7 @@ from comity._api.documents.inbound.figures import has_values
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity._contracts.kernel.identify import normalise_identifier
 from comity._ledger.keys.loader import KeyLocation
-from comity._nodes.cli.connection import gateway_option, open_client, signing_as
+from comity._nodes.cli.connection import gateway_option, open_client, require_contract_versions, signing_as
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.inbound_comparison import compare
 from comity._nodes.cli.declarations.inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
@@ -25,8 +25,6 @@ from comity._nodes.cli.offline import read_policy, stop
 from comity._nodes.exit_status import EXIT_USAGE
 
 _F = TypeVar("_F", bound=Callable[..., Any])
-# The fields that earlier versions of the contract lack.
-_OPTIONS_BY_FIELD = {"shared": "--shared", "refused": "--refused or --not-refused", "frees": "--drop"}
 
 
 @click.group(cls=OrderedGroup)
@@ -140,9 +138,8 @@ def record(
             stop(f"{declaration.name}: give --policy to seal its values, or use --without-values", EXIT_USAGE)
     policy = None if policy_path is None else read_policy(policy_path)
     with open_client(gateway, signer, key) as client:
+        require_contract_versions(client, "declaration.declare_import")
         recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
-        if chosen:
-            recorder.require_explicit_fields("--items")
         try:
             for group in groups:
                 recorder.record_files(group, ucr, amend=amend, version=export_version, is_shared=bool(chosen))
@@ -169,9 +166,8 @@ def _by_hand(
     }
     ucr = typed_ucr(ucr)
     with open_client(gateway, signer, key) as client:
+        require_contract_versions(client, "declaration.declare_import")
         recorder = Recorder(client, private_key(key), signer, quiet=as_json)
-        for name in sorted(payload.keys() & _OPTIONS_BY_FIELD.keys()):
-            recorder.require_explicit_fields(_OPTIONS_BY_FIELD[name])
         recorder.record_event(event, payload, ucr, is_latest=is_latest, frees=frees)
         recorder.collect_questions()
     _finish(recorder, as_json)
@@ -255,7 +251,7 @@ def assign(
     """Name all the trucks that had the goods of the import declaration NUMBER.
 
     Its control or cancellation then counts against these trucks alone. For a cancelled import, name only those that
-    stay refused. This replaces any earlier list. `comity find UCR` lists the export's trucks. It needs `declaration` 5.
+    stay refused. This replaces any earlier list. `comity find UCR` lists the export's trucks.
 
     If a cancellation's new list leaves a refused truck out, you are asked whether to free it. --keep-refused adds to
     the list instead, and --none --free frees all. Without a terminal, a warning names the truck. An officer's list then

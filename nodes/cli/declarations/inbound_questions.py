@@ -125,8 +125,8 @@ def _question_lines(ucr: str, declared: _View) -> Iterator[str]:
     yield f"no:  {on_cancellation} --none"
     if len(declared["movements"]) > 1:
         yield "With --none, all of these trucks are freed."
-        yield f"only some: {on_cancellation} MRN..."
-        yield "Give the trucks that stay refused. The others are freed."
+        yield f"only some: {on_cancellation} MRN... --drop MRN"
+        yield "Give the trucks that stay refused, and --drop for each of the others, which are freed."
     if question["needs_repeat"]:
         yield f"yes: {on_cancellation} {trucks}"
     else:

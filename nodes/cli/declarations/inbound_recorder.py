@@ -5,7 +5,6 @@ from __future__ import annotations
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -44,11 +43,8 @@ from comity._api.documents.inbound.procedure import (
     plan_returned_truck,
     undecided,
 )
-from comity._api.documents.inbound.stated_fields import EXPLICIT_FIELDS_VERSION, payload_for_version
 from comity._api.documents.inbound.versions import named_versions
-from comity._api.protocol.payload_fields import version_in_force
 from comity._contracts.declaration.additions import CANCELLED
-from comity._contracts.declaration.import_coverage import FIRST_ASSIGNING_VERSION
 from comity._contracts.declaration.newest import MAX_MOVEMENTS_NAMED
 from comity._contracts.declaration.procedure_marks import REFUSAL
 from comity._contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
@@ -60,7 +56,6 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.declarations.inbound_questions import (
-    all_imports,
     answer_steps,
     conflict_questions,
     freeing_question,
@@ -256,7 +251,7 @@ class Recorder:
                 replace(each, stated={"shared": True}) if each.event == "declare_import" else each for each in steps
             ]
         self._run(steps, group.number, export)
-        if group.is_return and self._can_assign():
+        if group.is_return:
             recorded = _import_of(self._view(export["ucr"]), group.number)
             self._run(plan_returned_truck(group, recorded), group.number, export)
         elif group.declaration is not None and group.declaration.procedure.kind == REFUSAL:
@@ -305,22 +300,17 @@ class Recorder:
         """Ask the gateway which imports an assignment fits. The first would get its list."""
         stated = {name: payload[name] for name in ("number", "movements", "cancellation") if name in payload}
         trial = self._client._trial("declaration.assign_import", export["ucr"], stated)
-        if "assigned_import" in trial:
-            return list(filter(None, (trial["assigned_import"], *trial["also_fitting"])))
-        with_number = [each for each in all_imports(export) if each["number"] == payload["number"]]
-        if len(with_number) > 1:
-            stop(f"{payload['number']} was used more than once: this needs a gateway of 0.13.0 or later", EXIT_USAGE)
-        return with_number
+        return list(filter(None, (trial.get("assigned_import"), *trial.get("also_fitting", ()))))
 
     def _name_refused_truck(self, number: str, export: _View) -> None:
         steps = plan_approved_refusal(_import_of(self._view(export["ucr"]), number))
-        if steps and self._can_assign():
+        if steps:
             self._run(steps, number, export)
 
     def _confirmed_list(self, ucr: str, target: _View, step: Step, frees: bool | None) -> Step:
         """Name the trucks that a refusal's new list would free, and keep them on it if the user says so."""
         movements = step.payload["movements"]
-        if frees and not movements and "movements" not in target and self._version >= EXPLICIT_FIELDS_VERSION:
+        if frees and not movements and "movements" not in target:
             # A refusal without a list stands against every truck, and a system must name those that it frees.
             trips = (each["subject"] for each in self._client.find(ucr, kind="ucr") if each["contract"] == "escort")
             return replace(step, stated={"frees": sorted(set(islice(trips, MAX_MOVEMENTS_NAMED)))})
@@ -330,8 +320,8 @@ class Recorder:
         if not dropped or (target["state"] != CANCELLED and "procedure" not in target):
             return step
         freeing = replace(step, stated={"frees": dropped})
-        trial = self._client._trial("declaration.assign_import", ucr, payload_for_version(freeing, self._version))
-        freed = trial.get("freed_trucks", dropped)  # a gateway of an earlier release does not say
+        trial = self._client._trial("declaration.assign_import", ucr, freeing.payload_to_sign())
+        freed = trial.get("freed_trucks", dropped)  # a trial that is rejected does not say
         if not freed:
             return step if movements else freeing
         trucks = ", ".join(freed)
@@ -362,25 +352,11 @@ class Recorder:
         exports = [self._client._view("declaration", ucr, history_from=0) for ucr in ucrs]
         self.questions += [question for each in exports for question in conflict_questions(each)]
         self.questions += [question for each in exports for question in procedure_questions(each["record"])]
-        questions = [question for each in exports for question in open_questions(each["record"], each["tasks"])]
-        if questions and self._can_assign():
-            self.questions += questions
-
-    @cached_property
-    def _version(self) -> int:
-        return version_in_force(self._client.governance(), "declaration")
-
-    def _can_assign(self) -> bool:
-        return self._version >= FIRST_ASSIGNING_VERSION
-
-    def require_explicit_fields(self, option: str) -> None:
-        """End the command if the contract in force has no field for this option."""
-        if self._version < EXPLICIT_FIELDS_VERSION:
-            stop(f"{option} needs `declaration` {EXPLICIT_FIELDS_VERSION}, but {self._version} is active", EXIT_USAGE)
+        self.questions += [question for each in exports for question in open_questions(each["record"], each["tasks"])]
 
     def _other_exports(self, number: str, export: _View) -> list[_View]:
         """Return the exports that share an import in force with this one."""
-        if self._version < EXPLICIT_FIELDS_VERSION or not _has_in_force(export, number):
+        if not _has_in_force(export, number):
             return []
         return [
             each
@@ -468,7 +444,7 @@ class Recorder:
             self._report(step, step.payload.get("number", number), export and export["ucr"], statement)
 
     def _submit(self, step: Step, export: _View) -> tuple[Step, str | None]:
-        payload: dict[str | int, Any] = dict(payload_for_version(step, self._version).items())
+        payload: dict[str | int, Any] = dict(step.payload_to_sign().items())
         if "figures" in payload and has_values(payload["figures"]):
             payload["figures"], envelope = seal_figures(export["ucr"], payload["figures"], self._keys_for(export))
             self._client.put_attachment(ENVELOPE.media_type, envelope.encode())

@@ -16,7 +16,13 @@ from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Misuse
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.time_format import SHORT, time_text
-from comity._nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
+from comity._nodes.cli.connection import (
+    gateway_option,
+    open_client,
+    require_contract_versions,
+    signed_statement,
+    signer_options,
+)
 from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import private_key, read_pem, write_new
@@ -135,6 +141,7 @@ def document_attach(
     ]  # before any upload
     own_key = _public_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
+        require_contract_versions(client, "declaration.attach")
         known = {each["plain_sha256"]: each["sha256"] for each in client.documents(ucr) if each["current"]}
         keys = _authority_keys(client, policy_path)
         results: list[dict[str, Any]] = []

@@ -97,10 +97,6 @@ def _inspection(session: Session, options: Mapping[str, Any]) -> dict[str, Any] 
     inspection = {name: value for name, value in {**fields, "findings": findings}.items() if value}
     if options["load"] is None:
         return inspection
-    from comity._api.protocol.payload_fields import version_in_force
-
-    if version_in_force(session.client.governance(), "document") < 2:
-        stop("--load needs version 2 of the contract document, which this network does not use: omit it", EXIT_USAGE)
     return inspection | {"load": options["load"]}
 
 

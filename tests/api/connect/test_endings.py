@@ -5,7 +5,6 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import httpx
-import pytest
 
 from comity._api.client.http import Client
 from comity._api.connect.followers.events import CERTIFICATE
@@ -18,8 +17,7 @@ from tests.support.harnesses.chained_post import ChainedPost
 CARRIER = "kz/carrier/steppe"
 
 
-@pytest.mark.parametrize("knows_endings", [True, False])
-async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch, knows_endings):
+async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch):
     monkeypatch.setattr("comity._api.connect.followers.stream_follower._BATCH_EVENTS", 1)
     post = ChainedPost(8)
     foreign = post.trip(post.declare(), "started", carrier="cn/carrier/silk")
@@ -35,12 +33,8 @@ async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch, kno
 
     def answer(request):
         path = request.url.raw_path.decode()
-        asked = kz.ask("GET", path if knows_endings else path.replace("ended", "unknown"), kz.token(CARRIER))
+        asked = kz.ask("GET", path, kz.token(CARRIER))
         reply = asyncio.run_coroutine_threadsafe(asked, loop).result()
-        if reply.status != 200:
-            return httpx.Response(
-                reply.status, content=reply.body, headers={"content-type": "application/problem+json"}
-            )
         body = reply.body + f"id: {post.book.size - 1}\n\n".encode()
         return httpx.Response(200, content=body, headers={"content-type": "text/event-stream"})
 
@@ -60,7 +54,7 @@ async def test_a_ruling_on_a_list_brings_certificates(tmp_path, monkeypatch, kno
         kz = gateways["kz-kgd"]
         await asyncio.to_thread(follow)
     certificates = [(each.subject, each.cause) for each in events if each.kind == CERTIFICATE]
-    assert certificates == (expected if knows_endings else [])
+    assert certificates == expected
     assert len({each.sequence for each in events}) == len(events)
     assert {each.kind for each in events}.isdisjoint(("escort.rule", "escort.affected"))
     assert {each.subject for each in events if each.contract == "escort"} == set(own)

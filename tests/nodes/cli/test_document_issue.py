@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from comity._api.client.http import RejectedStatement
+from comity._api.protocol.required_versions import required_versions
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.statement import parse_statement
 from tests.support.commands import assert_refused, run_command
@@ -16,7 +17,7 @@ class BorderClient:
     """Stands in for a gateway's client, and executes what is submitted."""
 
     def __init__(self):
-        self.post, self.document_version, self.payloads = MemoryPost(5), 2, []
+        self.post, self.document_version, self.payloads = MemoryPost(), required_versions()["document"], []
         self.mrn = self.post.trip(self.post.declare(), "at_border")
 
     def status(self):
@@ -62,9 +63,14 @@ def test_an_inspection_is_issued_only_for_the_load_that_it_names(client):
     assert [each["inspection"]["load"] for each in client.payloads] == [inspected + 1]
 
 
-def test_a_load_needs_an_inspection_and_version_2_of_the_contract(client):
-    alone = issue(client, 0, result=())
+def test_a_load_needs_an_inspection(client):
+    assert_refused(issue(client, 0, result=()), "--load go with --method", status=2)
+
+
+def test_no_file_is_uploaded_to_a_ledger_that_lacks_the_required_versions(client, tmp_path):
     client.document_version = 1
-    too_old = issue(client, 1)
-    assert_refused(alone, "--load go with --method", status=2)
-    assert (too_old.exit_code, "--load needs version 2" in too_old.output, client.payloads) == (2, True, [])
+    (tmp_path / "scan.pdf").write_bytes(b"%PDF-1.7")
+    # The client has no method for uploads, so an attempt would end in an exception.
+    refused = issue(client, 1, ("--method", "scan", "--result", "conforms", "--file", "scan.pdf"))
+    assert_refused(refused, "must first activate document 4", status=1)
+    assert client.payloads == []

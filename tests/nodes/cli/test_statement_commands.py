@@ -40,7 +40,7 @@ def test_a_truck_crosses_by_options_alone(gateway, tmp_path):
 
 
 def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
-    gateway.ledger = MemoryPost(5)
+    gateway.ledger = MemoryPost()
     mrn = gateway.ledger.trip(gateway.ledger.declare(30), "offered", seals=[{"id": "HS1", "class": "H"}])
     state, finding, advice = gateway.run(
         CN, f"movement accept {mrn} --seal HS1,intact --mass-kg 36000"
@@ -49,7 +49,23 @@ def test_a_step_that_holds_the_truck_says_why_and_who_answers(gateway):
     assert finding.endswith("expected 30000 kg, seen 21000 kg")
     assert advice == "    an officer of cn-gacc answers it: comity movement answer --finding 1"
     answered = gateway.run(CN, f"movement answer {mrn} --finding 1 --verdict misread --reason-code data_error")
-    assert "finding" not in answered.stdout
+    assert answered.stdout.startswith(f"{mrn}: offered")
+    assert "finding 1: the answer of cn-gacc/officer awaits a second source" in answered.stdout
+
+
+def test_a_step_is_not_signed_on_a_ledger_that_lacks_the_required_versions(gateway):
+    gateway.ledger = MemoryPost(10)
+    mrn = gateway.ledger.trip(gateway.ledger.declare(30), "sealed")
+    assert "must first activate escort 11" in gateway.refuses(KZ, f"movement start {mrn}")
+
+
+def test_a_hold_is_placed_and_lifted_on_a_ledger_that_lacks_the_required_versions(gateway):
+    gateway.ledger = MemoryPost(10)
+    mrn = gateway.ledger.trip(gateway.ledger.declare(30), "started")
+    gateway.must(KZ, f"movement hold {mrn} --reason tip-off")
+    assert "held" in gateway.ledger.view(mrn)["flags"]
+    gateway.must(KZ, f"movement resume {mrn} --reason-code checked")
+    assert "held" not in gateway.ledger.view(mrn)["flags"]
 
 
 def test_a_record_is_shown_as_plain_lines_that_its_text_cannot_imitate(gateway, monkeypatch):

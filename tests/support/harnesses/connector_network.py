@@ -47,14 +47,14 @@ def side_of(who):
 
 
 class ConnectorNetwork:
-    def __init__(self, folder, **parameters):
+    def __init__(self, folder, contracts=(), **parameters):
         self.folder = folder
         self.network = init_network(
             folder / "network",
             origin=ORIGIN,
             authorities=AUTHORITIES,
             validators_per_authority=1,
-            contracts=contracts_of(()),
+            contracts=contracts_of(contracts),
             documents=True,
             parameters=parameters or None,
         )

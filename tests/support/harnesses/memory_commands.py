@@ -29,7 +29,6 @@ from comity._ledger.statement import parse_statement
 from comity._nodes.cli import participant, session
 from tests.support.commands import run_command
 from tests.support.contracts.corridor_files import PILOT
-from tests.support.contracts.freight import under
 from tests.support.harnesses.memory_post import MemoryPost
 
 
@@ -37,7 +36,7 @@ class MemoryCommands:
     """Answers the commands' requests from a ledger, and runs the commands."""
 
     def __init__(self, key):
-        self.ledger, self.key, self.sent, self.requests, self.bases = under(MemoryPost(5)), key, [], [], []
+        self.ledger, self.key, self.sent, self.requests, self.bases = MemoryPost(), key, [], [], []
         self.ledger.govern("corridor", PILOT)
 
     def submit(self, raw, wait):

@@ -56,12 +56,12 @@ function InspectedLoad({ form, pattern }) {
   `;
 }
 
-/** `properties` are those of `document.issue`. Version 1 of the contract has no `load`. */
+/** `properties` are those of `document.issue`. */
 export function Inspection({ form, properties: { mrn, inspection } }) {
-  const { load, ...typed } = inspection.properties;
+  const { load: _load, ...typed } = inspection.properties;
   return html`
     <${SchemaField} form=${form} name="mrn" schema=${mrn} />
-    ${load && html`<${InspectedLoad} form=${form} pattern=${mrn.pattern} />`}
+    <${InspectedLoad} form=${form} pattern=${mrn.pattern} />
     <${SchemaField} form=${form} name="inspection" schema=${{ ...inspection, properties: typed }} />
   `;
 }

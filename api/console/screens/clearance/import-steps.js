@@ -1,6 +1,5 @@
 // Reads an export's imports, and turns an officer's decision about them into statements.
 
-import { RETURN_CODE } from "../../../verify/tables.js";
 import { fromHex, hex } from "../../core/bytes.js";
 
 const IN_FORCE = ["declared", "under_control", "released_on_guarantee", "released", "cleared"];
@@ -63,12 +62,8 @@ export function withNote(steps, note) {
   return note && last ? steps.with(-1, { ...last, payload: { ...last.payload, note } }) : steps;
 }
 
-/** Version 6 of the contract has added one of these fields to each event on which a form about imports opens. */
-export const statesRefusals = ({ schema }) => ["shared", "refused", "frees"].some((name) => name in schema.properties);
-
 /** Say which trucks each list drops from a refusal. The ledger then rejects one that would free any other. */
 export function withFreedTrucks(steps, context) {
-  if (!statesRefusals(context)) return steps;
   return steps.map(({ kind, payload }) => {
     if (!payload.movements) return { kind, payload };
     const declared = importByKey(context.record, payload.cancellation ? hex(payload.cancellation) : payload.number);
@@ -79,16 +74,11 @@ export function withFreedTrucks(steps, context) {
 }
 
 /** Cancel an import. `mrns` are the trucks whose goods are refused, or null if the officer cannot name them yet. */
-export function refusing(declared, mrns, reasonFields, isStated) {
+export function refusing(declared, mrns, reasonFields) {
   const { number } = declared;
   if (isCancelled(declared)) return naming(declared, withTrucks(declared, mrns));
-  // Without this code, a release of the same mass would explain the cancellation as a typing error.
-  const receipt = !isStated && declared.procedure?.awaits_answer && { receipt: { code: RETURN_CODE } };
-  const refused = isStated && mrns !== null && { refused: mrns.length > 0 };
-  const cancellation = step("cancel_import", { number, ...reasonFields, ...receipt, ...refused });
-  if (mrns === null || (isStated && !mrns.length)) return [cancellation];
-  // Only a cancelled import may have an empty list.
-  if (!mrns.length) return [cancellation, step("assign_import", { number, movements: [] })];
+  const cancellation = step("cancel_import", { number, ...reasonFields, ...(mrns && { refused: mrns.length > 0 }) });
+  if (!mrns?.length) return [cancellation];
   // The trucks are named first, so that the other trucks of a lot are never in doubt.
   return [...declaring(declared), ...naming(declared, mrns), cancellation];
 }

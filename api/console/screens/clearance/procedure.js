@@ -17,21 +17,18 @@ const AMEND_IMPORT = "declaration.amend_import";
 const PROCEDURE = "#procedure";
 const ANSWERS = ["release", "from_storage", "storage", "back_to_storage", "refusal", "late_refusal", "other"];
 
-/** These figures with the mark of this procedure, and no other. A release has none. */
-function withMark(figures, kind) {
+/** These figures without the mark of a procedure. */
+function withoutMark(figures) {
   const [{ extension, ...firstItem }, ...otherItems] = figures.goods;
-  const mark = Object.keys(PROCEDURE_MARKS).find((each) => PROCEDURE_MARKS[each] === kind);
-  const written = mark ?? (extension in PROCEDURE_MARKS ? undefined : extension);
-  return { ...figures, goods: [{ ...firstItem, ...(written && { extension: written }) }, ...otherItems] };
+  const isKept = extension && !(extension in PROCEDURE_MARKS);
+  return { ...figures, goods: [{ ...firstItem, ...(isKept && { extension }) }, ...otherItems] };
 }
 
-/** The statement that gives an import these figures and this procedure, which has a field from version 6. */
-function amendment({ figures, ...payload }, procedure, schema) {
-  const stated = schema.properties.procedure
-    ? { procedure, figures: withMark(figures, "release") }
-    : { figures: withMark(figures, procedure) };
-  return { kind: AMEND_IMPORT, payload: { ...payload, ...stated } };
-}
+/** The statement that gives an import these figures and this procedure. */
+const amendment = ({ figures, ...payload }, procedure) => ({
+  kind: AMEND_IMPORT,
+  payload: { ...payload, procedure, figures: withoutMark(figures) },
+});
 
 /** A view has hashes as text. With the same commitments and envelope, the sealed values stay as they are. */
 function signedForm({ commitments, envelope_sha256, ...figures }) {
@@ -53,19 +50,17 @@ export const PROCEDURE_FORM = {
   // The import's own button opens it, so it is in no menu.
   applies: () => false,
   fields: { meaning: Meaning, note: {} },
-  statements: ({ note }, { form, record, part, schema }) => {
+  statements: ({ note }, { form, record, part }) => {
     const { number, figures } = importByKey(record, part.slice(part.indexOf(":") + 1));
-    return [amendment({ number, figures: signedForm(figures), ...(note && { note }) }, form.get(PROCEDURE), schema)];
+    return [amendment({ number, figures: signedForm(figures), ...(note && { note }) }, form.get(PROCEDURE))];
   },
-  review: (_payload, { form, schema }) => ({
-    figures: () => (schema.properties.procedure ? t("lodge.unchanged") : t(`imports.procedure.${form.get(PROCEDURE)}`)),
-  }),
+  review: () => ({ figures: () => t("lodge.unchanged") }),
 };
 
 /** What an officer reads and edits of these figures. It is a copy, so that a form cannot change the record. */
 function editable(figures) {
   if (!figures) return { goods: [] };
-  const { goods, value } = structuredClone(withMark(figures, "release"));
+  const { goods, value } = structuredClone(withoutMark(figures));
   return { goods, ...(value && { value }) };
 }
 
@@ -126,8 +121,8 @@ export const FIGURES_FORM = {
   fields: { number: AmendedImport, figures: Figures, note: {} },
   omit: ["procedure"],
   complete: withSealedValues,
-  statements: (payload, { record, schema }) => [
-    amendment(payload, importByKey(record, payload.number)?.procedure?.kind ?? "release", schema),
+  statements: (payload, { record }) => [
+    amendment(payload, importByKey(record, payload.number)?.procedure?.kind ?? "release"),
   ],
   review: () => ({ figures: t("imports.amend.see_changes") }),
   About: ChangedFigures,

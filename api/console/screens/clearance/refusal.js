@@ -30,12 +30,11 @@ import {
   refusalsOf,
   refusing,
   releasing,
-  statesRefusals,
   withFreedTrucks,
   withNote,
 } from "./import-steps.js";
 import { PROCEDURE_FORM } from "./procedure.js";
-import { isOffered, truckLabel, trucksSource, useTrucks } from "./trucks.js";
+import { truckLabel, trucksSource, useTrucks } from "./trucks.js";
 
 /** @import { FormDesign, ShortForm } from "../records/profiles.js" */
 
@@ -142,7 +141,7 @@ const REFUSAL = {
     const remark = reason?.trim() ? { reason: reason.trim() } : {};
     const others = context.form.get(OTHERS) === "refused" ? otherTrucks(context) : [];
     const mrns = [truckOf(context), ...others];
-    const steps = refusing(importOf(context, number), mrns, { reason_code, ...remark }, statesRefusals(context));
+    const steps = refusing(importOf(context, number), mrns, { reason_code, ...remark });
     return withFreedTrucks(steps, context);
   },
   review: inOfficersWords,
@@ -179,9 +178,7 @@ const LIFTING = {
 
 export const SHORT_FORMS = { refuse: REFUSAL, free: LIFTING, procedure: PROCEDURE_FORM };
 
-function RefusedTrucks({ form, record, view }) {
-  // Before version 5 of the contract, an import cannot name trucks.
-  if (!isOffered(view, "assign_import")) return null;
+function RefusedTrucks({ form, record }) {
   const declared = chosenImport({ form, record });
   const unknown = { value: NOT_KNOWN, label: t("refusal.not_known"), hint: t("refusal.not_known.about") };
   const alternatives = declared?.movements ? [noTruckOption()] : [noTruckOption(), unknown];
@@ -202,9 +199,9 @@ export const CANCELLATION = {
   },
   omit: ["receipt", "refused"],
   statements: (reasonFields, context) => {
-    const trucks = isOffered(context.view, "assign_import") ? chosenTrucks(context.form) : [NOT_KNOWN];
+    const trucks = chosenTrucks(context.form);
     const mrns = trucks.includes(NOT_KNOWN) ? null : trucks;
-    return withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields, statesRefusals(context)), context);
+    return withFreedTrucks(refusing(chosenImport(context), mrns, reasonFields), context);
   },
   review: inOfficersWords,
 };

@@ -13,7 +13,6 @@ import { ListedVerdict } from "../movement/verdict.js";
 import { actionHref, offerOf } from "../records/profiles.js";
 import { allImports, importsOfTruck, isCancelled, refusalsOf, refusedTrucks } from "./import-steps.js";
 
-const FIRST_ASSIGNING_VERSION = 5;
 const REFRESH_MS = 15_000;
 export const TRUCKS_PER_PAGE = 10;
 const BEFORE_DEPARTURE = ["planned", "loaded", "sealed", "refused"];
@@ -39,11 +38,9 @@ export const truckLabel = (ucr, mrn) => [plateOf(ucr, mrn), mrn].filter(Boolean)
 export const isOffered = (view, event) => Boolean(offerOf(view, event)) && !offerOf(view, event).refused;
 
 /** Whether the user may refuse a truck's goods. Until an export has an import, the only step offered is to record one. */
-function useMayRefuse(view) {
-  const needsImport = Boolean(view) && !isOffered(view, "cancel_import") && isOffered(view, "declare_import");
-  const contracts = useData(needsImport ? "v1/governance" : null).data?.contracts ?? [];
-  if (!needsImport) return Boolean(view) && isOffered(view, "assign_import");
-  return contracts.some(({ name, version }) => name === "declaration" && version >= FIRST_ASSIGNING_VERSION);
+function mayRefuse(view) {
+  if (!view) return false;
+  return isOffered(view, "assign_import") || (!isOffered(view, "cancel_import") && isOffered(view, "declare_import"));
 }
 
 /** The ledger calls every approval a release, which only some procedures are. */
@@ -99,7 +96,6 @@ export const TruckFilter = ({ text, onText }) => html`
 export function Trucks({ view }) {
   const { record } = view;
   const { data: trucks = [], error } = useSource(trucksSource(record.ucr), REFRESH_MS);
-  const mayRefuse = useMayRefuse(view);
   const [text, setText] = useState("");
   if (!trucks.length) return record.consignment && html`<${ErrorNotice} error=${error} />`;
   const refused = new Set(refusedTrucks(record));
@@ -125,7 +121,7 @@ export function Trucks({ view }) {
       title: t("verdicts.title"),
       cell: (trip) => html`<${ListedVerdict} mrn=${trip.mrn} revision=${`${trip.since_ms}/${view.history.length}`} />`,
     },
-    mayRefuse && {
+    mayRefuse(view) && {
       title: t("review.action"),
       type: "actions",
       cell: (trip) => html`<${RefusalButton} record=${record} mrn=${trip.mrn} />`,
@@ -143,8 +139,7 @@ export function Trucks({ view }) {
 /** What the importing side's officer can do about one declaration of a truck. */
 function TruckActions({ record, mrn }) {
   const offers = useData(`v1/possible/declaration/${encodeURIComponent(record.ucr)}`).data;
-  const mayRefuse = useMayRefuse(offers);
-  if (!mayRefuse) return null;
+  if (!mayRefuse(offers)) return null;
   const isAsked = allImports(record).some(({ question }) => question?.kind === "which_trucks");
   return html`
     <div class="actions">

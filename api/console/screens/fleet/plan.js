@@ -250,7 +250,7 @@ function PlanForm({ choices: { goods, trips, routes, request }, isEmpty, caller 
   const done = ({ subject }) =>
     html`<div><${Button} variant="primary" data-follow href=${href("movement", subject)}>${t("plan.open")}<//></div>`;
   return html`
-    <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
+    <${SignForm} form=${form} kind="escort.plan" build=${build} done=${done} cancel=${href("trucks")}>
       ${(terms.note || terms.wanted_ms) && html`<${Notice} title=${t("plan.wishes")}><${Facts} items=${wishes} /><//>`}
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips}>
@@ -301,7 +301,7 @@ function RequestForm({ choices: { goods, trips }, caller }) {
   const done = () =>
     html`<p>${t("request.sent")}</p><div><${Button} variant="primary" data-follow href=${href("requests")}>${t("requests.title")}<//></div>`;
   return html`
-    <${SignForm} form=${form} build=${build} done=${done} cancel=${href("trucks")}>
+    <${SignForm} form=${form} kind="trip.request" build=${build} done=${done} cancel=${href("trucks")}>
       <${Load} form=${form} goods=${goods} />
       <${Vehicle} form=${form} trips=${trips} />
       <${Card} title=${t("request.departure")}>

@@ -23,7 +23,7 @@ export function Attach({ params: [ucr = ""] }) {
   return html`
     <${Page} title=${t("declaration.do.attach")} subtitle=${t("lodge.documents.hint")} back=${backTo(ucr)}>
       <${Card} class="narrow">
-        <${SignForm} form=${form} build=${build} done=${done} cancel=${href("declaration", ucr)}>
+        <${SignForm} form=${form} kind="declaration.attach" build=${build} done=${done} cancel=${href("declaration", ucr)}>
           <${ListField} form=${form} name="files" label=${t("field.documents")} newItem=${() => undefined} addLabel=${t("lodge.add_document")}>${row}<//>
         <//>
       <//>

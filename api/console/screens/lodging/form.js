@@ -291,7 +291,7 @@ function DeclarationForm({ kind, initial, draftName, head, headFields, before, n
   return html`
     ${!isSigned && notice}
     <div class="lodge">
-      <${SignForm} form=${form} build=${build} done=${done} onSigned=${signed}
+      <${SignForm} form=${form} kind=${kind} build=${build} done=${done} onSigned=${signed}
         cancel=${before ? href("declaration", initial.subject) : href("declarations")} aids=${contentAids}
         review=${(statement) => html`<${DeclarationReview} statement=${statement} remarks=${form.values.remarks} before=${before} />`}>
         <${FromFile} form=${form} kind=${kind} />

@@ -4,6 +4,7 @@ import { fromHex, payloadOf, withBytes, withHex } from "../../core/bytes.js";
 import { get, ifRefused, query, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { keepOpenings } from "../../core/openings.js";
+import { requireVersions } from "../../core/required-versions.js";
 import { FormError, messageText } from "../../ui/index.js";
 import { contentOf } from "./content.js";
 import { listsOf } from "./lists.js";
@@ -23,6 +24,7 @@ export const checkFile = ({ size }) =>
 
 /** Seal and upload a file, unless that was done for an earlier review. */
 export async function sealFile(subject, file) {
+  await requireVersions(LODGE);
   if (sealedFiles.get(file)?.subject !== subject) {
     const body = await file
       .arrayBuffer()

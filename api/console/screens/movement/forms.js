@@ -180,7 +180,7 @@ const NewLimit = ({ form }) =>
   form.get("decision") === "continue" &&
   html`<${MinutesField} form=${form} name="limit_s" label=${plainLabel("limit_s")} min=${60} />`;
 
-/** Since version 5, whose forms have `manned`, another vehicle does not inherit the computer. A corrected plate does. */
+/** Another vehicle does not inherit the computer. A corrected plate does. */
 export function computerNotice({ form, schema: { properties }, record }) {
   const vehicle = normaliseIdentifier(form.get("vehicle") ?? record.vehicle, properties.vehicle?.pattern);
   const isOther = vehicle !== record.vehicle && form.get("reason#code") !== "data_error";

@@ -9,7 +9,6 @@ import {
   CheckboxesField,
   CheckboxField,
   html,
-  MassField,
   MomentField,
   Notice,
   Payload,
@@ -17,7 +16,6 @@ import {
   useCheck,
   valueName,
 } from "../../ui/index.js";
-import { useState } from "../../vendor/hooks.js";
 import { shortFormLinks } from "../records/profiles.js";
 import { SchemaField } from "../records/schema-fields.js";
 import { datedReports, openFindings, spelledTerms, termsOf } from "./describe.js";
@@ -30,53 +28,6 @@ const theirRuling = ({ record, caller }) =>
   record.proposed_rulings.find(({ event, authority }) => event === "rule" && authority !== caller.authority);
 const isCountersigning = (context) => Boolean(theirRuling(context)) && context.form.get("#terms") !== "own";
 const theirTerms = (context) => termsOf(theirRuling(context), context.view.history);
-
-const lotsOf = (record) => record.lots.filter(({ place }) => place !== "taken_off");
-// By UCR, which has no dots, so that a draft survives a change of the declarations.
-const shareName = (ucr) => `#shares.ucr-${ucr}`;
-
-/** The ledger takes masses by declaration only for goods that are abroad. */
-function mayDivide({ form, schema, record }) {
-  const result = form.get("result");
-  const isAbroad =
-    ["handed_over", "delivered"].includes(result) ||
-    (result === "lost" && record.custody.authority === record.destination);
-  return Boolean(schema.properties.shares) && isAbroad && lotsOf(record).length > 0;
-}
-
-const isDivided = (context) => mayDivide(context) && Boolean(context.form.get("#divided"));
-
-/** The ledger takes a declaration that is left out as missing, so the officer says so with a zero, never with a blank. */
-const sharesOf = ({ form, record }) =>
-  lotsOf(record)
-    .map(({ ucr }) => ({ ucr, mass_g: form.get(shareName(ucr)) }))
-    .filter(({ mass_g }) => mass_g > 0);
-
-function Shares(context) {
-  const { form, record } = context;
-  const isAllZero = () => lotsOf(record).every(({ ucr }) => form.get(shareName(ucr)) === 0);
-  const share = ({ ucr, mass_g }, at) => html`
-    <${MassField} key=${ucr} form=${form} name=${shareName(ucr)} label=${ucr} hint=${t("ruling.share.hint", { mass: mass(mass_g) })}
-      check=${() => at === 0 && isAllZero() && t("ruling.shares.none")} />
-  `;
-  return lotsOf(record).map(share);
-}
-
-/** Either list replaces the one on record, so the ledger wants the mass with it. */
-const statesRemovals = ({ form }) => Boolean(form.get("#none_removed") || form.get("removed")?.length);
-
-function Removals({ form, schema }) {
-  const [isOpen] = useState(statesRemovals({ form }));
-  return html`
-    <details class="more" id="removals" open=${isOpen || undefined}>
-      <summary>${t("field.removed")}</summary>
-      <div class="form">
-        <${CheckboxField} form=${form} name="#none_removed" label=${t("ruling.none_removed")} hint=${t("ruling.removed.hint")} />
-        ${!form.get("#none_removed") && html`<${SchemaField} form=${form} name="removed" schema=${schema.properties.removed} optional />`}
-      </div>
-    </details>
-  `;
-}
 
 /** A declaration's entries for the goods on the vehicle: one for each item, if the record has the mass of each. */
 function byItem(entries, { items = [] }) {
@@ -132,25 +83,6 @@ function RuledAccount(context) {
   `;
 }
 
-/** Contract versions without `account` state the masses in parts. */
-function RuledMasses(context) {
-  const { form, schema } = context;
-  const total = html`<${MassField} form=${form} name="goods_g" label=${t("field.goods_g")} min=${1} optional=${!statesRemovals(context)} />`;
-  return html`
-    ${mayDivide(context) && html`<${CheckboxField} form=${form} name="#divided" label=${t("ruling.divided")} />`}
-    ${isDivided(context) ? html`<${Shares} ...${context} />` : total}
-    ${schema.properties.removed && html`<${Removals} ...${context} />`}
-  `;
-}
-
-/** A form leaves out an empty list, but here it says that nothing was removed. */
-async function withEmptyRemovals(payload, context) {
-  const isEmpty = isCountersigning(context)
-    ? theirTerms(context).removed?.length === 0
-    : context.form.get("#none_removed");
-  return isEmpty ? { removed: [], ...payload } : payload;
-}
-
 /** Every other status implies its side of the border, which an answer left over from the record could contradict. */
 function withoutImpliedSides(payload, context) {
   if (!payload.account || isCountersigning(context)) return payload;
@@ -175,15 +107,15 @@ export function Verdict({ form, optional = false, verdicts = ["confirmed", "misr
 function OwnTerms(context) {
   const { form, schema, record } = context;
   const results = schema.properties.result.enum.map((value) => ({ value, label: valueName("result", value) }));
-  const reports = schema.properties.denies ? datedReports(record) : [];
+  const reports = datedReports(record);
   return html`
     <${RadioField} form=${refillingAccount(context)} name="result" label=${t("ruling.result")} options=${results} />
-    ${schema.properties.verdict && openFindings(record).length > 0 && html`<${Verdict} form=${form} optional />`}
+    ${openFindings(record).length > 0 && html`<${Verdict} form=${form} optional />`}
     <${MomentField} form=${form} name="happened_ms" label=${t("field.happened_ms")}
       check=${(ms) => ms > Date.now() + MINUTE_MS && t("ruling.future")} />
-    <${schema.properties.account ? RuledAccount : RuledMasses} ...${context} />
+    <${RuledAccount} ...${context} />
     ${reports.length > 0 && html`<${CheckboxesField} form=${form} name="denies" label=${t("field.denies")} hint=${t("ruling.denies.hint")} options=${reports} optional />`}
-    ${schema.properties.lift_breaches && record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
+    ${record.breaches.length > 0 && html`<${CheckboxField} form=${form} name="lift_breaches" label=${t("field.lift_breaches")} />`}
   `;
 }
 
@@ -224,11 +156,8 @@ export const RULING = {
   initial: ({ record }) => (record.state === "disputed" ? { happened_ms: Date.now() } : {}),
   fields: { result: Terms, reason: {} },
   omit: ["verdict", "happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
-  fixed(context) {
-    if (isCountersigning(context)) return theirTerms(context);
-    return isDivided(context) ? { shares: sharesOf(context) } : {};
-  },
+  fixed: (context) => (isCountersigning(context) ? theirTerms(context) : {}),
   review: (payload, { record }) => spelledTerms(payload, record),
-  complete: (payload, context) => withEmptyRemovals(withoutImpliedSides(payload, context), context),
+  complete: async (payload, context) => withoutImpliedSides(payload, context),
   isComplete: isCountersigning,
 };

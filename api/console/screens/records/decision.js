@@ -263,7 +263,7 @@ export function DecisionForm({
   return html`
     <div class="stack">
       ${isGone && html`<${Notice} tone="warning" role="alert">${unavailableText(offer)}<//>`}
-      <${SignForm} form=${form} build=${build} review=${review} aids=${aids} cancel=${cancel} onSign=${design.onSign} onSigned=${setSigned}
+      <${SignForm} form=${form} kind=${kind} build=${build} review=${review} aids=${aids} cancel=${cancel} onSign=${design.onSign} onSigned=${setSigned}
         danger=${design.danger ?? IS_DESTRUCTIVE.test(eventOf(kind))}
         beforeSign=${view && (() => ensureUnchanged(watching, reload, { isDerivedFromRecord: Boolean(design.statements) }))}
         done=${(statement, ids) => done ?? html`<${Done} statement=${statement} ids=${ids} view=${view} caller=${caller} />`}>

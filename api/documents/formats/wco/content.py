@@ -61,9 +61,7 @@ class ContentReader:
         root: Element,
         declaration: Element,
         files: Mapping[str, bytes],
-        contract_version: int = 2,
     ) -> None:
-        self._version_3 = contract_version >= 3
         self._tariff_country = ""
         self._leaves = leaves
         self._root = root
@@ -316,7 +314,7 @@ class ContentReader:
         except UnparsableInput as error:
             self._leaves.fault(element, to, message_of(error.message))
             return ""
-        if self._version_3 and self._tariff_country:
+        if self._tariff_country:
             return digits
         if len(digits) > HS_DIGITS:
             leaf.why = f"the first {HS_DIGITS} digits; {digits[HS_DIGITS:]} is a national subdivision"
@@ -376,7 +374,7 @@ class ContentReader:
         return number
 
     def _documents(self) -> list[Payload]:
-        """Return each document once. Before version 3, a document needs the hash of its file, or it is dropped.
+        """Return each document once. One that has neither a number nor a file is dropped.
 
         A file is given by the document's number, or by kind and number, as N380/1: two kinds may have the same numbers.
         """
@@ -389,10 +387,10 @@ class ContentReader:
             number = "" if identifier is None else identifier.text.strip()
             name = f"{''.join(part.text.strip() for part in parts if part is not None)}/{number}"
             file = next((each for each in (name, number) if each in self._files), None)
-            if file is None and not (self._version_3 and number):
+            if file is None and not number:
                 for element in (identifier, *parts):
-                    leaves.pass_over(element, "a document is kept with the hash of its file, and no file was given")
-                self._warn_of_dropped(name.strip("/"), number)
+                    leaves.pass_over(element, "a document is kept with its number or its file, and has neither")
+                self._warn_of_dropped(name.strip("/"))
                 continue
             to = f"content.documents[{len(documents)}]"
             kind = "".join(leaves.take(part, ValueDisposition.COMMERCIAL, f"{to}.kind") for part in parts)
@@ -400,7 +398,7 @@ class ContentReader:
             sha256 = b"" if file is None else self._files[file]
             found: Payload = {"kind": kind or "document", "number": number}
             found |= {"sha256": sha256} if sha256 else {}
-            if self._version_3 and kind in _CERTIFICATES:
+            if kind in _CERTIFICATES:
                 found["certificate"] = _CERTIFICATES[kind]
             if documents.setdefault((kind, number, sha256), found) is found and file is not None:
                 of_file.setdefault(file, []).append(name)
@@ -411,13 +409,12 @@ class ContentReader:
         self.used_files = set(of_file)
         return list(documents.values())
 
-    def _warn_of_dropped(self, name: str, number: str) -> None:
+    def _warn_of_dropped(self, name: str) -> None:
         if not name:
             return
         certificate = _CERTIFICATES.get(name.partition("/")[0])
         what = Message("wco.certificate", kind=certificate, name=f"{name:.80}") if certificate else f"{name:.80}"
-        why = Message("wco.no_file", number=f"{number:.64}") if number else Message("import.no_number")
-        self.warnings[Message("import.document_dropped", name=what, why=why)] = None
+        self.warnings[Message("import.document_dropped", name=what, why=Message("import.no_number"))] = None
 
     # Consistency checks, and data for the escort plan.
 

@@ -13,7 +13,7 @@ number. `--fields` overrides values, and the report marks them. A problem is rep
 and prevents signing.
 
 - Prices and parties are sealed if you give `--submit` and `--policy`. Offline, seal the payload with
-  `comity envelope seal`, and give `--contract-version` and `--ledger`.
+  `comity envelope seal`, and give `--ledger`.
 - Masses in `GRM`, `KGM` (the default) and `TNE` must be whole grams, because nothing is rounded. Amounts become minor
   currency units.
 - Tariff codes have 6, 8, 10 or 13 digits. Containers, UCRs and countries are validated.
@@ -42,7 +42,6 @@ from comity._api.documents.formats.wco.xml_reader import (
     read_document,
 )
 from comity._api.messages import Message, message_of, plain
-from comity._contracts.declaration.content_schemas import GOODS_ITEM_2
 from comity._contracts.declaration.goods_list import fold_if_large
 from comity._contracts.declaration.newest import GOODS_ITEM
 from comity._contracts.declaration.private_fields import every_private_field
@@ -63,7 +62,6 @@ INVALIDATE = "declaration.request_invalidation"
 _KIND_OF_FUNCTION = {"9": LODGE, "4": AMEND, "5": AMEND}
 _KIND_OF_REQUEST = {"INV": INVALIDATE, "COR": AMEND}
 REQUEST_FUNCTION = "13"
-DEFAULT_CONTRACT_VERSION = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,9 +81,6 @@ class WcoImportOptions:
     fields: Mapping[str, Any] = field(default_factory=dict)
     documents: Mapping[str, bytes] = field(default_factory=dict)
     with_others: bool = False
-    # The version of the `declaration` contract. Version 3 keeps all digits of tariff codes, and documents without a
-    # file.
-    contract_version: int = DEFAULT_CONTRACT_VERSION
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,9 +182,7 @@ class _Import:
         if kind == LODGE:
             payload.update(self._sides())
         if kind in (LODGE, AMEND):
-            reader = ContentReader(
-                leaves, self._root, self._declaration, self._given.documents, self._given.contract_version
-            )
+            reader = ContentReader(leaves, self._root, self._declaration, self._given.documents)
             payload["content"] = reader.content()
             escort = reader.escort
             self._notes += reader.notes
@@ -383,10 +376,9 @@ class _Import:
         content = payload.get("content")
         if not isinstance(content, dict) or not isinstance(content.get("goods"), list):
             return payload
-        item_schema = GOODS_ITEM if self._given.contract_version >= 3 else GOODS_ITEM_2
         try:
             for position, item in enumerate(content["goods"]):
-                item_schema.check(f"content.goods[{position}]", item)
+                GOODS_ITEM.check(f"content.goods[{position}]", item)
             # The signer builds the real list with a fresh salt; nothing of this trial list goes into the report.
             folded, goods = fold_if_large(subject or "?", content, bytes)
         except PayloadError as error:

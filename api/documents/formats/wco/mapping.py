@@ -76,11 +76,9 @@ def _party(to: str, ranks: Ranks) -> Iterator[ElementMapping]:
 
 
 def _documents() -> Iterator[ElementMapping]:
-    kind = "content.documents.kind, where the file is given"
+    kind = "content.documents.kind"
     for path in field_locations.DOCUMENTS:
-        yield ElementMapping(
-            f"{path}/ID", ValueDisposition.COMMERCIAL, "content.documents.number, where the file is given, for its hash"
-        )
+        yield ElementMapping(f"{path}/ID", ValueDisposition.COMMERCIAL, "content.documents.number")
         yield ElementMapping(f"{path}/CategoryCode", ValueDisposition.COMMERCIAL, kind)
         yield ElementMapping(f"{path}/TypeCode", ValueDisposition.COMMERCIAL, kind)
 
@@ -233,7 +231,7 @@ ROWS: tuple[ElementMapping, ...] = (
     ElementMapping(
         f"{ITEM}/Commodity/Classification/ID",
         ValueDisposition.FIELD,
-        "content.goods.hs: the first six digits, of type TSP, HS or none",
+        "content.goods.hs and tariff_codes: the code of type TSP, HS or none",
     ),
     ElementMapping(
         f"{ITEM}/Commodity/Classification/IdentificationTypeCode",

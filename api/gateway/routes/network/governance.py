@@ -27,6 +27,7 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.network.status import network_status
 from comity._api.protocol.activation import ACTIVATED_TOGETHER, supported_versions
 from comity._api.protocol.problems import Problem
+from comity._api.protocol.required_versions import missing_versions, needs_required_versions, versions_in_force
 from comity._contracts.corridors.in_force import corridor_view, pilot_corridor
 from comity._contracts.governance.authority_keys import AuthorityKeys, read_authority_keys
 from comity._contracts.governance.payloads import parse_proposal_id
@@ -34,6 +35,7 @@ from comity._contracts.governance.record import OPEN_LIST, ROOT, SCHEDULE, decod
 from comity._contracts.governance.views import proposal_view
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
+from comity._contracts.payloads import SCHEMAS
 from comity._contracts.queries import governed_settings
 from comity._contracts.releases import upcoming_unsupported_versions
 
@@ -156,12 +158,14 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
     shown = gateway.unreadable.map(proposals, lambda raw: proposal_view(decode_proposal(raw)))
     proposals = {key: proposals[key] for key in shown}
     bases = await gateway.pool.list_records(LEGAL_BASIS_PREFIX, "", MAX_LEGAL_BASES)
+    contracts = governed_settings.contracts_view(records)
     document = {
         "size": size,
         "authorities": [str(name) for name in (working.row(ROOT) or ())[1:]],
         "open": [shown[proposal_key(name)] for name in opened if proposal_key(name) in shown],
         "approved": [shown[proposal_key(name)] for name in approved if proposal_key(name) in shown],
-        "contracts": governed_settings.contracts_view(records),
+        "contracts": contracts,
+        "outdated": _outdated(versions_in_force({"contracts": contracts})),
         "legal_basis": [governed_settings.legal_basis_view(record.value) for record in bases.records],
         "keys": governed_settings.authority_keys_view(keys),
         "further_cosigners": governed_settings.extra_cosigners_view(records),
@@ -170,6 +174,11 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
         "activated_together": list(ACTIVATED_TOGETHER),
     }
     return json_response(document, 200, NO_STORE)
+
+
+def _outdated(in_force: dict[str, int]) -> dict[str, Any] | None:
+    missing = missing_versions(in_force)
+    return {"versions": missing, "kinds": sorted(filter(needs_required_versions, SCHEMAS))} if missing else None
 
 
 @router.get(

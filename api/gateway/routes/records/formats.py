@@ -58,7 +58,6 @@ from comity._contracts.declaration.goods_list import parse_goods_list
 from comity._contracts.declaration.record import REJECTED, Declaration, declaration_key, number_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import decode_movement, movement_key
-from comity._contracts.queries import governed_settings
 from comity._contracts.queries.fingerprints import FINGERPRINT
 from comity._ledger.cbor import decode
 from comity._ledger.parsing.text import UnparsableInput
@@ -471,7 +470,6 @@ async def post_import(
             overrides=dict(each.split("=", 1) for each in overrides or ()),
             read=replace(read, previous=previous),
             authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
-            contract_version=await _contract_version(gateway),
             ucr_secret=hmac.digest(gateway.notices.cursor_key, f"comity.ucr.secret.v1 {caller.id}".encode(), "sha256"),
         )
         result = await _import(gateway, caller, raw, options)
@@ -514,11 +512,6 @@ async def _as_lodged(
         result = await _import(gateway, caller, raw, replace(options, ucr=subject))
     is_news = found and result.kind == "declaration.lodge"
     return replace(result, warnings=(Message(code, ucr=found), *result.warnings)) if is_news else result
-
-
-async def _contract_version(gateway: Gateway) -> int | None:
-    contracts = governed_settings.contracts_view(await gateway.pool.records(governed_settings.contract_keys()))
-    return next((each["version"] for each in contracts if each["name"] == "declaration"), None)
 
 
 async def _import(gateway: Gateway, caller: Principal, raw: bytes, options: ImportOptions) -> ImportResult:

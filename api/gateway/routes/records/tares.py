@@ -30,7 +30,6 @@ from comity._api.messages import Message, located, message_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.equipment.record import Equipment, RegisterEntry
 from comity._contracts.escort.record import load_movement
-from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
@@ -90,10 +89,9 @@ async def post_tare_list(
             listed = await gateway.work.imports.run(caller, _read_list, data, encoding)
         except FormatError as error:
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
-    version = await evaluate(gateway, lambda working, _: contract_version(working, "equipment"))
     keys = [Equipment.key(tare.subject) for tare in listed if not tare.problem]
     records = await gateway.pool.records(keys) if keys else {}
-    steps = ((tare, next_step(tare, records.get(Equipment.key(tare.subject)), caller, version)) for tare in listed)
+    steps = ((tare, next_step(tare, records.get(Equipment.key(tare.subject)), caller)) for tare in listed)
     return json_response(
         {"rows": [{"row": tare.row, "subject": tare.subject, **step} for tare, step in steps]}, 200, NO_STORE
     )
@@ -106,12 +104,10 @@ def _read_list(data: bytes, encoding: str) -> list[ListedTare]:
     return read_tare_list(data, encoding)
 
 
-def next_step(listed: ListedTare, raw: bytes | None, officer: Principal, version: int) -> dict[str, Any]:
+def next_step(listed: ListedTare, raw: bytes | None, officer: Principal) -> dict[str, Any]:
     """Return what an officer signs to bring a row into force on their side. `raw` is its record, if it has one."""
     if listed.problem:
         return _faulty(listed.problem)
-    if version < (1 if listed.subject.isascii() else 2):
-        return _faulty(Message("tare_list.needs_version"))
     if raw is None:
         return {"step": "register", "payload": listed.particulars}
     record: Equipment = Equipment.decode(raw)

@@ -27,6 +27,7 @@ from comity._api.connect.store import Store
 from comity._api.connect.transports.amqp_reader import AmqpReader
 from comity._api.connect.transports.folder_reader import FolderReader
 from comity._api.connect.transports.webhook_listener import WebhookListener
+from comity._api.protocol.required_versions import required_versions
 from comity._contracts.catalogue import read_record
 from comity._contracts.execute import GOVERNED, BlockExecution
 from comity._contracts.kernel.outcome import Outcome
@@ -84,8 +85,8 @@ class Effect(NamedTuple):
 class OfficeLedger:
     """Stands in for the gateway and the validators. The contracts are the real ones."""
 
-    def __init__(self, version, world=None):
-        self.world = (world or today.ledger()).under("declaration", version)
+    def __init__(self, world=None):
+        self.world = (world or today.ledger()).under("declaration", required_versions()["declaration"])
         self.world.state.records[GOVERNED] = encode([sha256(c.genesis().encode()).hexdigest(), "kz-kgd", "cn-gacc"])
         self.start = dict(self.world.state.records)
         self.log, self.effects, self.files = [], [], {}
@@ -310,8 +311,8 @@ class Office:
 
 
 @contextmanager
-def open_office(folder, monkeypatch, version=4, who=today.SYSTEM, queue=None, world=None, **settings):
-    ledger = OfficeLedger(version, world)
+def open_office(folder, monkeypatch, who=today.SYSTEM, queue=None, world=None, **settings):
+    ledger = OfficeLedger(world)
     now_s = ledger.world.now_ms // 1000
     clock = SimpleNamespace(time=lambda: now_s, time_ns=lambda: now_s * 10**9, monotonic=lambda: 0.0)
     for module in (decider, inbox, signing, _errors):

@@ -6,7 +6,7 @@ import pytest
 
 from tests.api.connect.inputs.office_support import open_office
 from tests.support.formats.decmessage import NUMBER, example, receipt
-from tests.support.harnesses.memory_post import CN_SYSTEM, MemoryPost
+from tests.support.harnesses.memory_post import CN_SYSTEM
 from tests.support.lots.lot import Lot
 from tests.support.lots.returns import return_file
 
@@ -22,7 +22,7 @@ def test_a_return_refuses_the_only_truck_in_any_order_of_arrival(tmp_path, monke
     lot = Lot(1)
     lot.declare(1, "release", tonnes=30)
     files = (return_file(lot.ucr), SAVED, receipt("P"))
-    with open_office(tmp_path, monkeypatch, 5, CN_SYSTEM, world=lot.post) as office:
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lot.post) as office:
         for place in order:
             office.send(files[place])
         assert office.send(receipt("R", "15:00:00")) == []
@@ -30,15 +30,16 @@ def test_a_return_refuses_the_only_truck_in_any_order_of_arrival(tmp_path, monke
     assert (recorded(lot), lot.verdicts()) == ([("cancelled", lot.trucks)], ["no"])
 
 
-@pytest.mark.parametrize(("trucks", "version", "tasks"), [(2, 5, ["assign_import"]), (1, 4, [])])
-def test_a_return_names_no_truck_in_a_lot_or_before_the_activation(tmp_path, monkeypatch, trucks, version, tasks):
-    lot = Lot(trucks, post=MemoryPost(9 if version == 5 else 8))
-    lot.declare(1, "release", tonnes=30 * trucks)
-    with open_office(tmp_path, monkeypatch, version, CN_SYSTEM, world=lot.post) as office:
+def test_a_return_names_no_truck_in_a_lot(tmp_path, monkeypatch):
+    lot = Lot(2)
+    lot.declare(1, "release", tonnes=60)
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lot.post) as office:
         for file in (return_file(lot.ucr), SAVED, receipt("P")):
             office.send(file)
         assert (office.waiting, office.dead) == ({}, {})
-    assert (recorded(lot), lot.verdicts(), lot.partners_tasks()) == ([("cancelled", None)], ["not_yet"] * trucks, tasks)
+    assert recorded(lot) == [("cancelled", None)]
+    assert lot.verdicts() == ["not_yet", "not_yet"]
+    assert lot.partners_tasks() == ["assign_import"]
 
 
 @pytest.fixture
@@ -46,7 +47,7 @@ def office(tmp_path, monkeypatch):
     """A connector that knows an import only by its number on the ledger."""
     lot = Lot(1)
     lot.post.do("declaration.declare_import", CN_SYSTEM, lot.ucr, {"number": NUMBER})
-    with open_office(tmp_path, monkeypatch, 5, CN_SYSTEM, world=lot.post) as opened:
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lot.post) as opened:
         yield opened
 
 
@@ -71,7 +72,8 @@ def test_a_number_that_is_used_anew_waits_for_its_export(office):
 def test_a_return_by_number_takes_back_the_release_that_came_first(office):
     assert office.send(receipt("P")) == ["release_import"]
     office.send(SAVED)
-    assert office.send(return_file()) == ["cancel_import", "assign_import"]
+    assert office.send(return_file()) == ["cancel_import"]
+    assert office.ledger.effects[-1].payload["refused"] is True
     assert office.send(receipt("R", "15:00:00")) == []
     assert (office.waiting, office.dead) == ({}, {})
 
@@ -85,7 +87,7 @@ def test_a_return_counts_although_its_number_was_cancelled_before(tmp_path, monk
     if is_emptied:
         lot.assign(2, number=NUMBER)
     assert lot.verdicts() == ["yes"]
-    with open_office(tmp_path, monkeypatch, 5, CN_SYSTEM, world=lot.post) as office:
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lot.post) as office:
         for file in (return_file(lot.ucr), SAVED, receipt("P")):
             office.send(file)
         assert (office.waiting, office.dead) == ({}, {})

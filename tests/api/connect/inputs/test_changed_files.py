@@ -82,7 +82,6 @@ def test_an_id_that_the_sender_reuses_finds_no_declaration(office):
     assert office.send(changed(1)) == ["lodge"]
 
 
-@pytest.mark.parametrize("office", [{"version": 3}, {"version": 4}], indirect=True)
 def test_an_answer_that_names_the_first_file_does_not_decide_the_amendment(office):
     office.send(export_file(2))
     assert answer(office, 1) == answer(office, 1, version=1) == answer(office, 1, "refuse_amendment", reason="no") == []

@@ -1,4 +1,4 @@
-"""A national decision takes effect only on the version or amendment that it is about, whichever contract checks it."""
+"""A national decision takes effect only on the version or amendment that it is about."""
 
 import json
 from contextlib import closing
@@ -23,6 +23,7 @@ from comity._api.documents.formats.interface import InputFile
 from comity._api.documents.inbound.inputs import Group
 from comity._api.documents.inbound.versions import named_versions, version_reference
 from comity._api.protocol.early import is_early
+from comity._api.protocol.required_versions import required_versions
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import SCHEMAS
 from tests.support.contracts import corridor as c
@@ -59,9 +60,9 @@ class FileReader(ExportPlanner):
 class Window:
     """A connector's planner on a ledger in memory. It signs as whoever may."""
 
-    def __init__(self, store, version):
+    def __init__(self, store):
         self.store, self.ledger, self.links = store, today.ledger(), Links(store)
-        self.ledger.under("declaration", version)
+        self.ledger.under("declaration", required_versions()["declaration"])
         me = SimpleNamespace(authority="kz-kgd", country="KZ", roles=())
         self.records = Records(store, me, bytes(32), is_complete=True)
         exports = FileReader(self.records, self.links, None, SimpleNamespace(authorities=()), CodeTables(), None, b"")
@@ -104,17 +105,15 @@ class Window:
         return self.run(read_documents(SOURCE, "m", json.dumps(message | {"payload": payload}).encode(), CodeTables()))
 
 
-@pytest.fixture(params=[3, 4])
-def window(request, tmp_path):
+@pytest.fixture
+def window(tmp_path):
     with closing(Store(tmp_path, durable=False)) as store:
-        window = Window(store, request.param)
-        window.names = request.param >= 4
-        yield window
+        yield Window(store)
 
 
-def test_a_release_of_the_only_version_names_it_where_the_contract_takes_that(window):
+def test_a_release_of_the_only_version_names_it(window):
     assert window.decide("release").status == "released"
-    assert window.signed == ({"version": 1} if window.names else {})
+    assert window.signed == {"version": 1}
 
 
 @pytest.mark.parametrize("named", [{}, {"version": 1}, {"reference": "A"}, {"reference": "draft"}])
@@ -140,7 +139,7 @@ def test_an_answer_to_an_amendment_that_was_not_taken_does_not_accept_the_pendin
     assert window.record.version == 1
     request = window.record.additions.amendment_statement
     assert window.decide("accept_amendment", "B").version == 2
-    assert window.signed == ({"amendment": request} if window.names else {})
+    assert window.signed == {"amendment": request}
 
 
 @pytest.mark.parametrize("by_id", [False, True])

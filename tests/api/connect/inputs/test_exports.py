@@ -16,7 +16,7 @@ from comity._api.documents.formats.interface import InputFile
 
 
 def test_a_refusal_lists_the_place_and_english_text_of_each_problem_without_its_code():
-    records = SimpleNamespace(authority="kz-kgd", contract_version=lambda name: 3)
+    records = SimpleNamespace(authority="kz-kgd")
     planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=()), CodeTables(), None, b"secret")
     file = InputFile(b"Description,HS code,Origin\nTea,090210,Atlantis\n")
     with pytest.raises(BadMessageError) as refused:

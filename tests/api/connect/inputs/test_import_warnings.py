@@ -13,7 +13,7 @@ def test_a_header_that_contradicts_its_items_is_logged_once(tmp_path, monkeypatc
     lot = Lot(1)
     lot.post.do("declaration.declare_import", CN_SYSTEM, lot.ucr, {"number": NUMBER})
     declaration = example("cn-import.xml").replace(b"<NetWt>33000", b"<NetWt>%d" % header_kg)
-    with open_office(tmp_path, monkeypatch, 5, CN_SYSTEM, world=lot.post) as office:
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lot.post) as office:
         for file in (declaration, example("cn-receipts/1-saved.xml"), receipt("P")):
             office.send(file)
         assert (office.waiting, office.dead) == ({}, {})

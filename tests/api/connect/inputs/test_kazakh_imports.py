@@ -13,16 +13,15 @@ from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
 from tests.support.lots.chinese_lot import ChineseLot, kazakh_number
 
 
-@pytest.fixture(params=[5, 6], ids="declaration {}".format)
-def connect(request, tmp_path, monkeypatch):
+@pytest.fixture
+def connect(tmp_path, monkeypatch):
     with ExitStack() as stack:
-        yield lambda lot, **more: stack.enter_context(
+        yield lambda lot, who=KZ_SYSTEM, **more: stack.enter_context(
             open_office(
                 tmp_path,
                 monkeypatch,
-                request.param,
-                KZ_SYSTEM,
-                world=lot.post.under("declaration", request.param),
+                who,
+                world=lot.post,
                 **more,
             )
         )
@@ -177,10 +176,9 @@ def test_the_transit_of_goods_that_arrive_from_china_is_not_lodged(connect):
     assert ["for goods that arrive from the other side" in each for each in office.dead.values()] == [True]
 
 
-@pytest.mark.parametrize("connect", [5], indirect=True)
 def test_a_list_that_frees_a_truck_is_logged(connect, caplog):
     lot = ChineseLot(2)
-    office = connect(lot)
+    office = connect(lot, "kz-kgd/officer")  # a system must name the trucks that it frees
     office.send(lot.file())
     office.send(decision("assign", movements=lot.trucks[:1]))
     office.send(decision("cancel", reason="pests"))

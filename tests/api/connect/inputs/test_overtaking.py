@@ -8,9 +8,9 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts import today
 
 
-@pytest.fixture(params=[3, 4])
-def office(request, tmp_path, monkeypatch):
-    with open_office(tmp_path, monkeypatch, version=request.param) as office:
+@pytest.fixture
+def office(tmp_path, monkeypatch):
+    with open_office(tmp_path, monkeypatch) as office:
         office.ucr = office.accepted()
         yield office
 

@@ -25,7 +25,7 @@ def lots():
 
 @pytest.fixture
 def office(tmp_path, monkeypatch, lots):
-    with open_office(tmp_path, monkeypatch, 6, CN_SYSTEM, world=lots[0].post) as opened:
+    with open_office(tmp_path, monkeypatch, CN_SYSTEM, world=lots[0].post) as opened:
         for lot in lots:
             opened.send(decision("declare", shared=True) | {"subject": lot.ucr})
         yield opened

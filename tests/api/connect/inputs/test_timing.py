@@ -64,7 +64,7 @@ def test_a_release_waits_until_its_certificate_is_issued(tmp_path, monkeypatch):
     post.do("declaration.accept", KZ_SYSTEM, c.UCR, {"number": c.make_kz_number(1)})
     certificate = document_id("phytosanitary", "KZ", "PH-1")
     issue = {"number": "PH-1", "partner": "cn-gacc", "ucr": c.UCR, "mass_g": 30_000_000}
-    with open_office(tmp_path, monkeypatch, 5, KZ_SYSTEM, world=post) as office:
+    with open_office(tmp_path, monkeypatch, KZ_SYSTEM, world=post) as office:
         assert office.send({"kind": "declaration.release", "subject": c.UCR}) == []
         assert (len(office.waiting), office.dead) == (1, {})
         issued = c.fake_statement(

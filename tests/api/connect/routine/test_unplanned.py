@@ -3,7 +3,6 @@
 import json
 from unittest import mock
 
-from comity._api.client.exchange import error_of
 from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine.clerk import RoutineClerk
 from comity._api.connect.routine.unplanned import NotPlannedError
@@ -25,8 +24,3 @@ def test_a_report_has_as_many_reasons_as_fit():
     (report,) = reports_of(MAX_RECORDS_LEFT_TO_OFFICERS, None)
     assert len(report["left"]) == MAX_RECORDS_LEFT_TO_OFFICERS
     assert MAX_ROUTINE_REPORT_BYTES - 100 < len(json.dumps(report)) <= MAX_ROUTINE_REPORT_BYTES
-
-
-def test_a_gateway_of_an_earlier_release_gets_the_report_without_reasons():
-    refusal = error_of({"type": "urn:comity:problem:bad-request", "status": 400})
-    assert reports_of(1, refusal, None)[-1] == {"steps": ["plan"], "left": ["trip/T-0"]}

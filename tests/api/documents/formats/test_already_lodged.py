@@ -128,7 +128,6 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
     records = SimpleNamespace(
         authority="kz-kgd",
         me=SimpleNamespace(id="kz-kgd/system", roles=["customs.system"]),
-        contract_version=lambda _: 3,
         get={f"declaration/{ledger.ucr}": record}.get,
         is_signed=lambda _: False,
         cti=lambda _: bytes(16),
@@ -137,6 +136,6 @@ def test_a_single_window_with_a_new_key_lodges_only_what_its_trader_has_not(decl
     sides = [SimpleNamespace(name=name, country=name[:2].upper()) for name in KEYS]
     links, genesis = Links(store), SimpleNamespace(authorities=sides)
     planner = ExportPlanner(records, links, opener, genesis, CodeTables(), ledger, NEW)
-    source = SimpleNamespace(carrier="", mappings=None, has_unique_ids=False, declarants={"*": "kz/agro"})
+    source = SimpleNamespace(carrier="", mappings=None, encoding="", has_unique_ids=False, declarants={"*": "kz/agro"})
     (planned,) = planner.intents(source, InputFile(wheat(), "wheat.xml"), Identity((b"",)))
     assert isinstance(planned, Intent) == bool(statements)

@@ -139,11 +139,6 @@ def test_without_lxml_wco_imports_and_r055_says_what_to_install(monkeypatch):
         imported(wheat())
 
 
-def test_a_network_at_version_2_gets_a_clear_message():
-    (problem,) = imported(wheat(), contract_version=2).problems
-    assert "runs version 2 of the contract `declaration`" in problem.message
-
-
 def test_on_a_known_network_the_sides_follow_from_the_declaring_country():
     payload = imported(wheat(), home="", partner="", authorities={"cn-gacc": "CN", "kz-kgd": "KZ"}).payload
     assert (payload["home"], payload["partner"]) == ("kz-kgd", "cn-gacc")
@@ -254,22 +249,20 @@ def test_nothing_is_sealed_for_one_authority_alone():
         seal(imported(wheat()), {"kz-kgd": PUBLIC_KEYS["kz-kgd"]})
 
 
-def test_wco_warns_of_a_dropped_certificate_before_version_3():
-    result = imported(lodged())
-    assert result.ready
-    assert result.warnings[0].startswith("document dropped: phytosanitary certificate N851/PH-77")
-    assert imported(lodged(), documents={"PH-77": bytes(32)}).warnings == ()
-
-
 @pytest.mark.parametrize(
     ("code", "hs"), [("10019900", "100199"), ("1001990000", "1001990000"), ("1001990001101", "100199")]
 )
-def test_wco_keeps_every_digit_and_document_from_version_3(code, hs):
+def test_wco_keeps_every_digit_and_document(code, hs):
     data = re.sub(rb"(<Classification>\s*<ID>)\d+", rb"\g<1>" + code.encode(), lodged())
-    content = content_of(data, contract_version=3)
+    content = content_of(data)
     assert (content["goods"][0]["hs"], content["goods"][0]["tariff_codes"]) == (hs, [{"country": "KZ", "code": code}])
     assert content["documents"] == [{"kind": "N851", "number": "PH-77", "certificate": "phytosanitary"}]
-    assert content_of(data)["goods"][0]["hs"] == "100199"
+
+
+def test_wco_warns_of_a_certificate_that_is_dropped_for_want_of_a_number():
+    result = imported(lodged(("<ID>PH-77</ID>", "")))
+    assert result.ready
+    assert result.warnings[0].startswith("document dropped: phytosanitary certificate N851")
 
 
 def test_a_wrong_container_can_be_corrected_in_either_way():

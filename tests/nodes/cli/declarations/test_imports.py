@@ -17,6 +17,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EX
 from tests.support.commands import run_command
 from tests.support.formats.wco import lodged, request
 from tests.support.nodes.light_install import run_light
+from tests.support.paths import ROOT
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 
@@ -44,7 +45,7 @@ def test_a_ready_document_exits_with_0_and_prints_the_counts_of_values(document:
     result = run_command("import", document, *SIDES)
     assert result.exit_code == EXIT_OK, result.output
     assert "wheat.xml: ready: declaration.lodge about KZ-AGRO-2026/77" in result.output
-    assert "34 values: 7 field, 1 subject, 5 commercial" in result.output
+    assert "34 values: 7 field, 1 subject, 8 commercial" in result.output
 
 
 def test_the_full_report_names_every_element(document: Path) -> None:
@@ -265,3 +266,10 @@ def test_json_with_a_wrong_content_gets_every_problem_and_no_advice_that_it_cann
 @pytest.mark.parametrize("words", ["--correct checked --ucr A-1 --version 1", "--version 1"])
 def test_an_incomplete_correction_is_a_usage_error(document: Path, words: str) -> None:
     assert "--correct goes with" in run_command("import", str(document), *words.split(), status=EXIT_USAGE).stderr
+
+
+def test_an_offline_import_for_a_version_that_is_too_old_is_refused():
+    wheat = ROOT / "docs" / "examples" / "wheat-r055.xml"
+    importing = ("import", wheat, "--home", "kz-kgd", "--partner", "cn-gacc", "--contract-version")
+    assert "must first activate declaration 6" in run_command(*importing, "5", status=1).output
+    assert "ready" in run_command(*importing, "6", status=0).output

@@ -18,7 +18,6 @@ from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM, MemoryPost
 from tests.support.lots.chinese_lot import TOMATOES, ChineseLot, kazakh_number
 
 NUMBER = kazakh_number(1)
-under_version_6 = pytest.mark.parametrize("lot_of", [10], indirect=True)
 
 
 class PostClient(LedgerClient):
@@ -32,13 +31,13 @@ class PostClient(LedgerClient):
         return [*super().find(number, kind), *({"contract": "declaration", "subject": ucr} for ucr in exports)]
 
 
-@pytest.fixture(params=[9, 10], ids=["declaration 5", "declaration 6"])
-def lot_of(request, tmp_path, monkeypatch):
+@pytest.fixture
+def lot_of(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run_command("keys", "new", "key")
 
     def connected(trucks, **options):
-        lot = ChineseLot(trucks, post=MemoryPost(request.param), **options)
+        lot = ChineseLot(trucks, post=MemoryPost(), **options)
         client = PostClient(lot.post)
         monkeypatch.setattr("comity._nodes.cli.declarations.inbound.open_client", lambda *_: nullcontext(client))
         return lot
@@ -240,7 +239,6 @@ def test_a_number_that_was_cancelled_as_a_mistake_can_be_used_for_a_destruction(
     assert lot.verdicts() == ["no"]
 
 
-@under_version_6
 def test_one_file_is_divided_between_two_exports_and_its_decisions_reach_both(lot_of):
     first = lot_of(1)
     second = ChineseLot(post=first.post, serial=2)
@@ -255,7 +253,6 @@ def test_one_file_is_divided_between_two_exports_and_its_decisions_reach_both(lo
     assert first.verdicts() == second.verdicts() == ["no"]
 
 
-@under_version_6
 @pytest.mark.parametrize("items", ["", "0", "2", "2-1", "1,", "one"])
 def test_items_that_the_file_lacks_are_a_usage_error(lot_of, items):
     lot = lot_of(1)
@@ -263,7 +260,6 @@ def test_items_that_the_file_lacks_are_a_usage_error(lot_of, items):
     assert lot.imports() == []
 
 
-@under_version_6
 def test_each_export_of_an_import_can_get_its_own_decision(lot_of):
     first = lot_of(1)
     second = ChineseLot(post=first.post, serial=2)
@@ -276,12 +272,6 @@ def test_each_export_of_an_import_can_get_its_own_decision(lot_of):
     assert second.imports() == [("cancelled", ())]
 
 
-@pytest.mark.parametrize("lot_of", [9], indirect=True)
-def test_an_option_says_which_version_it_needs(lot_of):
-    assert "--shared needs `declaration` 6" in inbound("declare", NUMBER, "--ucr", lot_of(1).ucr, "--shared").output
-
-
-@under_version_6
 def test_a_systems_script_frees_trucks_only_expressly(lot_of):
     lot = lot_of(2)
     record(lot.file())
@@ -293,7 +283,6 @@ def test_a_systems_script_frees_trucks_only_expressly(lot_of):
     assert lot.verdicts() == ["yes", "yes"]
 
 
-@under_version_6
 def test_a_systems_script_ends_a_refusal_without_a_list_only_expressly(lot_of):
     lot = lot_of(2)
     record(lot.file())
@@ -303,7 +292,6 @@ def test_a_systems_script_ends_a_refusal_without_a_list_only_expressly(lot_of):
     assert lot.verdicts() == ["yes", "yes"]
 
 
-@under_version_6
 @pytest.mark.parametrize(
     ("first", "second"),
     [((), "--refused"), ((), "--not-refused"), (("--not-refused",), "--refused"), (("--refused",), "--not-refused")],
@@ -314,7 +302,6 @@ def test_a_second_cancellation_that_says_something_else_is_not_dropped(lot_of, f
     assert_refused(inbound("cancel", NUMBER, "--reason", "checked", second), "comity inbound assign")
 
 
-@under_version_6
 @pytest.mark.parametrize("trucks", [0, 1, 2])
 @pytest.mark.parametrize("option", ["--refused", "--not-refused"])
 def test_a_cancellation_can_be_repeated(lot_of, trucks, option):

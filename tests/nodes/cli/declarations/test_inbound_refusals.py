@@ -26,8 +26,8 @@ def make_lot(tmp_path, monkeypatch):
     run_command("keys", "new", "key")
     Path("return.xml").write_bytes(return_file())
 
-    def make(trucks, escort=9, tonnes=None):
-        lot = Lot(trucks, tonnes, post=MemoryPost(escort))
+    def make(trucks, post=None, tonnes=None):
+        lot = Lot(trucks, tonnes, post=post or MemoryPost())
         client = LedgerClient(lot.post)
         monkeypatch.setattr(inbound, "open_client", lambda *_: nullcontext(client))
         return lot
@@ -81,10 +81,12 @@ def test_keeping_the_refused_trucks_warns_if_the_refusal_has_no_list(make_lot):
     assert lot.verdicts() == ["no", "no"]
 
 
-def test_nothing_is_assigned_or_asked_before_the_activation(make_lot):
-    lot = make_lot(1, escort=8)
+def test_nothing_is_signed_on_a_ledger_that_lacks_the_required_versions(make_lot):
+    lot = make_lot(1, MemoryPost(9))
     done = run("record", *RETURN, "--ucr", lot.ucr)
-    assert (done.exit_code, "?" in done.stderr, lot.verdicts()) == (0, False, ["no"])
+    assert done.exit_code == 1
+    assert "must first activate declaration 6" in done.stderr
+    assert lot.view()["imports"] == []
 
 
 def test_a_return_and_an_ordinary_file_cannot_share_a_number(make_lot):
@@ -110,7 +112,7 @@ def test_a_printed_answer_frees_only_some_of_the_refused_trucks(lot, serial):
     lot.declare(serial)
     done = run("release", number(serial), "--ucr", lot.ucr)
     assert "With --none, all of these trucks are freed." in done.stderr
-    answer(done, "only some", lot.trucks[1])
+    answer(done, "only some", lot.trucks[1], dropped=lot.trucks[0])
     assert (lot.verdicts(), lot.partners_tasks()) == (["yes", "no"], [])
 
 
@@ -165,7 +167,7 @@ def test_the_receipts_of_a_return_are_reported_as_no_decision(make_lot):
 
 @pytest.mark.parametrize(("word", "expected"), [("drop that trip", "no"), ("ends the refusal", "yes")])
 def test_the_printed_commands_answer_whether_refused_goods_were_loaded_again(make_lot, word, expected):
-    lot = make_lot(0, escort=11, tonnes=60)
+    lot = make_lot(0, tonnes=60)
     returned = lot.post.trip(lot.ucr, "started")
     lot.post.do("end", KZ, returned, {"result": "returned", **WHY})
     lot.trucks.append(lot.post.trip(lot.ucr, "discharged"))

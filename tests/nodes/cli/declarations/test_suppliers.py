@@ -57,9 +57,6 @@ class FakeSupplierClient:
     def statement(self, ucr):
         return self.statements[ucr]
 
-    def governance(self):
-        return {"contracts": [{"name": "declaration", "version": 3}]}
-
     def required_documents(self, *_):
         return {"kinds": []}
 
@@ -86,7 +83,7 @@ def ledger(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COMITY_SETTINGS", str(tmp_path / "settings/import.toml"))
     Path("key.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
-    ledger, network = FakeSupplierClient(), import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"}, 3)
+    ledger, network = FakeSupplierClient(), import_network.Network({"kz-kgd": "KZ", "cn-gacc": "CN"})
     monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(ledger))
     monkeypatch.setattr(lodged_queries, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])

@@ -69,7 +69,7 @@ def test_the_command_prints_the_grid_and_takes_its_keys():
 def test_the_connector_lodges_a_workbook_only_once_its_question_is_answered():
     fields = {"destination_country": "KZ"}
     source = Input("tacheng", None, frozenset(), mappings=Path("suppliers"), sheet_fields=fields)
-    records = SimpleNamespace(authority="cn-gacc", contract_version=lambda name: None)
+    records = SimpleNamespace(authority="cn-gacc")
     sides = [SimpleNamespace(name="cn-gacc", country="CN"), SimpleNamespace(name="kz-kgd", country="KZ")]
     planner = ExportPlanner(records, None, None, SimpleNamespace(authorities=sides), CodeTables(), None, b"secret")
     invoice, packing = (list(csv.reader(Path(each).read_text(encoding="utf-8").splitlines())) for each in ASK[1:3])

@@ -57,7 +57,8 @@ def test_a_declaration_becomes_the_payload_of_a_lodging() -> None:
             "gross_mass_g": 24_600_000,
             "goods": [
                 {
-                    "hs": "100199",
+                    "hs": "1001990000",
+                    "tariff_codes": [{"country": "KZ", "code": "1001990000"}],
                     "description": "Wheat, in bulk",
                     "mass_g": 24_500_125,
                     "packages": 12,
@@ -65,6 +66,7 @@ def test_a_declaration_becomes_the_payload_of_a_lodging() -> None:
                 }
             ],
             "containers": ["CSQU3054383"],
+            "documents": [{"kind": "N851", "number": "PH-77", "certificate": "phytosanitary"}],
         },
     }
     validate_payload(imported.kind, imported.payload)
@@ -84,12 +86,6 @@ def test_unmapped_elements_are_reported_as_dropped() -> None:
         ValueDisposition.NOWHERE,
         "the ledger has no field for it",
     )
-
-
-def test_a_dropped_national_subdivision_of_a_tariff_code_is_reported() -> None:
-    (leaf,) = [leaf for leaf in import_declaration(lodged(), SIDES).leaves if leaf.value == "1001990000"]
-    assert (leaf.fate, leaf.to) == (ValueDisposition.FIELD, "content.goods[0].hs")
-    assert leaf.why == "the first 6 digits; 0000 is a national subdivision"
 
 
 @pytest.mark.parametrize(
@@ -241,7 +237,7 @@ def test_a_seal_that_is_named_at_the_shipment_and_at_an_item_is_one() -> None:
 
 def test_a_document_of_the_shipment_or_of_several_items_is_kept_once() -> None:
     given = WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": PH_77})
-    kept = [{"kind": "N851", "number": "PH-77", "sha256": PH_77}]
+    kept = [{"kind": "N851", "number": "PH-77", "sha256": PH_77, "certificate": "phytosanitary"}]
     assert (
         content_of((DOCUMENT, ""), ("<GoodsShipment>", f"<GoodsShipment>{DOCUMENT}"), given=given)["documents"] == kept
     )
@@ -251,7 +247,7 @@ def test_a_document_of_the_shipment_or_of_several_items_is_kept_once() -> None:
 
 @pytest.mark.parametrize(
     ("written", "hs"),
-    [("1001990000", "100199"), ("1001 99 000 0", "100199"), ("1001.99", "100199"), ("0402211800", "040221")],
+    [("1001 99 000 0", "1001990000"), ("1001.99", "100199"), ("0402211800", "0402211800")],
 )
 def test_a_tariff_code_is_accepted_in_its_usual_spellings(written: str, hs: str) -> None:
     assert content_of(("1001990000", written))["goods"][0]["hs"] == hs
@@ -286,9 +282,9 @@ def test_a_tariff_code_given_at_two_lengths_is_one_code() -> None:
         )
         return code, f"{code}{second}"
 
-    assert content_of(beside("100199"))["goods"][0]["hs"] == "100199"
+    assert content_of(beside("100199"))["goods"][0]["hs"] == "1001990000"
     (problem,) = problems_of(beside("100590"))
-    assert "expected one tariff code, got 100199 and 100590" in problem
+    assert "expected one tariff code, got 1001990000 and 100590" in problem
 
 
 @pytest.mark.parametrize(("count", "description"), [(55, "Пшеница " * 40), (999, "散装小麦，未加工，供食用。" * 35)])
@@ -420,15 +416,15 @@ def test_fields_that_do_not_fit_are_a_problem(fields: dict[str, Any]) -> None:
     assert not import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", fields=fields)).ready
 
 
-def test_a_document_is_kept_with_the_hash_of_its_file_and_otherwise_not() -> None:
+def test_a_document_is_kept_with_the_hash_of_its_file_and_otherwise_without() -> None:
     sha256 = bytes(range(32))
     with_file = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": sha256}))
-    assert with_file.payload["content"]["documents"] == [{"kind": "N851", "number": "PH-77", "sha256": sha256}]
+    assert with_file.payload["content"]["documents"] == [
+        {"kind": "N851", "number": "PH-77", "sha256": sha256, "certificate": "phytosanitary"}
+    ]
     assert with_file.as_dict()["payload"]["content"]["documents"][0]["sha256"] == {"hex": sha256.hex()}
     without = import_declaration(lodged(), SIDES)
-    assert "documents" not in without.payload["content"]
-    pattern = "GoodsShipment/GovernmentAgencyGoodsItem/AdditionalDocument/ID"
-    assert fate_of(without, pattern)[0] is ValueDisposition.NOWHERE
+    assert "sha256" not in without.payload["content"]["documents"][0]
     unknown = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-78": sha256}))
     assert [problem.field for problem in unknown.problems] == ["content.documents"]
 

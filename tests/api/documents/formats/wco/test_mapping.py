@@ -52,6 +52,7 @@ VALUES = {
     "Consignment/Itinerary/RoutingCountryCode": "CN",
 }
 BESIDE = {
+    **{f"{path}/{name}": (f"{path}/ID",) for path in DOCUMENTS for name in ("CategoryCode", "TypeCode")},
     "TotalGrossMassMeasure": ("TotalGrossMassMeasure@unitCode",),
     "TotalGrossMassMeasure@unitCode": ("TotalGrossMassMeasure",),
     "InvoiceAmount": ("InvoiceAmount@currencyID",),
@@ -88,14 +89,13 @@ WITHOUT = {
     f"{ITEM}/PreviousDocument/ID": ("GoodsShipment/PreviousDocument",),
     f"{ITEM}/PreviousDocument/TypeCode": ("GoodsShipment/PreviousDocument",),
 }
-# Met, and kept nowhere in a lodging: they speak of an amendment, of a number, of a file that is not given here, or are
+# Met, and kept nowhere in a lodging: they speak of an amendment or of a number, or are
 # the last resort behind one that is there.
 ONLY_ELSEWHERE = {
     "TypeCode",
     "AdditionalInformation/StatementDescription",
     "AdditionalInformation/StatementTypeCode",
     "Amendment/ChangeReasonCode",
-    *(f"{path}/{name}" for path in DOCUMENTS for name in ("ID", "CategoryCode", "TypeCode")),
     "/MetaData/ResponsibleCountryCode",
 }
 

@@ -194,11 +194,10 @@ def test_each_officer_gets_the_step_that_the_ledger_takes():
     ):
         (listed,) = read_tare_list(f"plate,tare,tag\n新G12345,{cells}\n".encode())
         officer = principal_of(p.participant(who), b"")
-        row = next_step(listed, p.state.get(Equipment.key(listed.subject)), officer, 2)
+        row = next_step(listed, p.state.get(Equipment.key(listed.subject)), officer)
         assert row["step"] == expected
         if "payload" in row:
             p.do(f"equipment.{expected}", who, escape_plate(listed.subject), row["payload"])
-    assert "version 2" in next_step(listed, None, officer, 1)["problem"]
 
 
 @pytest.mark.parametrize(("containers", "tare", "expected_g"), [([], 15.1, 16_200_000), ([c.BOX], 18.9, 20_100_000)])
