@@ -32,8 +32,9 @@ from comity._api.client.errors import (
 from comity._api.client.exchange import Retry
 from comity._api.client.http import Client
 from comity._api.client.onboard import OnboardDevice
+from comity._api.client.receipt import Receipt
 from comity._api.client.request_driver import TokenSigner
-from comity._api.client.responses import Event, Receipt, StatementRecord
+from comity._api.client.responses import Event, StatementRecord
 from comity._api.client.sdk import payloads, records
 from comity._api.client.sdk.blocking_connection import Connection, connect
 from comity._api.client.sdk.blocking_handles import MovementHandle

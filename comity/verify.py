@@ -3,11 +3,13 @@
 Begin with `verify` or `audit`.
 """
 
+from comity._api.client.answer import Answer
 from comity._api.client.sources import open_source
-from comity._api.client.verifying import Answer, Answers, AuditResult, audit, verify
+from comity._api.client.verifying import Answers, AuditResult, audit, verify
 from comity._api.documents.certificates.boxes import Box, proven_boxes
 from comity._contracts.audit.replay import ContractReplay
-from comity._contracts.proofs.assessment.result import Assessment, Comparison, Current, InOrder, Remark, Severity
+from comity._contracts.escort.summary.remark import Remark, Severity
+from comity._contracts.proofs.assessment.result import Assessment, Comparison, Current, InOrder
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context, Source, SourceUnavailable, Verification
 from comity._ledger.audit.report import AuditReport

@@ -39,9 +39,9 @@ from comity._api.client.errors import (
     WebPage,
     error_of,
 )
+from comity._api.client.receipt import Receipt
 from comity._api.client.responses import (
     Event,
-    Receipt,
     StatementRecord,
     StreamedEnding,
     check_problem_subject,

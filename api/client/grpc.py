@@ -30,11 +30,12 @@ from comity._api.client.ledger_discovery import LedgerDiscovery
 from comity._api.client.request_driver import corrects_clock, token_for
 from comity._api.client.responses import parse_statement_with_id
 from comity._api.client.sender.dispatcher import Dispatcher
-from comity._api.client.sender.grpc_link import BATCH_MAX_STATEMENTS as BATCH_MAX_STATEMENTS
-from comity._api.client.sender.grpc_link import CHANNEL_OPTIONS as CHANNEL_OPTIONS
-from comity._api.client.sender.grpc_link import CONNECT_TIMEOUT_S as CONNECT_TIMEOUT_S
-from comity._api.client.sender.grpc_link import SILENCE_MAX_S as SILENCE_MAX_S
-from comity._api.client.sender.grpc_link import AsyncGrpcLink, receipt_of, rpc_error
+from comity._api.client.sender.grpc_link import (
+    SILENCE_MAX_S,
+    AsyncGrpcLink,
+    receipt_of,
+    rpc_error,
+)
 from comity._api.client.sender.queue import WAVE_MAX_BYTES, Queue
 from comity._api.client.sender.runtime import AsyncRuntime
 from comity._api.client.sender.sender import Report, Sender

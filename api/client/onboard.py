@@ -40,16 +40,12 @@ from comity._api.client.ledger_discovery import LedgerDiscovery
 from comity._api.client.ledger_pin import LedgerPin
 from comity._api.client.outbox_migration import open_queue
 from comity._api.client.sender.files import File
-from comity._api.client.sender.queue import INCIDENT, Queue, path_of
-from comity._api.client.sender.queue import Refusal as Refusal
-from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS as ROUND_ENDING_ERRORS
-from comity._api.client.sender.rounds import EarlySubjects, Round, trying_once
-from comity._api.client.sender.rounds import SendResult as SendResult
+from comity._api.client.sender.queue import INCIDENT, Queue, Refusal, path_of
+from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS, EarlySubjects, Round, SendResult, trying_once
 from comity._api.client.sender.runtime import resolved, run_blocking
 from comity._api.client.sender.sender import Sender, is_signed_by
 from comity._api.client.sender.spare import hold_in_memory
 from comity._api.client.sender.trust import FollowedTrust
-from comity._api.client.track import SPEED_UNKNOWN as SPEED_UNKNOWN
 from comity._api.client.track import Track
 from comity._api.documents.attachments.kinds import TELEMETRY
 from comity._contracts.escort.telemetry import Fix

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from comity._api.client.errors import UnexpectedAnswer, UntrueAnswer
-from comity._api.client.receipt import Receipt as Receipt
+from comity._api.client.receipt import Receipt
 from comity._api.client.usage_warnings import warn_if_incomplete
 from comity._ledger.errors import LedgerError
 from comity._ledger.merkle import leaf_hash

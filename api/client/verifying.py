@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
-from comity._api.client.answer import Answer as Answer
+from comity._api.client.answer import Answer
 from comity._api.client.sources import open_source
 from comity._contracts.audit.replay import ContractReplay
 from comity._contracts.proofs.file_verifier import KINDS, kind_of, verify_file

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.escort.alarms import alarm_source, alarm_state
+from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.assessment.result import (
     Assessment,
@@ -18,8 +19,6 @@ from comity._contracts.proofs.assessment.result import (
     InOrder,
     Overview,
     Place,
-    Remark,
-    Severity,
 )
 
 ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}

@@ -53,12 +53,7 @@ class History:
     time_ms: int
     authorities: tuple[Authority, ...]
     entries: tuple[RecordedStatement, ...]
-    course: Timeline | None = None  # `timeline`, under the field's released name
-
-    @property
-    def timeline(self) -> Timeline | None:
-        """What the statements of a movement did, from `escort` 4."""
-        return self.course
+    timeline: Timeline | None = None  # what the statements of a movement did, from `escort` 4
 
     def authority_of(self, participant_id: str) -> str:
         """Return the authority that owns a participant's namespace (its name or country), or "" if none does."""

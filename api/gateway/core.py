@@ -21,8 +21,9 @@ from nacl.secret import SecretBox
 
 from comity._api.documents.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity._api.documents.formats.codes import CodeTables
-from comity._api.gateway.access.access import CACHE_TTL_S, AccessControl, Principal
+from comity._api.gateway.access.access import CACHE_TTL_S, AccessControl
 from comity._api.gateway.access.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.backup_times import export_backup_times
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.cache.proofs import ProofCache

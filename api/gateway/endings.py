@@ -5,7 +5,8 @@ An ending does not carry its statement: a ruling on a list of movements names ot
 
 from __future__ import annotations
 
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.upstream.feed import FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._contracts.escort.record import Movement, decode_movement, movement_key

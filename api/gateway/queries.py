@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem

@@ -14,8 +14,8 @@ from comity._contracts.release_history import previous_release, versions_of
 from comity._ledger.errors import Malformed
 
 FREIGHT_CONTRACTS = ("declaration", "escort", "document", "trip", "equipment", "weather")
-# They place and lift holds. Customs must be able to stop a truck on any ledger.
-_HOLD_KINDS = ("escort.incident", "escort.resume", "escort.note")
+# They place holds, and lift them once their findings are answered. Customs must be able to do that on any ledger.
+_HOLD_KINDS = ("escort.incident", "escort.answer", "escort.resume", "escort.note")
 
 
 class OutdatedLedger(Malformed):

@@ -40,6 +40,7 @@ from comity._contracts.escort.timeline import (
     LOST,
     MISSING,
     PLANNED,
+    RETURNED,
     SEIZED,
     TAKEN_OFF,
     UNDER_WAY,
@@ -47,7 +48,6 @@ from comity._contracts.escort.timeline import (
     Lot,
     Timeline,
 )
-from comity._contracts.escort.timeline import RETURNED as RETURNED
 
 LOADED, CROSSED = "loaded", "crossed"
 STATUSES = {

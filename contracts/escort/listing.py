@@ -82,7 +82,7 @@ def _pending_tasks(record: Movement, working: WorkingSet) -> Iterator[Task]:
             )
             timeline = timeline_of(record).copy()
             timeline.proposals = tuple(each for each in timeline.proposals if each.terms != proposal.terms)
-            record = record.amended(course=timeline)
+            record = record.amended(timeline=timeline)
     yield from next_tasks(record)
 
 

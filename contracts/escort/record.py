@@ -237,12 +237,8 @@ class Movement:
     # Since version 3.
     particulars: MovementExtension | None = None
     before: bytes | None = None  # undo data of the last decision, while it can be undone
-    course: Timeline | None = None  # `timeline`, under the field's released name
-
-    @property
-    def timeline(self) -> Timeline | None:
-        """Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it."""
-        return self.course
+    # Since version 4, which derives `state`, `came_from`, `custody`, `differences` and `findings` from it.
+    timeline: Timeline | None = None
 
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
@@ -326,7 +322,7 @@ _NAMES = tuple(each.name for each in fields(Movement))
 TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
 V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
 _V2_DEFAULTS = (0, None, None, ())
-_LATER_NAMES = ("particulars", "before", "course")
+_LATER_NAMES = ("particulars", "before", "timeline")
 _PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + TRACKING_NAMES + V2_NAMES + _LATER_NAMES)
 _amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
@@ -392,7 +388,7 @@ def decode_movement(raw: bytes) -> Movement:
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
         particulars=None if particulars is None else decode_extension(particulars),
         before=None if has_timeline else opaque,
-        course=decode_timeline(found[-1], opaque) if has_timeline else None,
+        timeline=decode_timeline(found[-1], opaque) if has_timeline else None,
         **values,
     )
 

@@ -49,7 +49,6 @@ from typing import TYPE_CHECKING
 from comity._contracts.proofs.assessment.proofs import assess_statement
 from comity._contracts.proofs.freshness.check import compare_with_ledger
 from comity._contracts.proofs.later_formats import known_part, not_verified
-from comity._contracts.proofs.retired_keys import check_against_pin as check_against_pin  # released under this name
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
 
 if TYPE_CHECKING:

@@ -120,7 +120,7 @@ def record_of(facts: PassFacts) -> Movement:
         particulars=MovementExtension(
             empty=not facts.declarations, tare_g=baseline.tare_g, containers_g=baseline.containers_g
         ),
-        course=_timeline(facts, baseline),
+        timeline=_timeline(facts, baseline),
     )
 
 

@@ -43,9 +43,12 @@ from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.recall_notes import RECALL, is_recalled, is_recalling
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.endings import has_ended
-from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, trade_lines
-from comity._contracts.queries.figures.trade import HEADING_DIGITS as HEADING_DIGITS
-from comity._contracts.queries.figures.trade import SEVERAL as SEVERAL
+from comity._contracts.queries.figures.trade import (
+    BILATERAL,
+    NOTHING_ONWARD,
+    OnwardLoads,
+    trade_lines,
+)
 from comity._contracts.queries.reliance import is_under_way
 from comity._contracts.queries.work import LISTINGS, contract_of_type, work_of
 from comity._contracts.registry.record import Participant

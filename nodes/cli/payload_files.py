@@ -5,8 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from comity._api.protocol.payload_json import HEX_FIELD as HEX_FIELD
-from comity._api.protocol.payload_json import payload_from_json as payload_from_json
+from comity._api.protocol.payload_json import payload_from_json
 from comity._ledger import cbor
 from comity._ledger.errors import LedgerError
 from comity._ledger.parsing.json_text import JsonText, parse_json_text

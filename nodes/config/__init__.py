@@ -6,18 +6,11 @@ A typing error never falls back to a default: an unknown key, a missing key or a
 `contexts` stores the command line's saved settings, and `production` has the values that a live network should use.
 """
 
-from comity._api.runtime.settings import LOG_LEVELS as LOG_LEVELS
-from comity._api.runtime.settings import MAX_ATTACHMENT_LIMIT as MAX_ATTACHMENT_LIMIT
-from comity._api.runtime.settings import MAX_GATEWAY_LIMIT as MAX_GATEWAY_LIMIT
-from comity._api.runtime.tracing_target import COLLECTOR as COLLECTOR
 from comity._nodes.config.gateway import load_gateway_config as load_gateway_config
-from comity._nodes.config.table import MAX_CONFIG_BYTES as MAX_CONFIG_BYTES
-from comity._nodes.config.table import MAX_PORT as MAX_PORT
 from comity._nodes.config.table import Address as Address
 from comity._nodes.config.table import ConfigError as ConfigError
 from comity._nodes.config.table import parse_address as parse_address
 from comity._nodes.config.validator import AuthorityEntry as AuthorityEntry
-from comity._nodes.config.validator import ExtraCosignatureSettings as ExtraCosignatureSettings
 from comity._nodes.config.validator import LinkSettings as LinkSettings
 from comity._nodes.config.validator import PeerEntry as PeerEntry
 from comity._nodes.config.validator import Tuning as Tuning

@@ -71,7 +71,6 @@ from comity._nodes.config.declared import read_fields, read_table
 from comity._nodes.config.device_settings import read_login, read_tls_files
 from comity._nodes.config.table import ConfigTable, parse_address, read_config
 from comity._nodes.config.url import read_gateways
-from comity._nodes.config.url import read_url as read_url
 
 MAX_TRUCKS = 5000
 MAX_METRES = 1e7

@@ -72,7 +72,6 @@ from typing import Any
 from comity._api.bridge.config import FleetConfig, LaneConfig, LaneDevices
 from comity._api.bridge.drivers.mqtt import Broker
 from comity._api.bridge.drivers.weighbridge import OpcUaSource, TcpLineSource
-from comity._api.bridge.lane.core.rules import SEAL_CLASSES as SEAL_CLASSES
 from comity._api.bridge.lane.core.rules import LaneRules, SideExit
 from comity._api.bridge.lane.devices.message import READING_FIELDS
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
@@ -83,7 +82,6 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload
 from comity._nodes.config.bridge import load_fleet_config, read_broker, read_ledger
 from comity._nodes.config.declared import read_fields
-from comity._nodes.config.lane_equipment import OPC_UA as OPC_UA
 from comity._nodes.config.lane_equipment import (
     read_barrier,
     read_dispatch_topic,

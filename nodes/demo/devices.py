@@ -17,7 +17,8 @@ from pathlib import Path
 from typing import Final
 
 from comity._api.client.exchange import ClientError, RejectedStatement
-from comity._api.client.onboard import OnboardDevice, SendResult
+from comity._api.client.onboard import OnboardDevice
+from comity._api.client.sender.rounds import SendResult
 from comity._api.runtime.backoff import Backoff
 from comity._contracts.escort.telemetry import Fix
 from comity._ledger.algorithms import PrivateKey

@@ -34,6 +34,7 @@ from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.summary import table, witnesses
 from comity._contracts.escort.summary.documents import APPROVALS
 from comity._contracts.escort.summary.movement import PLACES
+from comity._contracts.escort.summary.remark import Severity
 from comity._contracts.escort.timeline import (
     BY_RULE,
     JOURNEY,
@@ -59,7 +60,6 @@ from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.official_documents.standing import CHANGES_KEPT
 from comity._contracts.official_documents.write_offs import FINISHED_KEPT
 from comity._contracts.proofs import record_shapes
-from comity._contracts.proofs.assessment.result import Severity
 from comity._contracts.proofs.crossing_history import (
     ENDED,
     ESCORT,

@@ -51,7 +51,8 @@ from comity._nodes.validator.membership.retired_signers import RetiredSigners
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.monitoring.expiry import ExpiryMonitor
 from comity._nodes.validator.monitoring.peer_metrics import PeerCollector
-from comity._nodes.validator.monitoring.status import GAUGES, StatusReport, StatusSources
+from comity._nodes.validator.monitoring.sources import StatusSources
+from comity._nodes.validator.monitoring.status import GAUGES, StatusReport
 from comity._nodes.validator.monitoring.traces import StatementTraces
 from comity._nodes.validator.ordering.blocks import decode_block
 from comity._nodes.validator.ordering.leader_transfer import LeadershipTransfer
@@ -65,8 +66,8 @@ from comity._nodes.validator.storage.rollback_detector import RollbackDetector
 from comity._nodes.validator.storage.scrub import Scrubber, walk_ledger, walk_raft_log
 from comity._nodes.validator.storage.signing_watermark import SigningWatermark
 from comity._nodes.validator.transport.certificates import PeerDirectory
+from comity._nodes.validator.transport.greeting import MembershipExchange
 from comity._nodes.validator.transport.misbehaviour import MisbehaviourTracker
-from comity._nodes.validator.transport.peers import MembershipExchange
 from comity._nodes.validator.transport.protocol_versions import ProtocolVersions, VersionRange
 
 

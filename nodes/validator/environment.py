@@ -23,8 +23,10 @@ from comity._nodes.validator.machine.clock import Clock, SystemClock
 from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from comity._nodes.validator.storage.install_snapshot import STAGING_RESERVE_BYTES
-from comity._nodes.validator.transport.interface import Transport as Transport
-from comity._nodes.validator.transport.peers import MembershipExchange, PeerTransport, ServeFetch
+from comity._nodes.validator.transport.fetch_tunnel import ServeFetch
+from comity._nodes.validator.transport.greeting import MembershipExchange
+from comity._nodes.validator.transport.interface import Transport
+from comity._nodes.validator.transport.peers import PeerTransport
 from comity._nodes.validator.transport.protocol_versions import VersionAnnouncement
 
 # LevelDB compacts once it has four tables. With this buffer, 100,000 entries make three, and are never compacted.

@@ -52,3 +52,9 @@ def test_a_statement_about_freight_needs_the_versions(kind):
 )
 def test_holds_the_registry_and_governance_need_none(kind):
     assert not needs_required_versions(kind)
+
+
+def test_whatever_places_or_lifts_a_hold_needs_no_version():
+    kinds = ("escort.incident", "escort.answer", "escort.resume", "escort.note", "escort.start", "registry.enrol")
+
+    assert [kind for kind in kinds if needs_required_versions(kind)] == ["escort.start"]

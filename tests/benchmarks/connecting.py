@@ -18,7 +18,7 @@ from pathlib import Path
 
 import psutil
 
-from comity._api.client.responses import Receipt
+from comity._api.client.receipt import Receipt
 from tests.api.connect import rabbitmq_support
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.benchmarks.signatures import measure_signatures

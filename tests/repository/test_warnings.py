@@ -4,7 +4,8 @@ import warnings
 
 import pytest
 
-from comity._api.client.sdk.fields import UnsealedWarning, warn
+from comity._api.client.sdk.fields import UnsealedWarning
+from comity._api.client.usage_warnings import warn
 
 
 def test_our_warnings_are_errors():

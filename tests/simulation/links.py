@@ -18,10 +18,11 @@ from dataclasses import dataclass
 from comity._ledger.errors import LedgerError, UnknownDurableState
 from comity._nodes.config import PeerEntry, ValidatorConfig
 from comity._nodes.proto import peer_pb2
-from comity._nodes.validator.transport.fetch_tunnel import FetchTunnel
+from comity._nodes.validator.transport.fetch_tunnel import FETCH_IDLE_S, FetchTunnel, ServeFetch
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
+from comity._nodes.validator.transport.greeting import MembershipExchange
 from comity._nodes.validator.transport.link import LinkStatus
-from comity._nodes.validator.transport.peers import FETCH_IDLE_S, SILENCE_S, MembershipExchange, ServeFetch
+from comity._nodes.validator.transport.peers import SILENCE_S
 from comity._nodes.validator.transport.protocol_versions import IncompatibleVersions, VersionAnnouncement
 from comity._nodes.validator.transport.streams import PeerStatus
 from tests.simulation.border_link import BorderLink, Crossing

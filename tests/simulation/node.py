@@ -20,11 +20,12 @@ from comity._ledger.errors import LedgerError, UnknownDurableState
 from comity._ledger.store.checksummed import ChecksummedStore
 from comity._ledger.store.interface import Store, StoreUnavailable
 from comity._nodes.config import ValidatorConfig
-from comity._nodes.validator.environment import Environment, Server, Transport
+from comity._nodes.validator.environment import Environment, Server
 from comity._nodes.validator.intake.service import ValidatorService
 from comity._nodes.validator.lifecycle import EXIT_DURABLE_STATE, EXIT_UNAVAILABLE, REOPEN, Validator
 from comity._nodes.validator.storage.install_snapshot import INCREMENT, STAGING
 from comity._nodes.validator.storage.open_stores import FIRST_START
+from comity._nodes.validator.transport.interface import Transport
 from tests.simulation.corridor import START_MS, SimulatedCorridor
 from tests.simulation.disk import SimulatedDisk, SimulatedFiles, SimulatedStore
 from tests.simulation.links import Links, SimulatedTransport

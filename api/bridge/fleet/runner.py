@@ -20,8 +20,9 @@ from comity._api.bridge.fleet.fleet import Fleet, InboxSigner
 from comity._api.bridge.fleet.truck import Journey
 from comity._api.client.exchange import ClientError
 from comity._api.client.http import AsyncClient
-from comity._api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
+from comity._api.client.onboard import OnboardDevice
 from comity._api.client.sender.repair import DAMAGED
+from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS
 from comity._api.client.sender.verdicts import Verdict, classify
 from comity._api.runtime.backoff import Backoff
 from comity._contracts.escort.base.positions import UNDER_WAY

@@ -13,7 +13,7 @@ from comity._api.bridge.fleet.unknown_alarms import ALERT_PREFIX
 from comity._api.bridge.health import CHECK_INTERVAL_S, DEVICE_SILENT, DeviceHealth
 from comity._api.client.exchange import ClientError
 from comity._api.client.http import AsyncClient
-from comity._api.client.onboard import ROUND_ENDING_ERRORS
+from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS
 from comity._contracts.escort.record import HANDED_OVER, OVERDUE, STARTED
 from comity._ledger.keys.token import KeyUnavailable
 

@@ -26,7 +26,8 @@ from comity._api.client.exchange import Paginator, Retry
 from comity._api.client.http import Client
 from comity._api.client.planning import open_trip_warning
 from comity._api.client.recalls import RecallSigner, fetch_reliance
-from comity._api.client.responses import Event, Receipt
+from comity._api.client.receipt import Receipt
+from comity._api.client.responses import Event
 from comity._api.client.sdk import plans, records, statements
 from comity._api.client.sdk.arguments import check_filters, check_positive, is_selected, parse_days, period_query
 from comity._api.client.sdk.blocking_handles import (
@@ -43,7 +44,6 @@ from comity._api.client.sdk.fields import (
     ASSIGN_IMPORT,
     IN_THE_OPEN,
     LATEST,
-    warn,
     warn_if_import_is_ambiguous,
     warn_if_trucks_are_freed,
     warn_if_unsealed,
@@ -65,6 +65,7 @@ from comity._api.client.sender.runtime import Runtime
 from comity._api.client.sender.sender import PATIENCE_S, is_signed_by
 from comity._api.client.sender.verdicts import is_from_gateway
 from comity._api.client.typed_identifiers import canonical_filters, has_short_posts
+from comity._api.client.usage_warnings import warn
 from comity._contracts.escort.closed_readings import closed_reading_warning
 from comity._contracts.proofs.verifier_types import Verification
 from comity._contracts.queries.endings import parse_ending_id

@@ -9,7 +9,7 @@ from decimal import Decimal
 from numbers import Real
 from typing import Any
 
-from comity._api.client.usage_warnings import warn as warn
+from comity._api.client.usage_warnings import warn
 from comity._api.protocol.freed_trucks import freeing_warning
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.kernel.outcome import Outcome

@@ -45,20 +45,21 @@ from comity._api.client.lodged import Network, find_lodged, network_of, original
 from comity._api.client.sdk.arguments import check_filters
 from comity._api.client.sdk.client_adapter import ClientAdapter, record_if_any
 from comity._api.client.sdk.declaration_sources import DICTIONARY, import_dictionary, import_source, only_partner
-from comity._api.client.sdk.fields import refuse_missing, warn
+from comity._api.client.sdk.fields import refuse_missing
 from comity._api.client.sdk.lodging_folder import save_openings, save_proof
 from comity._api.client.sdk.repetitions import Repetition, repeated_amendment, repeated_correction, repeated_lodging
 from comity._api.client.sdk.results import Result, after_recording
 from comity._api.client.sdk.signing import Identity
 from comity._api.client.sender.queue import Refusal
+from comity._api.client.usage_warnings import warn
 from comity._api.documents.attachments.documents import Document, read_document
 from comity._api.documents.attachments.sealing import proven_envelope_keys
 from comity._api.documents.formats.already_lodged import Search, is_unverified, reason_for_doubt
 from comity._api.documents.formats.errors import FormatError
-from comity._api.documents.formats.importing import WCO, ImportOptions, ImportResult
+from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.lodging import readable_hashes, seal_prepared
-from comity._api.documents.formats.preparing import prepare
+from comity._api.documents.formats.preparing import WCO, prepare
 from comity._api.documents.formats.questions import with_answers
 from comity._api.documents.formats.ucr import secret_of
 from comity._api.documents.formats.wco.importer import LODGE

@@ -9,10 +9,11 @@ from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from comity._api.client.errors import ClientError, NotFound, RejectedStatement, UnexpectedAnswer, UntrueAnswer
-from comity._api.client.responses import Event, Receipt, check_certificate_subject
+from comity._api.client.receipt import Receipt
+from comity._api.client.responses import Event, check_certificate_subject
 from comity._api.client.sdk import records
-from comity._api.client.sdk.fields import warn
 from comity._api.client.sdk.record import Record
+from comity._api.client.usage_warnings import warn
 from comity._contracts.proofs.assessment.result import Assessment, InOrder
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context, Verification

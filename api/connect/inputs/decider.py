@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from comity._api.client.errors import ProblemError, RejectedStatement
-from comity._api.client.responses import Receipt
+from comity._api.client.receipt import Receipt
 from comity._api.client.sender.verdicts import DATE_FAULTS, KEY_FAULTS, Verdict, classify
 from comity._api.connect.config import ConnectorConfig, Input
 from comity._api.connect.dead_letters import DeadLetters, plain_file_name

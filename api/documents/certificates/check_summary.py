@@ -5,7 +5,8 @@ The texts come from the verification page (`api/messages/verify.json`). The Engl
 
 from __future__ import annotations
 
-from comity._api.documents.certificates.translations import translate, utc, word
+from comity._api.documents.certificates.translations import utc
+from comity._api.messages.formatting import translate, word
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._ledger.errors import Misuse

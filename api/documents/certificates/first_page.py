@@ -17,9 +17,10 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.documents.certificates.boxes import PROOF_BOX, Box, Form
 from comity._api.documents.certificates.graphics import GAP, HEIGHT, QR_SIZE, WIDTH, QrCode
 from comity._api.documents.certificates.tables import BREAK_BEFORE_HEADING, NO_PADDING, UnsplitRowTable, title_paragraph
-from comity._api.documents.certificates.translations import LANGUAGES, join_translations, translate
+from comity._api.documents.certificates.translations import LANGUAGES, join_translations
 from comity._api.documents.certificates.typography import BAND, FAINT, INK, RULE, make_paragraph
 from comity._api.documents.certificates.verdict_panel import annex_remark_lines, clipped, remark_lines, verdict_panel
+from comity._api.messages.formatting import translate
 from comity._contracts.declaration.private_fields import PARTIES
 from comity._contracts.proofs.disclosed_fields import DisclosedField
 

@@ -12,8 +12,9 @@ from reportlab.lib.pagesizes import A4
 from reportlab.lib.units import mm
 from reportlab.platypus import Flowable
 
-from comity._api.documents.certificates.translations import duration, join_translations, translate, utc
+from comity._api.documents.certificates.translations import duration, join_translations, utc
 from comity._api.documents.certificates.typography import FAINT, FONT, INK, make_paragraph
+from comity._api.messages.formatting import translate
 from comity._contracts.proofs.crossing_history import CrossingHistory
 
 # One colour per authority. Each bar is also labelled, so it is readable without colour.

@@ -22,8 +22,9 @@ from comity._api.documents.certificates.tables import (
     UnsplitRowTable,
     title_paragraph,
 )
-from comity._api.documents.certificates.translations import join_translations, mass, translate, utc
+from comity._api.documents.certificates.translations import join_translations, utc
 from comity._api.documents.certificates.typography import FAINT, RULE, make_paragraph
+from comity._api.messages.formatting import mass, translate
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.disclosed_fields import disclosures_by_certificate
 from comity._contracts.proofs.journey.check import JourneyReport, check_journey

@@ -15,8 +15,9 @@ from reportlab.lib.units import mm
 from reportlab.platypus import BaseDocTemplate, Flowable, Frame, NextPageTemplate, PageBreak, PageTemplate
 
 from comity._api.documents.certificates.graphics import FOOT, HEIGHT, MARGIN, WIDTH
-from comity._api.documents.certificates.translations import LANGUAGES, WORDS, join_translations, translate
+from comity._api.documents.certificates.translations import LANGUAGES, WORDS, join_translations
 from comity._api.documents.certificates.typography import CHINESE, FAINT, FONT, RULE, make_paragraph, register_fonts
+from comity._api.messages.formatting import translate
 from comity._ledger.errors import Misuse
 
 # Fonts are registered for the whole process, so another thread could replace one that is in use.

@@ -41,9 +41,7 @@ from reportlab.platypus import (
     Table,
 )
 
-from comity._api.documents.certificates.answers import BAD as BAD  # released here
-from comity._api.documents.certificates.answers import GOOD as GOOD
-from comity._api.documents.certificates.answers import answer_texts
+from comity._api.documents.certificates.answers import BAD, answer_texts
 from comity._api.documents.certificates.boxes import Form
 from comity._api.documents.certificates.check_summary import check_findings, not_checked, signers
 from comity._api.documents.certificates.field_text import field_text, value_text
@@ -69,24 +67,20 @@ from comity._api.documents.certificates.translations import (
     event_title,
     incident,
     join_translations,
-    labelled,
     legal_basis,
     local,
-    mass,
     offset,
     place,
     state_words,
-    translate,
     utc,
-    word,
 )
-from comity._api.documents.certificates.typography import BOLD as BOLD  # released here
 from comity._api.documents.certificates.typography import (
     FAINT,
     INK,
     RULE,
     make_paragraph,
 )
+from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.citations import Citation
 from comity._contracts.declaration.list_summary import listed_codes

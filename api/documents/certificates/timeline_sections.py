@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
-from comity._api.documents.certificates.translations import labelled, mass, translate, utc, word
+from comity._api.documents.certificates.translations import utc
+from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.escort.account import CROSSED, Balance, Entry, account_of, balance_of
 from comity._contracts.escort.alarms import alarm_source, alarm_state

@@ -14,11 +14,7 @@ from typing import Any
 
 from comity._api import messages
 from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
-from comity._api.messages.formatting import DAY_FIRST, number_text
-from comity._api.messages.formatting import labelled as labelled
-from comity._api.messages.formatting import mass as mass
-from comity._api.messages.formatting import translate as translate
-from comity._api.messages.formatting import word as word
+from comity._api.messages.formatting import DAY_FIRST, labelled, mass, number_text, translate, word
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.escort.alarms import alarm_state
 from comity._contracts.event_traits import events_with

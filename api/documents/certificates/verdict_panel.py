@@ -18,10 +18,12 @@ from comity._api.documents.assessment_text import Answer, remark_text
 from comity._api.documents.certificates.answers import BAD, GOOD, UNDECIDED, printed_answers
 from comity._api.documents.certificates.boxes import Form
 from comity._api.documents.certificates.graphics import WIDTH
-from comity._api.documents.certificates.translations import join_translations, translate
+from comity._api.documents.certificates.translations import join_translations
 from comity._api.documents.certificates.typography import FAINT, INK, make_paragraph
+from comity._api.messages.formatting import translate
 from comity._contracts.declaration.additions import RELEASED_ON_GUARANTEE
-from comity._contracts.proofs.assessment.result import InOrder, Remark
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.proofs.assessment.result import InOrder
 
 _MAX_VALUE_CHARS = 48
 _SYMBOL_WIDTH = 14 * mm

@@ -40,8 +40,7 @@ from comity._api.documents.formats.interface import Format, InputFile, ReadOptio
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import Declaration, Document
 from comity._api.documents.formats.overrides import apply_overrides
-from comity._api.documents.formats.preparing import WCO as WCO
-from comity._api.documents.formats.preparing import Draft, PreparedDraft, Source, prepare
+from comity._api.documents.formats.preparing import WCO, Draft, PreparedDraft, Source, prepare
 from comity._api.documents.formats.questions import Question
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.to_content import ContentBuilder, filled

@@ -61,11 +61,13 @@ from functools import partial
 from typing import Generic, NamedTuple, TypeVar
 
 from comity._api.gateway.access.trip_parts import replaced_before_loading, yard_viewers
-from comity._api.gateway.access.viewers import DEVICES as DEVICES  # these four stood here before
-from comity._api.gateway.access.viewers import RECORDS_PER_QUERY as RECORDS_PER_QUERY
-from comity._api.gateway.access.viewers import RESALABLE_ROLES, former_devices
-from comity._api.gateway.access.viewers import Principal as Principal
-from comity._api.gateway.access.viewers import Viewers as Viewers
+from comity._api.gateway.access.viewers import (
+    RECORDS_PER_QUERY,
+    RESALABLE_ROLES,
+    Principal,
+    Viewers,
+    former_devices,
+)
 from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import UnverifiedToken, audience_of, parse_token, verify_token
 from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record

@@ -15,8 +15,9 @@ from contextlib import suppress
 from typing import Any
 
 from comity._api.documents.attachments.erasure import parse_erasure
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OFFICERS_AND_REGISTRARS
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.legal_holds import LegalHolds

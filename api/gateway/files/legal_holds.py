@@ -28,8 +28,9 @@ from typing import Any, TypeVar
 
 from comity._api.documents.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
 from comity._api.documents.attachments.kinds import TELEMETRY, references_of
-from comity._api.gateway.access.access import RECORDS_PER_QUERY, AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
+from comity._api.gateway.access.viewers import RECORDS_PER_QUERY, Principal
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.references import FileReferences, require_store

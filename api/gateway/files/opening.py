@@ -62,8 +62,9 @@ from comity._api.documents.attachments.documents import (
 from comity._api.documents.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, AttachmentKind
 from comity._api.documents.attachments.opening import decrypt_openings
 from comity._api.documents.attachments.sealing import unseal_content, unseal_figures
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OWN_CUSTOMS_AND_AUDITORS
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.opening_log import LoggedOpening, OpeningLog

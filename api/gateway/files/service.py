@@ -32,15 +32,17 @@ from comity._api.documents.attachments.kinds import (
     AttachmentKind,
     references_of,
 )
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.access.audiences import OWN_OFFICERS_AND_REGISTRARS
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.files.copying import AttachmentCopier
 from comity._api.gateway.files.legal_holds import LegalHolds
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.references import FileReferences, require_store
+from comity._api.gateway.files.storage.file_format import AttachmentInfo
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import in_file_thread, in_storage_thread
-from comity._api.gateway.files.store import AttachmentDeleted, AttachmentInfo, AttachmentStore, QuotaExceeded
+from comity._api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
 from comity._api.gateway.files.upload_parts import UploadParts
 from comity._api.gateway.queries import fetch_skew_hard_s, fetch_visible_statement
 from comity._api.gateway.upstream.pool import ValidatorPool

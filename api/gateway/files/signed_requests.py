@@ -14,7 +14,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.binding import LedgerBinding
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.references import require_store

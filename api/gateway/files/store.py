@@ -42,9 +42,7 @@ from comity._api.gateway.files.signed_rows import ERASURES, HOLDS
 from comity._api.gateway.files.storage import file_format, folder
 from comity._api.gateway.files.storage.database_id import database_id
 from comity._api.gateway.files.storage.digest_cache import CHUNK_BYTES, DigestCache, chunk_digests
-from comity._api.gateway.files.storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES
-from comity._api.gateway.files.storage.file_format import AttachmentInfo as AttachmentInfo
-from comity._api.gateway.files.storage.folder import DirectoryLocked as DirectoryLocked
+from comity._api.gateway.files.storage.file_format import MAX_OVERHEAD_BYTES, MAX_STORED_BYTES, AttachmentInfo
 from comity._api.gateway.files.storage.interfaces import (
     DATABASE,
     BlobStore,

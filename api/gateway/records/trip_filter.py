@@ -11,7 +11,7 @@ from typing import Annotated, NamedTuple
 
 from fastapi import Depends, Query
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from fastapi import Path
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity._api.gateway.routes.common import validate_identifier

@@ -48,7 +48,7 @@ def new_record(ctx: Context, timeline: Timeline | None = None) -> Movement:
         truck=payload.get("truck", ""),
         vehicle=payload["vehicle"],
         particulars=known,
-        course=timeline,
+        timeline=timeline,
     )
 
 

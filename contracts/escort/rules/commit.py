@@ -167,7 +167,7 @@ def _frozen_record(draft: MovementDraft) -> Movement:
         vehicle=draft.vehicle,
         # An extension that was never set is left out of the encoding.
         particulars=None if draft.extension is EMPTY_EXTENSION else draft.extension,
-        course=draft.timeline.freeze(draft.before),
+        timeline=draft.timeline.freeze(draft.before),
         **draft.changes,
     )
 

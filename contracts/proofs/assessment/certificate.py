@@ -10,17 +10,11 @@ from comity._contracts.escort.record import DISCHARGED, Movement
 from comity._contracts.escort.summary import remarks
 from comity._contracts.escort.summary.lifted_refusals import of_lifted_refusals
 from comity._contracts.escort.summary.movement import Consignment, MovementSummary, added_up, summarise, summarise_shown
+from comity._contracts.escort.summary.remark import Remark, worst_first
 from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.import_status import import_status
-from comity._contracts.proofs.assessment.result import (
-    Assessment,
-    Goods,
-    Overview,
-    Place,
-    Remark,
-    worst_first,
-)
+from comity._contracts.proofs.assessment.result import Assessment, Goods, Overview, Place
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory

@@ -6,8 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from comity._contracts.escort.special_cases import specific_kind
+from comity._contracts.escort.summary.remark import Remark, worst_first
 from comity._contracts.escort.summary.table import DECISIONS, classified
-from comity._contracts.proofs.assessment.result import Assessment, Remark, worst_first
+from comity._contracts.proofs.assessment.result import Assessment
 
 if TYPE_CHECKING:
     from comity._contracts.proofs.crossing_pass import PassFacts

@@ -6,10 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from comity._contracts.escort.summary.remark import Remark as Remark
-from comity._contracts.escort.summary.remark import Severity as Severity
-from comity._contracts.escort.summary.remark import verdict_of
-from comity._contracts.escort.summary.remark import worst_first as worst_first
+from comity._contracts.escort.summary.remark import Remark, verdict_of
 
 
 class InOrder(StrEnum):

@@ -15,17 +15,17 @@ from comity._contracts.declaration.citations import Citation, citations_of
 from comity._contracts.declaration.comparison import declared_totals, six_digit_codes
 from comity._contracts.declaration.quantities import Totals
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
-from comity._contracts.escort.account import RETURNED, account
+from comity._contracts.escort.account import account
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity._contracts.escort.rules.quantities import MEASURED
 from comity._contracts.escort.summary.crossing import crossing_time_ms
 from comity._contracts.escort.summary.movement import delivered_early_g
-from comity._contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, SEIZED, Timeline
+from comity._contracts.escort.summary.remark import Remark
+from comity._contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, RETURNED, SEIZED, Timeline
 from comity._contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.proofs.assessment.certificate import assess_certificate
-from comity._contracts.proofs.assessment.result import Remark
 from comity._contracts.proofs.certificate import Certificate, parse_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.freshness.check import compare_with_ledger

@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterable
 
 from comity._contracts.escort import record as states
-from comity._contracts.escort.account import CROSSED, RETURNED, account_of
+from comity._contracts.escort.account import CROSSED, account_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.order import started_ms
-from comity._contracts.escort.timeline import PLANNED
+from comity._contracts.escort.timeline import PLANNED, RETURNED
 from comity._contracts.queries.figures.steps import ARRIVALS, counted_steps
 from comity._contracts.queries.figures.trade import NOTHING_ONWARD, OnwardLoads
 

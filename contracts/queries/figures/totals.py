@@ -22,8 +22,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from comity._contracts.escort.record import Movement
-from comity._contracts.queries.figures.crossings import TRAFFIC_STEP_MS as TRAFFIC_STEP_MS
-from comity._contracts.queries.figures.crossings import VehicleEntry, route_of, traffic_of, vehicle_entries
+from comity._contracts.queries.figures.crossings import (
+    TRAFFIC_STEP_MS,
+    VehicleEntry,
+    route_of,
+    traffic_of,
+    vehicle_entries,
+)
 from comity._contracts.queries.figures.lanes import LANE_COUNTS
 from comity._contracts.queries.figures.loads import onward_loads
 from comity._contracts.queries.figures.posts import carried_through

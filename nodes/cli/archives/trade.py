@@ -144,7 +144,7 @@ def _print_goods(figures: list[dict[str, Any]]) -> None:
 
 
 def _money(amount: int, currency: str) -> str:
-    from comity._api.documents.formats.wco.units import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+    from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     whole, rest = divmod(amount, 10**digits)

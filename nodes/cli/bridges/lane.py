@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from comity._api.bridge.lane.devices.intake import ReadingReceiver
     from comity._api.bridge.lane.shell.lane import Signer
     from comity._api.client.http import AsyncClient
-    from comity._api.client.onboard import SendResult
+    from comity._api.client.sender.rounds import SendResult
 
 # The limit of `api.gateway.routes.records.gates` for the name under which an alert is stored.
 _ALERT_NAME_CHARS = 64
@@ -72,7 +72,7 @@ class _DryRunSigner:
         return False
 
     async def send_async(self, link: AsyncClient) -> SendResult:
-        from comity._api.client.onboard import SendResult
+        from comity._api.client.sender.rounds import SendResult
 
         return SendResult()  # nothing was signed, so nothing is queued
 

@@ -42,7 +42,7 @@ def content_from_gateway(
 ) -> Mapping[str, Any]:
     """Return the present content, opened with the caller's keys, or else by the gateway if it will."""
     from comity._api.client.http import ProblemError
-    from comity._nodes.cli.payload_files import payload_from_json
+    from comity._api.protocol.payload_json import payload_from_json
 
     statement = content_statement(client, ucr, client.declaration(ucr)["record"])
     proof = b"" if policy is None else client.proof(statement.id_hex, wait_s=_PROOF_WAIT_S)

@@ -9,11 +9,12 @@ from typing import Any
 
 import click
 
+from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger import cbor
 from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.statement import parse_statement
-from comity._nodes.cli.files.envelope import json_view, printable
+from comity._nodes.cli.files.envelope import printable
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import write_all_or_none
 from comity._nodes.cli.offline import read_small_file, stop
@@ -98,7 +99,7 @@ def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
     except (LedgerError, KeyError) as error:
         stop(f"{file}: {error}", EXIT_FAILED)
     if as_json:
-        click.echo(json.dumps(json_view(whole), indent=2, ensure_ascii=False))
+        click.echo(json.dumps(plain_json_view(whole), indent=2, ensure_ascii=False))
         return
     click.echo(f"{statement.kind} about {statement.sub}: {len(whole['goods'])} items")
     committed = {entry["name"] for entry in whole.get("commitments", ())}

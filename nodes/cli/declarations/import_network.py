@@ -9,8 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from comity._api.client.amending import as_correction
 from comity._api.client.errors import NotFound
-from comity._api.client.lodged import Network as Network
-from comity._api.client.lodged import find_lodged, network_of, original_file
+from comity._api.client.lodged import Network, find_lodged, network_of, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.wco.importer import LODGE

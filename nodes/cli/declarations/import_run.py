@@ -24,14 +24,10 @@ from comity._api.documents.formats.already_lodged import (
     reason_for_doubt,
 )
 from comity._api.documents.formats.errors import FormatError, MissingExtraError
-from comity._api.documents.formats.importing import (
-    WCO,
-    ImportOptions,
-    ImportResult,
-)
+from comity._api.documents.formats.importing import ImportOptions, ImportResult
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, InputFile
 from comity._api.documents.formats.lodging import Lodgement, seal_prepared
-from comity._api.documents.formats.preparing import PreparedDraft, prepare
+from comity._api.documents.formats.preparing import WCO, PreparedDraft, prepare
 from comity._api.documents.formats.wco.importer import AMEND, LODGE, as_json, unused_file_problems
 from comity._api.documents.formats.wco.xml_reader import XmlRefused
 from comity._api.messages import message_json

@@ -16,6 +16,7 @@ from typing import Any
 
 import click
 
+from comity._api.client.lodged import Network
 from comity._api.documents.formats.already_lodged import Candidate
 from comity._api.documents.formats.importing import ImportOptions, format_names
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
@@ -23,6 +24,7 @@ from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.questions import with_answers, with_encoding
 from comity._api.documents.formats.tabular.pairing import packing_lists
 from comity._api.documents.formats.ucr import secret_of
+from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.required_versions import refusal_text
 from comity._api.runtime.rare_collections import rare_collections
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
@@ -35,14 +37,13 @@ from comity._nodes.cli.declarations import import_run, import_settings
 from comity._nodes.cli.declarations.code_tables import code_tables, tables_option
 from comity._nodes.cli.declarations.import_json import json_bytes
 from comity._nodes.cli.declarations.import_mapping import save_mappings, saved_mappings, write_mapping
-from comity._nodes.cli.declarations.import_network import Gateway, Network
+from comity._nodes.cli.declarations.import_network import Gateway
 from comity._nodes.cli.declarations.import_report import show
 from comity._nodes.cli.declarations.import_run import ALREADY_LODGED, ImportJob, SigningOptions
 from comity._nodes.cli.files.envelope import keys_to_seal_to
 from comity._nodes.cli.keys import KEY, private_key, write_all_or_none
 from comity._nodes.cli.ledger import ledger_option
 from comity._nodes.cli.offline import progress_bar, read_policy, read_small_file, stop
-from comity._nodes.cli.payload_files import payload_from_json
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024

@@ -343,7 +343,7 @@ def envelope_open(
     if openings_path is not None:
         write_new(openings_path, encode_openings(openings), PRIVATE_FILE_MODE)
     if as_json:
-        shown = {"subject": statement.sub, "fields": _fields_as_json(openings), "content": json_view(revealed)}
+        shown = {"subject": statement.sub, "fields": _fields_as_json(openings), "content": plain_json_view(revealed)}
         click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
         return
     click.echo(f"{statement.kind} about {statement.sub}: every field matches its commitment")
@@ -388,7 +388,7 @@ def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> d
         raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
     content = open_sealed(ucr, signed, lambda sha256: client.attachment(sha256.hex(), statement_id=named_in), keys)
     head = {"subject": ucr, "version": record["version"], "statement": named_in}
-    return {**head, "content": json_view(content), "seal_all": seals_texts(content_of(signed))}
+    return {**head, "content": plain_json_view(content), "seal_all": seals_texts(content_of(signed))}
 
 
 def _content_with_envelope(statement: Statement) -> dict[str, Any]:
@@ -406,11 +406,8 @@ def _statement(path: Path) -> Statement:
         stop(f"{path}: {error}", EXIT_USAGE)
 
 
-json_view = plain_json_view  # released here
-
-
 def _fields_as_json(openings: tuple[Opening, ...]) -> dict[str, Any]:
-    return {opening.name: json_view(opening.value) for opening in openings}
+    return {opening.name: plain_json_view(opening.value) for opening in openings}
 
 
 def printable(value: Any) -> str:

@@ -333,7 +333,7 @@ def gateway_run(path: Path) -> None:
     from comity._api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
-    from comity._api.gateway.files.store import DirectoryLocked
+    from comity._api.gateway.files.storage.folder import DirectoryLocked
     from comity._api.gateway.reference_tables import TableError
     from comity._api.gateway.server.preflight import check_credentials
     from comity._api.gateway.server.serve import run_gateway

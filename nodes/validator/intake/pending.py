@@ -34,7 +34,7 @@ from comity._nodes.validator.intake.backlog import Backlog, LinkAdmission
 from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.blocks import encode_block
-from comity._nodes.validator.ordering.raft_ordering import NotLeading, Ordering
+from comity._nodes.validator.ordering.interface import NotLeading, Ordering
 from comity._nodes.validator.transport.link import LinkStatus
 
 HOUSEKEEPING_S = 0.2

@@ -23,7 +23,7 @@ from comity._nodes.config import production
 from comity._nodes.validator.indexes.set_aside import parts_lacking
 from comity._nodes.validator.machine.ledger_clock import rejoining_time_s
 from comity._nodes.validator.monitoring.sources import StatusSources
-from comity._nodes.validator.ordering.raft_ordering import MAX_AHEAD_MS
+from comity._nodes.validator.ordering.block_checks import MAX_AHEAD_MS
 
 CATCHING_UP_BLOCKS = 20
 LATE_FINAL_MS = 3000

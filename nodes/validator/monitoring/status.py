@@ -13,7 +13,7 @@ from comity._ledger.tlog.membership import Role
 from comity._nodes.validator.finality.extra_cosignatures import ExtraCosignatureHealth
 from comity._nodes.validator.intake.budgets import expiry_limit
 from comity._nodes.validator.monitoring import observations
-from comity._nodes.validator.monitoring.sources import StatusSources as StatusSources
+from comity._nodes.validator.monitoring.sources import StatusSources
 
 CATCHING_UP_BLOCKS = observations.CATCHING_UP_BLOCKS
 LATE_FINAL_MS = observations.LATE_FINAL_MS

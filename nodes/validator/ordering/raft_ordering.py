@@ -46,13 +46,11 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.machine.clock import Clock
 from comity._nodes.validator.membership.roster import Roster
 from comity._nodes.validator.metrics import Metrics
-from comity._nodes.validator.ordering.block_checks import MAX_AHEAD_MS as MAX_AHEAD_MS
-from comity._nodes.validator.ordering.block_checks import block_violation, payload_of
+from comity._nodes.validator.ordering.block_checks import MAX_AHEAD_MS, block_violation, payload_of
 from comity._nodes.validator.ordering.blocks import block_time_ms
 from comity._nodes.validator.ordering.disk_health import STUCK_S, DiskHealth
 from comity._nodes.validator.ordering.entry_relay import EntrySource, Links, ReferenceResolver, ReferenceSender
-from comity._nodes.validator.ordering.interface import NotLeading as NotLeading
-from comity._nodes.validator.ordering.interface import Ordering as Ordering
+from comity._nodes.validator.ordering.interface import NotLeading
 from comity._nodes.validator.ordering.link_adapter import LinkAdapter
 from comity._nodes.validator.ordering.peer_clocks import PeerClocks
 from comity._nodes.validator.ordering.raft_store import RaftStore, membership_to_bytes

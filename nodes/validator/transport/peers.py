@@ -39,29 +39,27 @@ from comity._nodes.validator.transport.certificates import (
     PeerDirectory,
     certificate_expiry_ms,
 )
-from comity._nodes.validator.transport.fetch_tunnel import FETCH_IDLE_S as FETCH_IDLE_S
-from comity._nodes.validator.transport.fetch_tunnel import FetchTunnel
-from comity._nodes.validator.transport.fetch_tunnel import ServeFetch as ServeFetch
+from comity._nodes.validator.transport.fetch_tunnel import FetchTunnel, ServeFetch
 from comity._nodes.validator.transport.fetching import FetchRefused, PeerFailed
-from comity._nodes.validator.transport.greeting import Greeting
-from comity._nodes.validator.transport.greeting import MembershipExchange as MembershipExchange
+from comity._nodes.validator.transport.greeting import Greeting, MembershipExchange
 from comity._nodes.validator.transport.grpc_calls import (
     CONNECT_TIMEOUT_S,
     PEER_SERVICE,
     PING_TIMEOUT,
+    SERVER_OPTIONS,
     STREAM_ENDS,
+    WELCOME_TIMEOUT_S,
     fetch_directly,
     open_channel,
     open_exchange,
     serve_directly,
     status_of,
 )
-from comity._nodes.validator.transport.grpc_calls import SERVER_OPTIONS as SERVER_OPTIONS
-from comity._nodes.validator.transport.grpc_calls import WELCOME_TIMEOUT_S as WELCOME_TIMEOUT_S
-from comity._nodes.validator.transport.link import MAX_MESSAGE_BYTES as MAX_MESSAGE_BYTES
-from comity._nodes.validator.transport.link import QUEUE_MAX_BYTES as QUEUE_MAX_BYTES
-from comity._nodes.validator.transport.link import QUEUE_MAX_ENVELOPES as QUEUE_MAX_ENVELOPES
-from comity._nodes.validator.transport.link import Link, LinkBroken, LinkStatus
+from comity._nodes.validator.transport.link import (
+    Link,
+    LinkBroken,
+    LinkStatus,
+)
 from comity._nodes.validator.transport.probe import ProbeService
 from comity._nodes.validator.transport.protocol_versions import (
     IncompatibleVersions,

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, seal_envelope
 from comity._api.documents.attachments.kinds import ENVELOPE, PHOTO, TELEMETRY, references_of
 from comity._api.gateway.config import AttachmentLimits
-from comity._api.gateway.files.storage.folder import FolderBlobStore
+from comity._api.gateway.files.storage.folder import DirectoryLocked, FolderBlobStore
 from comity._api.gateway.files.store import (
     BLOCK_BYTES,
     DAMAGED,
@@ -26,7 +26,6 @@ from comity._api.gateway.files.store import (
     PARTIAL,
     AttachmentDeleted,
     AttachmentStore,
-    DirectoryLocked,
     QuotaExceeded,
 )
 from comity._contracts.declaration.commitments import Opening

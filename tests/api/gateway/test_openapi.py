@@ -10,8 +10,8 @@ import jsonschema
 import pytest
 from openapi_spec_validator import OpenAPIV31SpecValidator
 
+from comity._api.gateway.health import redact_state
 from comity._api.gateway.models.network import Health, NetworkStatus
-from comity._api.gateway.routes.network.status import redact_state
 from comity._api.protocol.problems import (
     CONTENT_TYPE,
     OUTCOME_PROBLEMS,

@@ -22,7 +22,7 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.commitments import Opening
 from comity._contracts.declaration.record import content_of
-from comity._nodes.cli.files.envelope import json_view
+from comity._contracts.kernel.plain_view import plain_json_view
 from tests.api.gateway.document_support import (
     CARRIER,
     CN,
@@ -63,7 +63,7 @@ async def test_own_officers_and_the_declarant_read_and_each_opening_is_logged(co
     lodged = await corridor.lodge(home)
     for who in (KZ_OFFICER, DECLARANT):
         assert (await home.get(who, lodged.path())).content == INVOICE.data
-        assert (await home.get(who, CONTENT)).json()["content"] == json_view(lodged.content)
+        assert (await home.get(who, CONTENT)).json()["content"] == plain_json_view(lodged.content)
     envelope, document = await listed(home, KZ_OFFICER)
     assert (envelope.kind, document.name, document.size_bytes) == ("envelope", INVOICE.name, len(INVOICE.data))
     assert await openings(home) == [
@@ -105,9 +105,9 @@ async def test_a_requested_amendment_is_opened_and_logged_like_the_present_conte
     assert problem(await home.get(KZ_OFFICER, path)) == (404, "not_found"), "the ledger has not accepted it"
     corridor.ledger.append(request.statement.raw)
     answer = (await home.get(KZ_OFFICER, path)).json()
-    assert (answer["statement"], answer["content"]) == (request.statement.id_hex, json_view(request.content))
+    assert (answer["statement"], answer["content"]) == (request.statement.id_hex, plain_json_view(request.content))
     earlier = (await home.get(DECLARANT, f"{CONTENT}?statement={lodged.statement.id_hex}")).json()
-    assert earlier["content"] == json_view(lodged.content)
+    assert earlier["content"] == plain_json_view(lodged.content)
     for who in (CN_OFFICER, "kz/auditor", CARRIER):
         assert problem(await home.get(who, path)) == (403, "not_yours_to_open"), who
     assert await openings(home) == [(KZ_OFFICER, "envelope", "read"), (DECLARANT, "envelope", "read")]
@@ -199,7 +199,7 @@ async def test_every_sealable_field_of_999_items_is_opened(corridor, home):
     content = {name: value for name, value in content.items() if name != "net_mass_g"} | {"goods": goods}
     lodged = await corridor.lodge(home, content=content)
     assert "goods" not in lodged.statement.payload["content"]
-    assert (await home.get(KZ_OFFICER, CONTENT)).json()["content"] == json_view(lodged.content)
+    assert (await home.get(KZ_OFFICER, CONTENT)).json()["content"] == plain_json_view(lodged.content)
     assert [each.kind for each in await listed(home, KZ_OFFICER)] == ["envelope", "goods", "document"]
 
 

@@ -154,7 +154,7 @@ def notices_of(post, *records, statement=None):
 
 
 def with_timeline(record, **changes):
-    return replace(record, course=replace(record.timeline, **changes))
+    return replace(record, timeline=replace(record.timeline, **changes))
 
 
 def breached(record, flags=("breach",)):
@@ -186,7 +186,7 @@ def test_a_ruling_lifts_breaches_only_if_none_of_them_still_stands(post, record,
 
 def test_a_movement_without_a_timeline_has_nothing_to_list(post, record):
     statement = Mock(kind="escort.resolve", sub=record.plan.mrn)
-    assert notices_of(post, replace(record, course=None, state="disputed"), statement=statement) == []
+    assert notices_of(post, replace(record, timeline=None, state="disputed"), statement=statement) == []
 
 
 def test_a_gain_by_the_weather_is_listed_with_its_statement(post, record):

@@ -84,7 +84,7 @@ def test_a_loss_that_a_scale_has_shown_is_no_named_removal():
 def test_a_removal_keeps_its_tariff_code_when_it_is_stored(code):
     removed = (Removal(UCR, "", T, "destroyed", 0, **code),)
     record = movement(removed=removed)
-    raw = replace(record, course=record.timeline.copy().freeze()).encode()
+    raw = replace(record, timeline=record.timeline.copy().freeze()).encode()
     assert decode_movement(raw).timeline.supplement.removed == removed
 
 

@@ -34,7 +34,7 @@ def truck(state, *, abroad=False, mass_g=30 * T, came_from=None, plan=None, **ex
     return movement(
         "handed_over" if abroad else "started",
         extension={"tare_g": None, "shares": (), "counted_ms": None, **extension},
-        course=None,
+        timeline=None,
         state=state,
         came_from=came_from,
         loaded_mass_g=mass_g,

@@ -302,7 +302,7 @@ def truck(at, **of_lot):
 
 
 def with_timeline(record, **changes):
-    return replace(record, course=replace(record.timeline, **changes))
+    return replace(record, timeline=replace(record.timeline, **changes))
 
 
 def returned():
@@ -316,7 +316,7 @@ def after_crossing(record):
 def test_an_earlier_versions_load_and_delivered_goods_use_their_documents():
     state = State(phytosanitary="10")
     name = state.add()
-    for record in (replace(truck("started"), course=None), truck("handed_over", place="delivered")):
+    for record in (replace(truck("started"), timeline=None), truck("handed_over", place="delivered")):
         assert amounts(state.cover_movement(record).uses) == [(name, 25 * T)]
 
 

@@ -92,7 +92,7 @@ FIELDS = {
         | TAG CONTRACT due_s replacements under_way finished acknowledged""",
 }
 # The summary reads these through properties.
-PROPERTIES = {"particulars": "extension", "course": "timeline", "additions": "imports"}
+PROPERTIES = {"particulars": "extension", "additions": "imports"}
 
 
 def parts_of(hint, found):

@@ -150,4 +150,4 @@ def test_a_reading_that_lacks_one_of_the_two_masses_gives_no_tare():
     record = post.movement(mrn)
     weighing = record.timeline.readings[0]
     readings = (weighing, weighing._replace(goods_g=None), weighing._replace(mass_g=None))
-    assert transport_of(record.amended(course=replace(record.timeline, readings=readings))).tare_g == 15 * T
+    assert transport_of(record.amended(timeline=replace(record.timeline, readings=readings))).tare_g == 15 * T

@@ -178,7 +178,7 @@ def test_a_plate_is_listed_with_its_tag_and_a_missing_trailer_is_not():
     record = post.movement(mrn)
     supplement = record.timeline.supplement
     tagged = supplement._replace(additions=supplement.additions._replace(tags=("E200", "")))
-    record = record.amended(course=replace(record.timeline, supplement=tagged))
+    record = record.amended(timeline=replace(record.timeline, supplement=tagged))
     assert plate_rows([record]) == [{"id": PLATES["vehicle"], "tag": "E200"}]
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from comity._api.client.exchange import Unreachable
 from comity._api.client.http import AsyncClient
-from comity._api.client.responses import Receipt as GatewaysReceipt
+from comity._api.client.receipt import Receipt as GatewaysReceipt
 from comity._contracts.escort.telemetry import check_batch
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import Statement

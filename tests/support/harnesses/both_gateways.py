@@ -29,7 +29,7 @@ from typing import Any
 import grpc.aio
 from fastapi import FastAPI
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity._api.gateway.core import Gateway, StreamEvent
 from comity._api.gateway.reference_tables import read_tables

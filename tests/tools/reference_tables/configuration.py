@@ -15,6 +15,7 @@ from comity._api.runtime.settings import MAX_ATTACHMENT_LIMIT, MAX_GATEWAY_LIMIT
 from comity._api.runtime.tracing import TracingTarget
 from comity._nodes import config
 from comity._nodes.config.declared import NO_DEFAULT, settings_of
+from comity._nodes.config.validator import ExtraCosignatureSettings
 
 # Each table's heading, its class if it has one, and what it is for.
 _TRACING = (
@@ -28,7 +29,7 @@ _VALIDATOR = (
     ("[line]", config.LinkSettings, "The link between the authorities."),
     (
         "[further]",
-        config.ExtraCosignatureSettings,
+        ExtraCosignatureSettings,
         "Add this table to collect [extra cosignatures](docs/reference/keys.md#extra-cosignatures).",
     ),
     (

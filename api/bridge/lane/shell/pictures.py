@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any, Final, cast
 
 from comity._api.client.http import AsyncClient
-from comity._api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
+from comity._api.client.onboard import OnboardDevice
 from comity._api.client.sender.files import File, with_files
 from comity._api.client.sender.queue import SUFFIX, Queue, Refusal
-from comity._api.client.sender.rounds import Round
+from comity._api.client.sender.rounds import ROUND_ENDING_ERRORS, Round
 from comity._api.client.sender.sender import Sender
 from comity._api.documents.attachments.kinds import PHOTO
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, replace_file

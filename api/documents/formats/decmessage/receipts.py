@@ -22,8 +22,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.decmessage.reader import only_message
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.interface import InputFile
-from comity._api.documents.formats.receipts import ACTIONS as ACTIONS  # released here
-from comity._api.documents.formats.receipts import NationalReceipt
+from comity._api.documents.formats.receipts import ACTIONS, NationalReceipt
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.xml import Element
 from comity._api.messages import Message, message_of

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 
-from comity._api.documents.money import MINOR_UNIT_DIGITS as MINOR_UNIT_DIGITS  # released here
-from comity._api.documents.money import USUAL_MINOR_UNIT_DIGITS as USUAL_MINOR_UNIT_DIGITS
+from comity._api.documents.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity._api.messages import Message
 
 # UN/ECE Recommendation 20 codes of mass, in grams. The profile's default unit is `KGM`.

@@ -29,8 +29,8 @@ from comity._api.gateway.files.models import (
     EnvelopeKeysDocument,
     ReceivedPart,
 )
+from comity._api.gateway.files.storage.file_format import AttachmentInfo
 from comity._api.gateway.files.storage.threads import in_storage_thread
-from comity._api.gateway.files.store import AttachmentInfo
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor, OwnOfficerOrRegistrar
 from comity._api.gateway.routes.common import (

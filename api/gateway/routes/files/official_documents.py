@@ -14,7 +14,7 @@ from fastapi.responses import Response
 from pydantic import ValidationError
 
 from comity._api.documents.attachments.documents import UNKNOWN_MEDIA_TYPE
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.opening import PROBLEMS
 from comity._api.gateway.models.examples import EXAMPLE_UCR

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from typing import Any
 
-from comity._api.gateway.access.access import Principal
-from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
+from comity._api.gateway.access.viewers import RECORDS_PER_QUERY, Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.protocol.problems import Problem

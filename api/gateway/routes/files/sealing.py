@@ -25,7 +25,7 @@ from comity._api.documents.formats.preparing import LODGE, Draft, PreparedDraft,
 from comity._api.documents.formats.report import Problem as FormProblem
 from comity._api.documents.formats.wco.importer import as_json
 from comity._api.documents.inbound.figures import seal_figures
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity._api.gateway.models.records import CodedMessage, Model

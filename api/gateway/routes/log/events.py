@@ -11,8 +11,8 @@ from fastapi import APIRouter, Depends, Header, Query, Request
 from fastapi.responses import StreamingResponse
 
 from comity._api.documents.formats.wco.importer import as_json
-from comity._api.gateway.access.access import Principal
 from comity._api.gateway.access.capacity import client_of
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway, StreamEvent
 from comity._api.gateway.models.examples import EXAMPLE_EVENT, EXAMPLE_UCR
 from comity._api.gateway.routes.callers import AnyParticipant

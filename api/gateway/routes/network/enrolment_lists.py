@@ -18,7 +18,7 @@ from comity._api.documents.formats.enrolment_list import (
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 from comity._api.documents.formats.wco.importer import as_json
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.queries import fetch_corridor

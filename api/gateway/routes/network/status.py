@@ -12,7 +12,7 @@ from fastapi.responses import Response
 
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.expiry import ExpiryTime, expiring_soon
-from comity._api.gateway.health import redact_state as redact_state
+from comity._api.gateway.health import redact_state
 from comity._api.gateway.models.examples import EXAMPLE_STATUS
 from comity._api.gateway.models.network import Health, NetworkStatus
 from comity._api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response

@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 
 import structlog
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes

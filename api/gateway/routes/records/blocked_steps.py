@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import Any
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.summaries import Found
 from comity._api.gateway.routes.held_trucks import hold_on, truck_hold_fields, truck_holds_seen_by

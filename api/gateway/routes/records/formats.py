@@ -28,8 +28,7 @@ from comity._api.documents.formats.previous_leg import PreviousLeg
 from comity._api.documents.formats.questions import with_answers, with_encoding
 from comity._api.documents.formats.wco import notifications as wco
 from comity._api.documents.history import MAX_HISTORY_ENTRIES, Authority, History, RecordedStatement
-from comity._api.gateway.access.access import Principal
-from comity._api.gateway.access.viewers import RECORDS_PER_QUERY
+from comity._api.gateway.access.viewers import RECORDS_PER_QUERY, Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files import opening
 from comity._api.gateway.files.storage.threads import in_file_thread, in_storage_thread
@@ -184,7 +183,7 @@ async def _movement_history(gateway: Gateway, mrn: str) -> History:
         return await history_of(gateway, mrn)
     history = await history_of(gateway, mrn, final.proof.checkpoint.size)
     entries = sorted((*history.entries, *final.rulings_elsewhere), key=lambda each: each.index)
-    return replace(history, entries=tuple(entries), course=final.record.timeline)
+    return replace(history, entries=tuple(entries), timeline=final.record.timeline)
 
 
 def _name(authority: Authority) -> str:

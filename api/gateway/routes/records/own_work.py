@@ -24,7 +24,7 @@ from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from pydantic import Field
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.notices import Notice, NoticeRules
 from comity._api.gateway.files.storage.threads import in_storage_thread

@@ -16,7 +16,8 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 from pydantic import StringConstraints
 
-from comity._api.gateway.access.access import Principal, named_by_movement
+from comity._api.gateway.access.access import named_by_movement
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import example_record
 from comity._api.gateway.models.records import (
@@ -42,8 +43,6 @@ from comity._api.gateway.routes.common import (
     problems,
 )
 from comity._api.gateway.routes.paging import Limit, list_response, page_size, position_of
-from comity._api.gateway.routes.paging import decode_cursor as decode_cursor  # these two stood here before
-from comity._api.gateway.routes.paging import encode_cursor as encode_cursor
 from comity._api.gateway.routes.records.formats import (
     EPCIS,
     JSON,

@@ -10,7 +10,7 @@ from pydantic import Field
 
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.routes.callers import AnyOfficer, CustomsOrAuditor
 from comity._api.gateway.routes.common import (

@@ -16,7 +16,7 @@ from typing import Annotated, Any, Literal
 from fastapi import APIRouter, Header, Path, Query
 from fastapi.responses import Response
 
-from comity._api.gateway.access.access import Principal
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.counts import CACHE_TTL_S, COUNT_LIMIT
 from comity._api.gateway.models.examples import EXAMPLE_MRN, EXAMPLE_VIEWS

@@ -27,7 +27,6 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.paging import Limit, page_size
 from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, FlowDep, PostDep
-from comity._api.gateway.routes.reports.filters import MAX_PLACE_CHARS as MAX_PLACE_CHARS
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.queries import dwell, trade

@@ -22,7 +22,7 @@ from comity._api.gateway.routes.reports.filters import FIGURE_REQUEST, Days, Day
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.queries import dwell
 from comity._contracts.queries.figures import crossings, totals
-from comity._contracts.queries.figures.crossings import Route, Traffic, VehicleEntry
+from comity._contracts.queries.figures.crossings import TRAFFIC_STEP_MS, Route, Traffic, VehicleEntry
 from comity._contracts.queries.figures.lanes import scale_view
 from comity._contracts.queries.lists import CROSSINGS, list_query
 from comity._contracts.registry.record import authority_key, decode_authority, decode_participant, participant_key
@@ -181,7 +181,7 @@ async def get_traffic(gateway: GatewayDep, days: DaysDep, post: PostDep) -> Resp
 
 async def _traffic(gateway: Gateway, routes: list[Route], days: Days) -> list[Traffic]:
     """Return the crossings of these days."""
-    step_ms, offset_min = totals.TRAFFIC_STEP_MS, days.utc_offset_min
+    step_ms, offset_min = TRAFFIC_STEP_MS, days.utc_offset_min
     first, last = (totals.time_key(each - each % step_ms) for each in (days.from_ms, days.until_ms - 1))
     traffic: list[Traffic] = []
     for route in routes:

@@ -15,7 +15,7 @@ import httpx
 import standardwebhooks
 
 from comity._api.client.errors import RejectedStatement
-from comity._api.client.responses import Receipt
+from comity._api.client.receipt import Receipt
 from comity._api.connect import errors as _errors
 from comity._api.connect.config import Amqp, CodeStep, Folder, Input, Listener
 from comity._api.connect.dead_letters import DeadLetters

@@ -8,7 +8,7 @@ import pytest
 
 from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.http import Client
-from comity._api.client.responses import Receipt
+from comity._api.client.receipt import Receipt
 from comity._api.connect.errors import BadMessageError
 from comity._api.connect.followers.records import Intent, Records
 from comity._api.connect.inputs.decider import Decider

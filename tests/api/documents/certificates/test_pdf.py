@@ -12,16 +12,8 @@ import pytest
 
 from comity._api.documents.certificates.check_summary import check_findings, not_checked
 from comity._api.documents.certificates.pdf import certificate_pdf, qr_code_text
-from comity._api.documents.certificates.translations import (
-    EVENTS,
-    LANGUAGES,
-    duration,
-    local,
-    mass,
-    money,
-    translate,
-    utc,
-)
+from comity._api.documents.certificates.translations import EVENTS, LANGUAGES, duration, local, money, utc
+from comity._api.messages.formatting import mass, translate
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.commitments import commit_fields
 from comity._contracts.declaration.goods_list import fold

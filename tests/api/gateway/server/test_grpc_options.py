@@ -12,12 +12,12 @@ import grpc
 import grpc.aio
 import pytest
 
-from comity._api.client.grpc import CHANNEL_OPTIONS
+from comity._api.client.sender.grpc_link import CHANNEL_OPTIONS
 from comity._api.gateway.config import ValidatorEndpoint
 from comity._api.gateway.server.serve import grpc_options
 from comity._api.gateway.upstream import channel as upstream
 from comity._nodes.config import Address
-from comity._nodes.validator.transport.peers import SERVER_OPTIONS
+from comity._nodes.validator.transport.grpc_calls import SERVER_OPTIONS
 from tests.support.nodes.slow_link import SlowLink
 from tests.support.waiting import PATIENCE_S
 

@@ -39,7 +39,7 @@ def movement(at="discharged", then=(), extension=None, **changes):
     supplement = timeline.supplement._replace(additions=additions, **taken(Supplement._fields))
     changes.setdefault("steps", (*timeline.steps, *then))
     timeline = replace(timeline, supplement=supplement, claims=None, **taken(timeline.__dataclass_fields__))
-    changes.setdefault("course", timeline)
+    changes.setdefault("timeline", timeline)
     return replace(record, particulars=record.extension.amended(**extension or {}), **changes)
 
 

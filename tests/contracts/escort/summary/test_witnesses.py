@@ -34,7 +34,7 @@ def witness_of(part, **changes):
     ("changes", "expected"),
     [
         ({}, "nobody"),
-        ({"course": None}, "not_shown"),
+        ({"timeline": None}, "not_shown"),
         ({"steps": ()}, "not_shown"),
         ({"steps": (step("planned", by=""),)}, "not_shown"),
         ({"readings": (reading(),) * MAX_READINGS_KEPT}, "not_shown"),

@@ -6,7 +6,8 @@ import asyncio
 from collections.abc import Iterable
 from typing import Any
 
-from comity._api.gateway.access.access import AccessControl, Principal
+from comity._api.gateway.access.access import AccessControl
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.records.lookup import LookupPosition, look_up, parse_queries
 from comity._nodes.cli.archives import archive_lookup
 from comity._nodes.validator.indexes.log_index import LogIndex

@@ -6,7 +6,7 @@ import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.attachments.sealing import seal_content
-from comity._api.documents.certificates.translations import word
+from comity._api.messages.formatting import word
 from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._ledger.statement import parse_statement
 from tests.nodes.cli.declarations.inbound_support import LedgerClient, results, run

@@ -15,7 +15,7 @@ from comity._nodes.validator.execution.executor import Rejected, UnparsableState
 from comity._nodes.validator.intake.pending import StatementQueue, TemporaryRefusal
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering.blocks import Block, decode_block
-from comity._nodes.validator.ordering.raft_ordering import NotLeading
+from comity._nodes.validator.ordering.interface import NotLeading
 from tests.support.harnesses.memory_validators import HandClock
 from tests.support.waiting import PATIENCE_MS
 

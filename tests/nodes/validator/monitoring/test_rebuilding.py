@@ -5,7 +5,8 @@ from types import SimpleNamespace
 
 from comity._nodes.validator.indexes import log_index, state_lists
 from comity._nodes.validator.indexes.log_index import LogIndex
-from comity._nodes.validator.monitoring.status import StatusReport, StatusSources
+from comity._nodes.validator.monitoring.sources import StatusSources
+from comity._nodes.validator.monitoring.status import StatusReport
 from tests.support.nodes.state_lists import ListedChain, lodging
 
 

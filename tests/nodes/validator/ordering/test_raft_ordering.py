@@ -31,7 +31,8 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering import raft_ordering as ordering_module
 from comity._nodes.validator.ordering.blocks import block_proposer, block_time_ms, encode_block
-from comity._nodes.validator.ordering.raft_ordering import NotLeading, RaftOrdering
+from comity._nodes.validator.ordering.interface import NotLeading
+from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from tests.nodes.validator.ordering.raft_ordering_support import CLOCK, CountingDisk, OrderingGroup, group, taken
 from tests.support.waiting import PATIENCE_S, until

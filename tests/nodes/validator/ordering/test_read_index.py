@@ -11,7 +11,8 @@ from comity._consensus import Config, Configuration, Membership, Message, Messag
 from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.metrics import Metrics
 from comity._nodes.validator.ordering import read_index as reading
-from comity._nodes.validator.ordering.raft_ordering import NotLeading, RaftOrdering
+from comity._nodes.validator.ordering.interface import NotLeading
+from comity._nodes.validator.ordering.raft_ordering import RaftOrdering
 from comity._nodes.validator.ordering.raft_store import RaftStore
 from comity._nodes.validator.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity._nodes.validator.transport import codec as wire

@@ -26,7 +26,9 @@ from comity._nodes.config import load_validator_config
 from comity._nodes.proto import peer_pb2, peer_pb2_grpc
 from comity._nodes.setup.provisioning.rehearsal_network import Network, init_network
 from comity._nodes.validator.transport import certificates
-from comity._nodes.validator.transport.peers import QUEUE_MAX_BYTES, MembershipExchange, PeerTransport
+from comity._nodes.validator.transport.greeting import MembershipExchange
+from comity._nodes.validator.transport.link import QUEUE_MAX_BYTES
+from comity._nodes.validator.transport.peers import PeerTransport
 from comity._nodes.validator.transport.protocol_versions import (
     SUPPORTED_VERSIONS,
     ProtocolVersions,

@@ -12,8 +12,8 @@ from nacl.secret import SecretBox
 from comity._api.gateway.config import RequestLimits
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.models.records import MovementPage, ParticipantPage, RecordDocument
+from comity._api.gateway.routes.paging import decode_cursor, encode_cursor
 from comity._api.gateway.routes.records import records
-from comity._api.gateway.routes.records.records import decode_cursor, encode_cursor
 from comity._api.protocol.problems import Problem, type_of
 from tests.api.gateway.routes.records.records_http_support import mrns
 from tests.support.gateway.people import (

@@ -42,7 +42,7 @@ def wheat_post():
 
 def truck(**changes):
     record = wheat_post()[2]
-    return replace(record, course=replace(record.timeline, **changes))
+    return replace(record, timeline=replace(record.timeline, **changes))
 
 
 def at_home():
@@ -154,7 +154,7 @@ def test_naming_goods_abroad_gives_nothing_back_to_a_document():
 def test_a_second_crossing_gives_nothing_back_if_goods_of_the_first_stayed_abroad():
     home, abroad = truck().timeline.custody
     supplement = truck().timeline.supplement._replace(removed=(removal(5),))
-    before = replace(put_back(), course=replace(put_back().timeline, supplement=supplement))
+    before = replace(put_back(), timeline=replace(put_back().timeline, supplement=supplement))
     again = truck(custody=(home, abroad, home, abroad._replace(happened_ms=BEFORE)), supplement=supplement)
     draft = wheat_draft(before, "accept", again)
     goods = [{"hs": WHEAT, "description": "wheat", "mass_g": T}]
