@@ -34,6 +34,7 @@ jobs:
           - screens
           - validator
           - processes
+          - stored-formats
           - nodes
           - installation
           - networks

@@ -134,8 +134,9 @@ def parse_lenient_json(payload: bytes) -> dict[str, Any]:
         if not isinstance(error.__cause__, UnicodeDecodeError):
             raise
     # In GBK the second byte of a character may be a backslash, so the text cannot be read byte by byte.
-    with suppress(UnicodeError, Unreadable):
-        return parse_json_object(decode_as(payload, ("gb18030", "latin-1")).encode())
+    for encoding in ("gb18030", "latin-1"):
+        with suppress(UnicodeError, Unreadable):
+            return parse_json_object(decode_as(payload, [encoding]).encode())
     raise Unreadable("is not valid JSON")
 
 

@@ -15,7 +15,7 @@ from comity._ledger.errors import Malformed
 
 FREIGHT_CONTRACTS = ("declaration", "escort", "document", "trip", "equipment", "weather")
 # They place holds, and lift them once their findings are answered. Customs must be able to do that on any ledger.
-_HOLD_KINDS = ("escort.incident", "escort.answer", "escort.resume", "escort.note")
+_HOLD_KINDS = ("escort.incident", "escort.answer", "escort.resume", "escort.undo", "escort.note")
 
 
 class OutdatedLedger(Malformed):

@@ -78,6 +78,11 @@ class UpgradePlan:
         ]
         self.notes = [] if status.get(certificate_evidence.SETTING) else [certificate_evidence.UPGRADE_NOTE]
         self._in_force = versions_in_force(governance)
+        if missing_versions(self._in_force):
+            self.warnings.append(
+                f"The lanes, connectors, and the forms and commands for freight of {self.release} sign nothing on this "
+                f"ledger, until it has the contract versions of {previous_release()}."
+            )
         self._outdated = [each for each in self.nodes if release_number(each["release"]) < release_number(self.release)]
         self.contracts = self._changes_to(newest_versions())
 
@@ -145,10 +150,11 @@ class UpgradePlan:
         if not self._outdated or not missing_versions(self._in_force):
             return
         own_nodes = {each["name"] for each in self._outdated if each["party"] == self._own} - self._programs.keys()
-        if own_nodes and self._status.get("ready") is False:
-            return  # nothing can be activated now, and this release may be the repair
+        can_activate = self._status.get("ready") is not False and self._governance["authorities"]
+        if own_nodes and not can_activate:
+            return  # validators and gateways work on any ledger, and this release may be their repair
         previous = previous_release()
-        reason = f"The lanes, connectors and forms of {self.release} need the contract versions of {previous}."
+        reason = f"Install nothing before that: {self.release} needs the contract versions of {previous}."
         yield from self._activating(self._changes_to(versions_of(previous)), previous, reason)
 
     def _installing(self) -> Iterator[Step]:
@@ -184,12 +190,7 @@ class UpgradePlan:
     def _activating(self, contracts: list[dict[str, Any]], release: str, warning: str) -> Iterator[Step]:
         governance, height = self._governance, self._status["height"]
         if not governance["authorities"]:
-            text = "This network has no governance, so its contracts cannot change."
-            if missing_versions(self._in_force):
-                text += (
-                    f" Release {self.release} reads and audits it, but its lanes, connectors and forms sign nothing."
-                )
-            yield Step("none", text)
+            yield Step("none", "This network has no governance, so its contracts cannot change.")
         for each in governance["approved"]:
             if versions_in(each["changes"]):
                 left = max(1, each["effect_height"] - height)

@@ -55,6 +55,6 @@ def test_holds_the_registry_and_governance_need_none(kind):
 
 
 def test_whatever_places_or_lifts_a_hold_needs_no_version():
-    kinds = ("escort.incident", "escort.answer", "escort.resume", "escort.note", "escort.start", "registry.enrol")
+    kinds = ("escort.incident", "escort.answer", "escort.resume", "escort.undo", "escort.note", "escort.start")
 
     assert [kind for kind in kinds if needs_required_versions(kind)] == ["escort.start"]

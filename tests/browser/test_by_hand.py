@@ -113,6 +113,18 @@ def countersign(page, shown):
     sign(page)
 
 
+def test_a_programs_ruling_that_nothing_was_removed_is_countersigned_in_the_same_terms(computers, corridor):
+    trip = corridor.offered()
+    terms = {"result": "handed_over", "happened_ms": int(time.time() * 1000), "goods_g": trip.mass_g, "removed": []}
+    corridor.do(trip.traffic.say("kz-kgd/officer", "kz-kgd", "escort.rule", trip.mrn, {**terms, "reason": "checked"}))
+    cn = computers.enter(corridor, authority=CN)
+
+    go(cn, address("sign", "escort.rule", trip.mrn))
+    countersign(cn, "Any removals on record are cancelled")
+
+    assert corridor.record(trip)["state"] == "handed_over"
+
+
 def test_a_joint_ruling_states_the_account_and_the_page_shows_its_equation(computers, corridor):
     trip = corridor.offered()
     kz, cn = computers.enter(corridor), computers.enter(corridor, authority=CN)

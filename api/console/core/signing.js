@@ -62,7 +62,7 @@ async function sign(key, message) {
 }
 
 /**
- * Generate a cti that makes the statement valid on one ledger only. A gateway of release 0.1 names no ledger.
+ * Generate a cti that makes the statement valid on one ledger only.
  * @param {string} ledger
  * @param {string} subject
  */

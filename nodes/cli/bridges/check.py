@@ -8,11 +8,10 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import tempfile
-from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.runtime.redaction import redact
@@ -234,6 +233,7 @@ def _check_gateway(
     ledger: LedgerConfig, keys: dict[str, PrivateKey], steps: tuple[str, ...]
 ) -> list[BridgeCheckResult]:
     from comity._api.client import http
+    from comity._api.protocol.required_versions import refusal_text, versions_in_force
 
     what = f"gateway {redact(ledger.gateway)}"
     unchecked = BridgeCheckResult("enrolled", "not reached: needs the right gateway", reached=False)
@@ -266,21 +266,11 @@ def _check_gateway(
             progress(number, len(keys))
             if trouble := _enrolment_problem(ledger, name, key, steps):
                 troubles.setdefault(trouble, []).append(name)
-    found = [BridgeCheckResult(what, _versions_problem(governance) if governance else "")]
+    found = [BridgeCheckResult(what, refusal_text(versions_in_force(governance)) if governance else "")]
     for trouble, names in troubles.items():
         more = f" and {len(names) - LISTED_NAMES} more" if len(names) > LISTED_NAMES else ""
         found.append(BridgeCheckResult(f"enrolled: {', '.join(names[:LISTED_NAMES])}{more}", trouble))
     return found if troubles else [*found, BridgeCheckResult(f"enrolled: all {len(keys)} keys")]
-
-
-def _versions_problem(governance: Mapping[str, Any]) -> str:
-    from comity._api.protocol.required_versions import OutdatedLedger, check_required_versions, versions_in_force
-
-    try:
-        check_required_versions(versions_in_force(governance))
-    except OutdatedLedger as error:
-        return str(error.args[0])
-    return ""
 
 
 def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey, steps: tuple[str, ...]) -> str:

@@ -111,6 +111,7 @@ OLD_LANE = {"programs": [{"name": "exit", "reachable": True, "release": OLD}]}
         ({"status": OLD_LANE, "proposed": [{"contract": {"name": "escort", "from": 10, "to": 11}}]}, "approve"),
         ({"a1": OLD, "status": {"ready": False}}, "a1"),
         ({"down": ["b1"], "status": OLD_LANE | {"ready": False}}, "wait"),
+        ({"a1": OLD, "status": OLD_LANE, "governance": {"authorities": []}}, "a1"),
         ({"status": OLD_LANE, "governance": {"authorities": []}}, "none"),
     ],
 )
@@ -124,7 +125,7 @@ def test_that_activation_names_only_versions_that_the_previous_release_has(monke
     found = next_step(contracts=OLD_ESCORT, b1=OLD, status=OLD_LANE)
 
     assert found.command.endswith("--contract escort=11")
-    assert f"need the contract versions of {OLD}" in found.text
+    assert f"needs the contract versions of {OLD}" in found.text
 
 
 @pytest.mark.parametrize(("version", "is_explained"), [(4, True), (5, False)])

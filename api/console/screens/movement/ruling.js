@@ -83,6 +83,12 @@ function RuledAccount(context) {
   `;
 }
 
+/** A form leaves out an empty list, but in the other side's terms it says that nothing was removed. */
+function withEmptyRemovals(payload, context) {
+  const isEmpty = isCountersigning(context) && theirTerms(context).removed?.length === 0;
+  return isEmpty ? { removed: [], ...payload } : payload;
+}
+
 /** Every other status implies its side of the border, which an answer left over from the record could contradict. */
 function withoutImpliedSides(payload, context) {
   if (!payload.account || isCountersigning(context)) return payload;
@@ -158,6 +164,6 @@ export const RULING = {
   omit: ["verdict", "happened_ms", "goods_g", "denies", "shares", "lift_breaches", "removed", "account", "loaded_g"],
   fixed: (context) => (isCountersigning(context) ? theirTerms(context) : {}),
   review: (payload, { record }) => spelledTerms(payload, record),
-  complete: async (payload, context) => withoutImpliedSides(payload, context),
+  complete: async (payload, context) => withEmptyRemovals(withoutImpliedSides(payload, context), context),
   isComplete: isCountersigning,
 };

@@ -85,6 +85,12 @@ def test_an_illegally_opened_door_is_an_incident(alarm: Any) -> None:
     assert report.lasting == (Incident("07", "its terminal reports that a door was opened illegally"),)
 
 
+def test_a_text_in_windows_1251_that_also_decodes_as_chinese_does_not_lose_the_message() -> None:
+    payload = published({**located(), "extra": {"name": '"NAME"'}}, 0x0200, "04>;6?000001")
+    (report,) = jt808.read(TOPIC, payload.replace(b"NAME", "Нур".encode("cp1251")))
+    assert report.at_ms == AT_MS
+
+
 def test_a_binary_terminal_id_and_a_text_in_gbk_are_read() -> None:
     payload = published({**located(), "extra": {"name": "NAME"}}, 0x0200, "04>;6?000001")
     (report,) = jt808.read(TOPIC, payload.replace(b"NAME", "新G乗".encode("gbk")))
