@@ -36,7 +36,7 @@ from comity._api.client.sender.grpc_link import (
     receipt_of,
     rpc_error,
 )
-from comity._api.client.sender.queue import WAVE_MAX_BYTES, Queue
+from comity._api.client.sender.queue import Queue
 from comity._api.client.sender.runtime import AsyncRuntime
 from comity._api.client.sender.sender import Report, Sender
 from comity._api.proto import gateway_pb2 as wire
@@ -46,7 +46,6 @@ from comity._ledger.binding import GENESIS_SHA256_BYTES
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import MAX_STATEMENT_BYTES
 
-BATCH_MAX_BYTES = WAVE_MAX_BYTES
 BACKOFF_FIRST_S = 0.1
 BACKOFF_MAX_S = 5.0
 REQUEST_TIMEOUT_S = 10.0

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
@@ -24,16 +24,9 @@ if TYPE_CHECKING:
     from comity._api.client.http import Client
 
 
-@dataclass(frozen=True, slots=True)
-class Network:
-    """Each authority's country. Empty if the gateway was not reached."""
-
-    authorities: Mapping[str, str] = field(default_factory=dict)
-
-
-def network_of(client: Client) -> Network:
-    authorities = {each["name"]: each["country"] for each in client.status()["authorities"]}
-    return Network(authorities)
+def authority_countries(client: Client) -> dict[str, str]:
+    """Return each authority's country."""
+    return {each["name"]: each["country"] for each in client.status()["authorities"]}
 
 
 def find_lodged(

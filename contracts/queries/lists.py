@@ -26,7 +26,7 @@ them. Declarations, movements and participants have lists with further facets; a
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import fields
 from functools import cache
 from hashlib import sha256
 from operator import attrgetter
@@ -293,27 +293,6 @@ def work_rows(contract: str, record: Any, working: WorkingSet, posts: Sequence[s
     for task in work.tasks:
         for role in task.roles:
             yield from (Row(WORK, (task.by, role, each), order) for each in (contract, *at_posts))
-
-
-@dataclass(frozen=True, slots=True)
-class TradeShare:
-    """A declaration's contribution to one month's trade in one Harmonized System heading and direction."""
-
-    month: str
-    heading: str
-    home: str
-    partner: str
-    declared_g: int
-    recognised_g: int | None  # None unless the partner recognises the current version
-
-
-def shares_of(record: Any) -> tuple[TradeShare, ...]:
-    """Return a declaration's contributions to bilateral trade; none unless it is accepted and still valid."""
-    return tuple(
-        TradeShare(month, heading, home, partner, sums.declared_g, sums.recognised_g if sums.recognised else None)
-        for flow, month, heading, home, partner, sums in trade_lines(record)
-        if flow == BILATERAL and sums.declarations
-    )
 
 
 @cache

@@ -25,7 +25,6 @@ from comity._contracts.queries.figures.trade import (
     trade_lines,
     trucks_in_flow,
 )
-from comity._contracts.queries.lists import TradeShare
 
 MAX_MONTHS = 24
 _CODE_DIGITS = 10
@@ -43,11 +42,6 @@ class TradeTotal(NamedTuple):
     declared_g: int
     recognised: int
     recognised_g: int
-
-
-def group_of(share: TradeShare) -> tuple[str, str, str, str]:
-    """Return the key by which shares are grouped and sorted."""
-    return share.month, share.heading, share.home, share.partner
 
 
 def trade_of(

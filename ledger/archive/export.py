@@ -32,7 +32,7 @@ from comity._ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash
 from comity._ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity._ledger.tlog.note import MAX_NOTE_BYTES, parse_note
 from comity._ledger.tlog.policy import Policy, format_policy, is_trust_file, parse_policy, verify_checkpoint
-from comity._ledger.tlog.tiles import ENTRIES, MAX_ENTRY_BYTES, decode_entry_bundle, tile_path, tile_width
+from comity._ledger.tlog.tiles import ENTRIES, decode_entry_bundle, tile_path, tile_width
 from comity._ledger.tlog.trust import TrustFile, parse_trust_file
 
 CHECKPOINT = "checkpoint"
@@ -42,7 +42,6 @@ TRUST = "trust"
 TILES = "tile"
 # Exists from just before a new checkpoint is written until the partial tiles of the previous one are gone.
 _OUTGROWN = ".outgrown"
-MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + MAX_ENTRY_BYTES)
 
 # Called with the number of files done and of all files.
 Progress = Callable[[int, int], None]

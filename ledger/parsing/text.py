@@ -11,7 +11,6 @@ import re
 import unicodedata
 from collections.abc import Iterator, Mapping
 
-MAX_SHOWN_CHARS = 40
 # Magic bytes of binary formats that are often mistaken for text files.
 _BINARY_FORMATS = (
     (b"PK\x03\x04", "an Excel workbook or another zip archive: save the sheet as `CSV UTF-8`"),

@@ -25,7 +25,6 @@ from comity._ledger.store.interface import Store
 
 # Each record follows its length. The sender chooses the chunk size, up to `MAX_CHUNK_BYTES`; records are never split.
 LENGTH_BYTES = 4
-MAX_RECORD_BYTES = 2 + MAX_STATE_KEY_BYTES + MAX_STATE_VALUE_BYTES
 CHUNK_BYTES = 256 * 1024
 MAX_CHUNK_BYTES = 4 * 1024 * 1024
 

@@ -41,7 +41,7 @@ from typing import Any, Protocol
 from comity._api.client.amending import as_correction
 from comity._api.client.errors import RejectedStatement
 from comity._api.client.http import Client
-from comity._api.client.lodged import Network, find_lodged, network_of, original_file
+from comity._api.client.lodged import authority_countries, find_lodged, original_file
 from comity._api.client.sdk.arguments import check_filters
 from comity._api.client.sdk.client_adapter import ClientAdapter, record_if_any
 from comity._api.client.sdk.declaration_sources import DICTIONARY, import_dictionary, import_source, only_partner
@@ -156,9 +156,9 @@ class _Lodging:
         # Verifying this record follows any change of the authorities' keys.
         read_signer = partial(connection._read, "registry", self._identity.participant, client.deadline_s)
         signer, self._known_size = client.call(read_signer)
-        network = network_of(client)
+        countries = authority_countries(client)
         goods = _documents("goods", consignment.goods)
-        options = _options(consignment, goods, signer.authority, network)
+        options = _options(consignment, goods, signer.authority, countries)
         self._documents = goods + _documents("attach", consignment.attach)
         self._original = None
         if isinstance(consignment.source, Mapping):
@@ -266,21 +266,23 @@ def _documents(name: str, paths: Sequence[FileName]) -> list[Document]:
     return [read_document(Path(each)) for each in paths]
 
 
-def _options(consignment: Consignment, goods: Sequence[Document], home: str, network: Network) -> ImportOptions:
+def _options(
+    consignment: Consignment, goods: Sequence[Document], home: str, countries: dict[str, str]
+) -> ImportOptions:
     try:
         answers = with_answers({}, consignment.answers)
     except FormatError as error:
         raise Malformed(error.code, f"answers: {error}") from error
     return ImportOptions(
         home=home,
-        partner=consignment.partner or only_partner(home, network.authorities),
+        partner=consignment.partner or only_partner(home, countries),
         carrier=consignment.carrier or "",
         ucr=consignment.ucr or "",
         overrides=consignment.overrides,
         goods=[InputFile(each.data, each.name) for each in goods],
         amendment_reason=consignment.reason,
         read=ReadOptions(columns=answers),
-        authorities=network.authorities,
+        authorities=countries,
     )
 
 

@@ -20,7 +20,6 @@ from comity._api.gateway.files.storage.losses import loss_setting
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 from comity._api.gateway.files.storage.usage import ALL_SENDERS, recount_usage_sql, usage_change_sql
 
-FILE_MODE = 0o600
 _PAGE_FILES = 1000
 TABLES = f"""
 BEGIN;

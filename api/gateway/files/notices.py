@@ -36,7 +36,6 @@ from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 from comity._api.protocol.problems import Problem
 
 SHARED = "shared"
-FILE_MODE = 0o600
 DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000

@@ -18,7 +18,6 @@ from comity._api.gateway.files.storage import settings
 from comity._api.gateway.files.storage.interfaces import ConcurrentChange, Database
 from comity._api.gateway.files.storage.sqlite import SqliteDatabase
 
-FILE_MODE = 0o600
 _TABLES = f"""
 {settings.TABLE}
 CREATE TABLE IF NOT EXISTS erasures (

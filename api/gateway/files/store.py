@@ -65,8 +65,6 @@ HEADER_LENGTH_BYTES, MAX_HEADER_BYTES = file_format.HEADER_LENGTH_BYTES, file_fo
 PARTIAL, DAMAGED = folder.PARTIAL, folder.DAMAGED
 DAY_S = 86_400
 INDEX = "index.sqlite"
-FILE_MODE = 0o600
-DIRECTORY_MODE = 0o700
 # Longer than any request to a bucket, so that a write which was given up has arrived or never will.
 _SETTLE_AFTER_S = 600
 # How long a request may spend on completing the index. A larger store is left to the background task.

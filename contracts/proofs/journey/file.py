@@ -14,7 +14,6 @@ from comity._ledger.errors import Malformed
 
 TAG = "comity.journey.v1"
 START = b"\x82" + encode(TAG)
-SUFFIX = ".journey"
 MAX_LEGS = 32
 MAX_JOURNEY_BYTES = 16 * 1024 * 1024
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from comity._api.client.amending import as_correction
 from comity._api.client.errors import NotFound
-from comity._api.client.lodged import Network, find_lodged, network_of, original_file
+from comity._api.client.lodged import authority_countries, find_lodged, original_file
 from comity._api.documents.formats.already_lodged import Candidate, Search
 from comity._api.documents.formats.importing import ImportResult
 from comity._api.documents.formats.wco.importer import LODGE
@@ -33,16 +33,16 @@ class Gateway:
     participant: str | None
     key: KeyLocation | None
 
-    def network(self) -> Network:
-        """Ask about the network. If the gateway is down, files can still be signed, to be sent later."""
+    def countries(self) -> dict[str, str]:
+        """Return each authority's country. If the gateway is down, files can still be signed, to be sent later."""
         from comity._api.client.http import ClientError
 
         try:
             with connect(self.url) as client:
                 require_contract_versions(client, LODGE)
-                return network_of(client)
+                return authority_countries(client)
         except ClientError:
-            return Network()
+            return {}
 
     def find_lodged(
         self, result: ImportResult, secret: bytes, openings: bytes = b"", search: Search | None = None

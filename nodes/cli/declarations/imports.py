@@ -16,7 +16,6 @@ from typing import Any
 
 import click
 
-from comity._api.client.lodged import Network
 from comity._api.documents.formats.already_lodged import Candidate
 from comity._api.documents.formats.importing import ImportOptions, format_names
 from comity._api.documents.formats.interface import MAX_FILE_BYTES, ReadOptions
@@ -400,7 +399,7 @@ def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tupl
 
 def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway | None) -> ImportOptions:
     fields = _fields(arguments.fields_path)
-    network = Network() if gateway is None else gateway.network()
+    countries = {} if gateway is None else gateway.countries()
     return ImportOptions(
         format="" if arguments.document_format == _DETECT else arguments.document_format,
         home=arguments.home,
@@ -414,7 +413,7 @@ def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway
         finds_amended=gateway is not None,
         read=_read_options(arguments),
         goods_sheet=arguments.goods_sheet,
-        authorities=network.authorities,
+        authorities=countries,
         ucr_secret=b"" if arguments.key is None else secret_of(private_key(arguments.key)),
         cites=[read_small_file(path) for path in arguments.cites],
     )

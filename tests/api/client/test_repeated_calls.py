@@ -7,7 +7,6 @@ from unittest.mock import Mock
 import httpx
 import pytest
 
-from comity._api.client.lodged import Network
 from comity._api.client.sdk import lodging, plans
 from comity.client import RejectedStatement, Retry, Unreachable, connect
 from tests.support.access.story import SEALED_TO
@@ -62,7 +61,7 @@ def test_a_repeated_plan_without_a_key_is_the_same_trip_or_is_warned_of(monkeypa
 
 
 def test_a_repeated_lodging_waits_for_the_first_and_seals_anew_only_if_that_is_refused(monkeypatch, tmp_path):
-    monkeypatch.setattr(lodging, "network_of", lambda _: Network({"kz-kgd": "KZ", "cn-gacc": "CN"}))
+    monkeypatch.setattr(lodging, "authority_countries", lambda _: {"kz-kgd": "KZ", "cn-gacc": "CN"})
     monkeypatch.setattr(lodging, "record_if_any", lambda *_: None)
     monkeypatch.setattr(lodging, "proven_envelope_keys", lambda *_, **__: SEALED_TO)
     with stalled() as trader:

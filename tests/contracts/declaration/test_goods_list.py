@@ -18,11 +18,11 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_size
 from comity._contracts.proofs.disclosure import disclose, parse_disclosure
-from comity._contracts.queries.lists import shares_of
 from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.errors import Malformed, Misuse, Untrue
 from comity._ledger.statement import sign_statement
+from tests.contracts.declaration.trade_support import declared_g_by_heading
 from tests.support.contracts import corridor as c
 from tests.support.contracts import large, today
 from tests.support.contracts.today import DECLARANT, OFFICER, PARTNER, SYSTEM
@@ -300,6 +300,4 @@ def test_large_declarations_count_in_the_monthly_trade_statistics() -> None:
         ledger.takes(DECLARANT, "lodge", lodging(folded))
         ledger.takes(SYSTEM, "register")
         record = ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(1)})
-        assert [(each.heading, each.declared_g) for each in shares_of(record)] == [
-            (heading, sum(item["mass_g"] for item in goods))
-        ]
+        assert declared_g_by_heading(record) == {heading: sum(item["mass_g"] for item in goods)}

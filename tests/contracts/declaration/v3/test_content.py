@@ -12,8 +12,8 @@ from comity._contracts.execute import genesis_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
-from comity._contracts.queries.lists import shares_of
 from comity._ledger.errors import Misuse
+from tests.contracts.declaration.trade_support import declared_g_by_heading
 from tests.support.contracts import corridor as c
 from tests.support.contracts import governing, large, today
 from tests.support.contracts.samples import lodged, lodging, sealed, wheat
@@ -165,7 +165,7 @@ def test_a_signer_learns_of_an_inconsistency_before_signing():
 def test_trade_figures_use_the_best_net_mass_and_never_the_gross_mass():
     def masses(goods, **more):
         content = c.content(gross_mass_g=30 * T, goods=[{"description": "x", **item} for item in goods], **more)
-        return {share.heading: share.declared_g for share in shares_of(lodged(content, "accept").declaration(c.UCR))}
+        return declared_g_by_heading(lodged(content, "accept").declaration(c.UCR))
 
     tonnes = {"quantities": [{"amount": "2.5", "unit": "TNE"}]}
     assert masses([{"hs": "100199", **tonnes}, {"hs": "640399"}], net_mass_g=9 * T) == {

@@ -10,8 +10,8 @@ from comity._contracts.declaration.private_fields import conceal, default_sealed
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import validate_signable
-from comity._contracts.queries.lists import shares_of
 from comity._ledger.errors import Malformed, Untrue
+from tests.contracts.declaration.trade_support import declared_g_by_heading
 from tests.support.contracts import corridor as c
 from tests.support.contracts import large, today
 from tests.support.contracts.samples import lodged, lodging, wheat
@@ -91,8 +91,8 @@ def test_imports_are_compared_with_the_summary(codes):
 
 def test_the_net_mass_of_a_list_comes_from_its_quantities():
     content = {name: value for name, value in groupage(100).items() if name != "net_mass_g"}
-    (share,) = shares_of(lodged(folded(content)[0], "accept").declaration(c.UCR))
-    assert share.declared_g == 100 * 20_500
+    (declared_g,) = declared_g_by_heading(lodged(folded(content)[0], "accept").declaration(c.UCR)).values()
+    assert declared_g == 100 * 20_500
 
 
 @pytest.mark.parametrize("name", ["tariff_codes", "quantities", "producers", "certificates", "documents", "origins"])

@@ -10,7 +10,6 @@ import pytest
 
 from comity._api.client.exchange import ProblemError
 from comity._api.client.http import NotFound
-from comity._api.client.lodged import Network
 from comity._api.documents.attachments.documents import open_document
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._ledger.algorithms import EDDSA, PrivateKey
@@ -131,8 +130,8 @@ def test_a_changed_price_is_found_whenever_the_sealed_values_can_be_opened(folde
     client = LodgedWheat(folder, first["payload"]["content"] if source == "gateway" else None)
     if source != "openings":
         (folder / "out/wheat.openings").write_bytes(b"damaged")
-    network = Network({"kz-kgd": "KZ", "cn-gacc": "CN"})
-    monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
+    network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
+    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
 
     def again(data):
@@ -160,8 +159,8 @@ def test_after_a_change_of_key_a_match_of_the_open_fields_alone_is_a_question(fo
         return record
 
     client.declaration, client.find = declaration, lambda *_, **__: [{"subject": first["subject"]}]
-    network = Network({"kz-kgd": "KZ", "cn-gacc": "CN"})
-    monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
+    network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
+    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
     (folder / "out").rename(folder / "earlier")
     (folder / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
@@ -190,8 +189,8 @@ def test_another_file_for_a_lodged_document_is_never_dropped_silently(folder, mo
         return open_document(sealed[sha256], [KEYS["kz"]])
 
     client.open_document = open_at_gateway
-    network = Network({"kz-kgd": "KZ", "cn-gacc": "CN"})
-    monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
+    network = {"kz-kgd": "KZ", "cn-gacc": "CN"}
+    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(client))
 
     def again():

@@ -12,7 +12,6 @@ import pytest
 from comity._api.client import lodged as lodged_queries
 from comity._api.client.exchange import ProblemError
 from comity._api.client.http import NotFound
-from comity._api.client.lodged import Network
 from comity._api.documents.attachments.documents import open_document
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.documents.formats import importing
@@ -84,8 +83,8 @@ def ledger(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("COMITY_SETTINGS", str(tmp_path / "settings/import.toml"))
     Path("key.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
-    ledger, network = FakeSupplierClient(), Network({"kz-kgd": "KZ", "cn-gacc": "CN"})
-    monkeypatch.setattr(import_network.Gateway, "network", lambda self: network)
+    ledger, network = FakeSupplierClient(), {"kz-kgd": "KZ", "cn-gacc": "CN"}
+    monkeypatch.setattr(import_network.Gateway, "countries", lambda self: network)
     monkeypatch.setattr(import_network, "open_client", lambda *_: nullcontext(ledger))
     monkeypatch.setattr(lodged_queries, "lodged_content", lambda _, ucr, *__: ledger.statements[ucr].payload["content"])
     monkeypatch.setattr(imports, "keys_to_seal_to", lambda *_: {name: key.public for name, key in KEYS.items()})

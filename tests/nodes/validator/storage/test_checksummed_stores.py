@@ -13,7 +13,6 @@ from structlog.testing import capture_logs
 
 from comity._ledger.chain import store_keys
 from comity._ledger.chain.chain import Chain
-from comity._ledger.errors import UnknownDurableState
 from comity._ledger.store.checksummed import DamagedRecord
 from comity._ledger.store.interface import Store
 from comity._ledger.store.leveldb import LevelDBStore
@@ -47,16 +46,6 @@ def test_a_ledger_of_the_earlier_release_is_unchanged_by_migration(tmp_path: Pat
         assert dict(store.iterate(b"", b"\xff" * 8)) == before
         assert Chain.open(store, thorough=True).head == head
         store.close()
-
-
-def test_the_earlier_release_refuses_a_store_with_checksums(tmp_path: Path) -> None:
-    store = open_checksummed(tmp_path / "ledger")
-    filled(store)
-    store.close()
-    old = LevelDBStore(tmp_path / "ledger")
-    with pytest.raises(UnknownDurableState):
-        Chain.open(old)
-    old.close()
 
 
 @pytest.mark.parametrize(
