@@ -108,7 +108,7 @@ class Input:
     decides_on_newest_file: bool = False  # whether a reference that several files share means the newest accepted one
     openings: Path | None = None
     mappings: Path | None = None  # a folder of saved answers about spreadsheets
-    encoding: Annotated[str, OneOf(CSV_ENCODINGS)] = ""  # of its CSV files; it overrides a saved answer
+    encoding: Annotated[str, OneOf(CSV_ENCODINGS)] = ""  # of its CSV files
     sheet_fields: Mapping[str, str] = field(default_factory=dict)  # what spreadsheets lack, as `comity import --set`
 
 

@@ -157,7 +157,8 @@ class RejectionFilter:
         if name == "declaration":
             state += f" (recognition: {record.recognition.state})"
         actions = allowed_actions(contract, record, signer, int(self._access.now_s * 1000))
-        kinds = ", ".join(each.kind for each in actions if each.refused is None and each.kind != statement.kind)
+        offered = (each.kind for each in actions if each.refused is None and not each.superseded_by)
+        kinds = ", ".join(kind for kind in offered if kind != statement.kind)
         return f"{statement.sub} is {state}; {statement.iss} can now send {kinds or 'nothing'}"
 
     async def _may_see(self, statement: Statement) -> bool:

@@ -27,6 +27,7 @@ from comity._api.connect.session import Secrets, Session
 from comity._api.connect.store import FILE_NAME, DataMismatchError, Store
 from comity._api.connect.transports import amqp as _amqp
 from comity._api.connect.transports.webhooks import WebhookSender
+from comity._api.protocol.required_versions import refusal_text, versions_in_force
 from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.tables.database import TablesDatabase
 from comity._contracts.catalogue import contract_of, kind_parts
@@ -126,6 +127,9 @@ def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
     try:
         with closing(Session.open(config, secrets)) as session:
             yield Result(what)
+            can_sign = config.inputs or config.routine is not None
+            if can_sign and (refusal := refusal_text(versions_in_force(session.ledger.client.governance()))):
+                yield Result("contract versions", refusal)
             yield from _data(session)
             yield from _opening(session)
             yield from _codes(session)

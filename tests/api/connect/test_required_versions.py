@@ -44,6 +44,7 @@ def test_a_connector_waits_says_why_and_goes_on_after_the_activation(tmp_path, w
         connector.drop("wheat.xml", WHEAT)
         size = world.size()
         assert REFUSAL in connector.command("run", "--dry-run").output
+        assert REFUSAL in connector.command("check", status=1).output
         with connector.in_background() as process:
             wait_until(lambda: REFUSAL in process.log_tail() and waiting_messages(connector) == 1, "the refusal")
             assert REFUSAL in connector.command("status", status=None).output

@@ -40,8 +40,8 @@ export async function readWithSaved(read) {
 const storageKeys = ({ id, report }) => [id, report.layouts[0]?.id].filter(Boolean).map(storageKey);
 
 /**
- * Keep the layouts of all the files of a consignment. The form has the parties and the countries itself, and a layout
- * is found only once the encoding is known.
+ * Keep the layouts of all the files of a consignment. The form has the parties and the countries itself, and the
+ * next file may have another encoding.
  */
 export function saveLayouts(reading) {
   const entries = reading.report.layouts.flatMap(({ answers }, at) =>

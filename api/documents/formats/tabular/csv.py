@@ -19,12 +19,13 @@ A workbook needs none of this.
 - **The connector** takes `encoding` in an input, for all its CSV files.
 - **The HTTP API** takes the parameter `encoding` wherever it takes a spreadsheet. In the Python SDK's `lodge`, it is
   one of the `answers`.
-- **A [mapping](#the-mapping)** has the key `encoding`. It is saved for the supplier, and then applies to that
-  supplier's files that are not UTF-8, unless you state another.
+- **A [mapping](#the-mapping)** that you give has the key `encoding`. It is never saved for the supplier, whose next
+  file may have another.
 
-Check the names in the result, because a code page accepts nearly any file. A file that Excel saved as *CSV UTF-8* is
-marked as such, and is read so whatever you state. An unmarked file that is valid both in UTF-8 and in the stated code
-page is refused, unless it is plain ASCII.
+Check the names in the result, because a code page accepts nearly any file. A file that Excel saved as *CSV UTF-8*
+is marked as such, and is read so whatever you state. An unmarked file that is valid both in UTF-8 and in the stated
+code page is refused, unless it is plain ASCII. A few Chinese words in GBK, such as 毛毯, are also valid UTF-8, so a
+file that has no others cannot be told from UTF-8: send the workbook.
 """
 
 from __future__ import annotations

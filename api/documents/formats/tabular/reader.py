@@ -63,10 +63,9 @@ Save these as plain `.xlsx` first: `.xlsb`, workbooks with a password, and web p
 from __future__ import annotations
 
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import replace
 
-from comity._api.documents.formats.errors import CsvEncodingError, FormatError, require
+from comity._api.documents.formats.errors import FormatError, require
 from comity._api.documents.formats.interface import InputFile, ReadOptions
 from comity._api.documents.formats.matching import only_unit
 from comity._api.documents.formats.model import MAX_ITEMS, Declaration
@@ -197,13 +196,7 @@ def open_sheets(file: InputFile, options: ReadOptions, report: Report) -> tuple[
     sent = with_answers({}, given.pop("saved", {}))
     parse_mapping(sent)
     mapping = parse_mapping(with_saved(given, sent))
-    try:
-        sheets = read_sheets(file, mapping, report)
-    except CsvEncodingError:
-        encodings = set() if mapping.encoding else _suppliers_encodings(file, options.saved, mapping.supplier)
-        if len(encodings) != 1:
-            raise
-        sheets = read_sheets(file, replace(mapping, encoding=encodings.pop()), report)
+    sheets = read_sheets(file, mapping, report)
     seller = _seller(sheets, given, options.saved) if options.saved else ""
     saved = sent or find_saved(options.saved, sheets, seller or mapping.supplier)
     return sheets or [Sheet("", report)], given, saved
@@ -227,18 +220,6 @@ def _mapping_of(at: int, given: Values, saved: Values, *, is_first: bool) -> Col
     for each in (given, saved):
         parse_mapping(each)
     return parse_mapping(with_saved(given, saved))
-
-
-def _suppliers_encodings(file: InputFile, saved: Iterable[Values], supplier: str) -> set[str]:
-    """Return the encodings that were stated for this file's supplier. Headings alone may be another supplier's too."""
-    found = set()
-    for each in (each for each in saved if each.get("encoding") and each.get("supplier")):
-        with suppress(FormatError):
-            mapping = parse_mapping(each)
-            sheets = read_sheets(file, mapping, Report())
-            if "encoding" in find_saved([each], sheets, _seller(sheets, {}, [each]) or supplier):
-                found.add(mapping.encoding)
-    return found
 
 
 def read_sheets(

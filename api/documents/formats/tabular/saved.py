@@ -62,11 +62,15 @@ from comity._ledger.parsing.text import UnparsableInput
 from comity._ledger.parsing.toml_text import TomlText
 
 MAX_MAPPING_BYTES = 1024 * 1024
-# What is true of one file only. A row number that is remembered would drop an item of the next.
-_FOR_ONE_FILE = ("skip_rows", "heading_row", "order", "sheets", "saved", "lists", "consignment", "items", "confirm")
+# What is true of one file only. A row number that is remembered would drop an item of the next, and an encoding
+# would garble its letters.
+_FOR_ONE_FILE = (
+    *("skip_rows", "heading_row", "order", "sheets", "saved", "lists", "consignment", "items", "confirm"),
+    "encoding",
+)
 # These say what words mean, and hold wherever the words are.
 _OF_SUPPLIER = ("supplier", "buyer", "fields", "codes", "units", "countries")
-MEANINGS = ("encoding", "columns", "headings", *_OF_SUPPLIER)
+MEANINGS = ("columns", "headings", *_OF_SUPPLIER)
 _SETTINGS = ("currency", "mass_unit", "unit", "amounts", "masses", "quantities", "tare", "confirmed", "basis")
 
 Values = Mapping[str, Any]
@@ -81,6 +85,7 @@ class _FromFile(dict[str, Any]):
 def with_saved(given: Values, saved: Values) -> dict[str, Any]:
     """Return the given mapping over a saved one. Answers that must first be found to fit are under `saved`."""
     own = _without_overruled(saved, given)
+    own.pop("encoding", None)  # release 0.13.0 saved it
     applied = {key: own[key] for key in (*MEANINGS, *_SETTINGS) if key in own}
     applied["multiply"] = {name: text for name, text in own.get("multiply", {}).items() if text != NOT_READ}
     answers = answers_of({key: value for key, value in own.items() if key not in (*MEANINGS, "basis", "confirmed")})

@@ -15,7 +15,7 @@ from tests.support.formats.sheets import imported
 RUSSIAN = "Продавец: {seller};;\nИнвойс № 17;;\nНаименование;Код ТН ВЭД;Вес брутто, кг\nБидай ұны;110100;500\n"
 KAZAKH = RUSSIAN.format(seller="Астық")
 CHINESE = "卖方: 塔城橡胶,,\n品名,商品编码,毛重(kg)\n轮胎,401110,500\n"
-FILES = [(KAZAKH, "kz1048", "Бидай ұны"), (CHINESE, "gb18030", "轮胎"), (KAZAKH, "utf-16", "Бидай ұны")]
+FILES = [(KAZAKH, "kz1048", "Бидай ұны"), (CHINESE, "GBK", "轮胎"), (KAZAKH, "utf-16", "Бидай ұны")]
 
 
 def description(result):
@@ -61,24 +61,15 @@ def test_a_file_that_is_valid_both_in_utf8_and_in_the_stated_code_page_is_refuse
         imported(f"Goods,Qty\n{name},4\n".encode(codec), {"encoding": "gb18030"})
 
 
-def saved_for_astyq():
-    return imported(KAZAKH.encode("kz1048"), {"encoding": "kz1048"}, parties={}).mappings_to_save
+def test_an_encoding_is_neither_saved_for_a_supplier_nor_taken_from_its_saved_mapping():
+    russian = KAZAKH.replace("ұ", "у").replace("қ", "к").encode("windows-1251")
+    (saved,) = imported(russian, {"encoding": "windows-1251"}, parties={}).mappings_to_save
+    of_0_13_0 = [{**saved, "encoding": "windows-1251"}]
 
-
-@pytest.mark.parametrize("codec", ["kz1048", "utf-8"])
-def test_a_suppliers_saved_encoding_applies_to_its_next_file_unless_that_is_utf8(codec):
-    assert description(imported(KAZAKH.encode(codec), saved=saved_for_astyq(), parties={})) == "Бидай ұны"
-
-
-def test_a_saved_encoding_does_not_apply_to_another_supplier_with_the_same_headings():
+    assert "encoding" not in saved
+    assert description(imported(KAZAKH.encode(), saved=of_0_13_0, parties={})) == "Бидай ұны"
     with pytest.raises(FormatError, match="not in UTF-8"):
-        imported(RUSSIAN.format(seller="Колос").encode("kz1048"), saved=saved_for_astyq(), parties={})
-
-
-def test_an_encoding_that_was_saved_for_no_supplier_is_not_found_by_the_headings():
-    saved = [{"encoding": "windows-1251", "match": each["match"]} for each in saved_for_astyq()]
-    with pytest.raises(FormatError, match="not in UTF-8"):
-        imported(KAZAKH.encode("kz1048"), saved=saved, parties={})
+        imported(KAZAKH.encode("kz1048"), saved=of_0_13_0, parties={})
 
 
 @pytest.mark.parametrize(("order", "verdict"), [("5", Verdict.SAME), ("6", Verdict.UNKNOWN)])
