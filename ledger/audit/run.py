@@ -52,6 +52,7 @@ from comity._ledger.audit.partial_state import RecordingState
 from comity._ledger.audit.processes import ProcessRunner
 from comity._ledger.audit.replay import BlockReplay, DuplicateCheck, Replay, ReplayCheck, StateReader
 from comity._ledger.audit.report import AuditCheck, AuditReport, Fault, FaultCode, FaultList
+from comity._ledger.audit.review import Review
 from comity._ledger.audit.saved_audit import (
     SavedAudit,
     SavedAuditHeader,
@@ -376,7 +377,11 @@ class Audit:
         )
         if not report.holds:
             return report
-        return replace(report, attention=blocks.attention, movements=self.replay.review_all(checks.state))
+        return replace(report, attention=blocks.attention, movements=self._review(checks.state))
+
+    def _review(self, state: AuditState) -> Review | None:
+        """Judge all movements. The audit of a period judges only its own."""
+        return self.replay.review_all(state)
 
     def _unless_modified(self, view: ArchiveView, report: AuditReport) -> AuditReport:
         if report.faults and view.listed.issuperset(report.faults) and not self._listing_still_faulty(report):

@@ -109,6 +109,7 @@ OWN_LISTS = {
     "api/documents/formats/wco/notifications.py:ROWS": TESTED,
     "api/tables/movement_rows.py:_EARLIER_READINGS": OF_RELEASED_VERSIONS,
     "contracts/audit/notices.py:_OF_CUSTOMS": OF_RELEASED_VERSIONS,
+    "api/protocol/required_versions.py:_HOLD_KINDS": "it defines what is signed on any ledger",
     "contracts/audit/recall_notices.py:RECALL_KINDS": OF_ONE_PROGRAM,
     "contracts/declaration/listing.py:_ROUTINE": OF_ONE_PROGRAM,
     "contracts/escort/lane_steps.py:LANE_STEPS": "it defines the steps of a lane",

@@ -71,7 +71,8 @@ async def test_the_sdk_and_the_list_command_select_the_trips_of_the_local_day(da
     midnight = datetime.fromisoformat(MIDNIGHT).astimezone(BEIJING)
     async with gateway_of(border) as ask:
         for query in (period_query(midnight, midnight, None), _period_query(midnight, midnight)):
-            assert {trip["mrn"] for trip in (await ask("trips", **query))["trips"]} == expected
+            given = {name: value for name, value in query.items() if value is not None}
+            assert {trip["mrn"] for trip in (await ask("trips", **given))["trips"]} == expected
 
 
 def test_commands_on_an_archive_apply_an_offset_or_refuse_it(day, tmp_path):

@@ -22,7 +22,7 @@ PROVENANCE = {"authority", "by", "statement", "since_statement", "reason"}
 PROVENANCE |= {"since_ms", "happened_ms", "recorded_ms", "time_ms"}
 # The adverse, informative and irrelevant fields of each part of a record, separated by bars.
 FIELDS = {
-    "escort.record.Movement": """state seals differences incidents incident_count findings particulars course
+    "escort.record.Movement": """state seals differences incidents incident_count findings particulars timeline
         | plan custody truck vehicle loaded_mass_g truck_at_border_ms gate_at_border_ms offer acceptance
         departure_decision destination_decision vehicle_changed position guarantee_free_ms late_reports deadline_s
         journey_ended_ms vehicle_since_ms former_trucks flagged

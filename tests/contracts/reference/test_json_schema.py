@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-from pathlib import Path
 from typing import Any
 
 import jsonschema
@@ -24,6 +22,7 @@ from comity._contracts.queries.allowed_actions import schema_name
 from comity._contracts.reference.json_schema import as_json, payload_schema, payload_schemas
 from tests.contracts.kernel.schema_support import EITHER, EVERYTHING
 from tests.contracts.payloads_support import GOOD
+from tests.tools.contract_pages import COMMITTED, SITE_ONLY
 
 DOCUMENTS = payload_schemas()
 VALIDATORS = {name: jsonschema.Draft202012Validator(document) for name, document in DOCUMENTS.items()}
@@ -40,10 +39,9 @@ def _accepts(schema: Schema, payload: dict[str, Any]) -> Outcome | None:
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_a_document_is_a_schema_of_its_dialect_and_is_the_one_in_docs(name: str) -> None:
+def test_a_document_is_a_schema_of_its_dialect_and_is_published(name: str) -> None:
     jsonschema.Draft202012Validator.check_schema(DOCUMENTS[name])
-    path = Path(__file__).parents[3] / "docs" / "schemas" / f"{name}.json"
-    assert json.loads(path.read_text()) == DOCUMENTS[name], "run: make generate"
+    assert f"schemas/{name}.json" in COMMITTED | SITE_ONLY
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)

@@ -95,7 +95,6 @@ async def test_compaction_is_retried_when_the_raft_log_cannot_be_read(
         raise StoreUnavailable("no file descriptor is left")
 
     monkeypatch.setattr(validator.snapshots, "compactable", compactable)
-    monkeypatch.setattr(validator.versions, "speak", lambda _: True)
     task = asyncio.create_task(validator._run_periodic_tasks())
     await until(lambda: asked > 1 or task.done())
     assert asked > 1
