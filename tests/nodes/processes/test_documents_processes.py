@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from comity._api.client.http import Client, TokenSigner
+from comity._contracts.kernel.plain_view import plain_json_view
 from comity._ledger.algorithms import PrivateKey
-from comity._nodes.cli.files.envelope import json_view
 from tests.support.commands import run_command
 from tests.support.contracts.samples import wheat
 from tests.support.harnesses.validator_processes import gateway_of, running
@@ -59,7 +59,7 @@ def lodge(kz):
     about = ("--about", UCR, "--gateway", kz, *POLICY, *DECLARANT)
     own_key = ("--declarant-key", "agro-envelope.key.pub")
     digest = run("document", "seal", "счёт 412.pdf", *about, *own_key, "--out", "invoice.sealed").strip()
-    content = json_view({**wheat(), "attachments": [bytes.fromhex(digest)]})
+    content = plain_json_view({**wheat(), "attachments": [bytes.fromhex(digest)]})
     Path("lodge.json").write_text(json.dumps({"home": "kz-kgd", "partner": "cn-gacc", "content": content}))
     written = ("--out", "lodge.cbor", "--envelope", "lodge.envelope", "--openings", "lodge.openings")
     run("envelope", "seal", "--payload", "lodge.json", "--hide", "all", *about, *written)
