@@ -427,8 +427,8 @@ def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rn
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     page = json_of(reply)
     is_selected = path == "/v1/movements" and any(query.get(name) for name in ("vehicle", "from", "to"))
-    if is_selected:
-        member(page, "selection", dict)  # without it, the page would not be filtered
+    if is_selected and "selection" not in page:
+        raise UntrueAnswer("expected the selection of a vehicle or a period, got an unfiltered list")
     following = page.get("next")
     return member(page, items, list), following if isinstance(following, str) else None
 
