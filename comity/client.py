@@ -39,7 +39,6 @@ from comity._api.client.sdk import payloads, records
 from comity._api.client.sdk.blocking_connection import Connection, connect
 from comity._api.client.sdk.blocking_handles import MovementHandle
 from comity._api.client.sdk.connection import AsyncConnection, connect_async
-from comity._api.client.sdk.fields import UnsealedWarning
 from comity._api.client.sdk.handles import AsyncMovementHandle
 from comity._api.client.sdk.results import Certificate, Result
 from comity._api.client.sdk.signing import broken, intact
@@ -96,7 +95,6 @@ __all__ = [
     "Unavailable",
     "UnexpectedAnswer",
     "Unreachable",
-    "UnsealedWarning",
     "UntrueAnswer",
     "UntrueStatement",
     "broken",

@@ -10,14 +10,14 @@ from typing import Any
 from comity._ledger.errors import UsageWarning
 
 
-def warn(message: str, category: type[UsageWarning] = UsageWarning) -> None:
+def warn(message: str) -> None:
     """Issue a warning that points at the line of the user's program."""
     level = 1
     frame = inspect.currentframe()
     while frame is not None and frame.f_globals.get("__name__", "").startswith("comity."):
         frame = frame.f_back
         level += 1
-    warnings.warn(message, category, stacklevel=level)  # noqa: TID251
+    warnings.warn(message, UsageWarning, stacklevel=level)  # noqa: TID251
 
 
 def warn_if_incomplete(document: Mapping[str, Any]) -> None:

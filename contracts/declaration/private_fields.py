@@ -164,6 +164,20 @@ def default_sealed_fields(content: Mapping[str, Any]) -> list[str]:
     return [name for name in names if name not in left_open and not name.endswith(_OPEN_BY_DEFAULT)]
 
 
+def unsealed_fields(kind: str, payload: Mapping[Any, Any]) -> list[str]:
+    """Return the parties and prices that a statement would publish, each by its last name, such as `value`.
+
+    The payload need not be valid. Documents do not count, because only their author knows whether they have prices.
+    """
+    content = payload.get("content") or payload.get("figures")
+    if not kind.startswith("declaration.") or not isinstance(content, Mapping):
+        return []
+    goods = content.get("goods")
+    items = [each for each in goods if isinstance(each, Mapping)] if isinstance(goods, list | tuple) else []
+    sealable = default_sealed_fields({**content, "goods": items, "documents": (), "attachments": ()})
+    return list(dict.fromkeys(each.rpartition("/")[2] for each in sealable))
+
+
 def conceal(
     content: Mapping[str, Any], names: Collection[str], salts: Salts
 ) -> tuple[dict[str, Any], tuple[Opening, ...]]:

@@ -17,7 +17,7 @@ from comity._ledger.atomic_files import PUBLIC_FILE_MODE
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation
 from comity._ledger.parsing.codes import hash_digits
-from comity._ledger.statement import parse_statement, parse_statement_sequence
+from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli import enrol_list as _enrol_list
 from comity._nodes.cli.connection import (
@@ -49,6 +49,10 @@ from comity._nodes.terminal import unfiltered
 MAX_STATEMENTS_PER_FILE = 100_000
 MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 
+_open_option = click.option(
+    "--open", "in_the_open", is_flag=True, help="Allow readable parties and prices: the ledger keeps them permanently."
+)
+
 
 @click.command()
 @signing_as("iss")
@@ -64,16 +68,41 @@ MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
     "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the statement to."
 )
 @ledger_option
+@_open_option
 @click.option("--json", "as_json", is_flag=True, help="Print the statement's id as JSON.")
-def sign(key: KeyLocation, iss: str, kind: str, sub: str, payload_path: Path | None, out: Path, as_json: bool) -> None:
+def sign(
+    key: KeyLocation,
+    iss: str,
+    kind: str,
+    sub: str,
+    payload_path: Path | None,
+    out: Path,
+    in_the_open: bool,
+    as_json: bool,
+) -> None:
     """Sign a statement. The command first checks the payload against the contract's schema.
 
-    With --ledger, or the variable COMITY_LEDGER, the statement is valid on that ledger only.
+    With --ledger, or the variable COMITY_LEDGER, the statement is valid on that ledger only. A declaration's parties
+    and prices must be sealed, unless you say --open.
     """
     payload = payload_of_file(payload_path) if payload_path else {}
     statement = signed_statement(private_key(key), kind, iss, sub, payload, payload_path)
+    if not in_the_open:
+        _refuse_unsealed(statement, f"{payload_path}: not signed")
     write_new(out, statement.raw)
     click.echo(json.dumps({"id": statement.id_hex, "file": str(out)}) if as_json else statement.id_hex)
+
+
+def _refuse_unsealed(statement: Statement, heading: str) -> None:
+    from comity._contracts.declaration.private_fields import unsealed_fields
+
+    if names := unsealed_fields(statement.kind, statement.payload):
+        way = "`comity import` or `comity envelope seal`" if "content" in statement.payload else "`comity inbound`"
+        stop(
+            f"{heading}: {', '.join(names)} of {printable_line(statement.sub)} would be on the ledger unsealed, "
+            f"for ever: seal them with {way}, or say --open",
+            EXIT_USAGE,
+        )
 
 
 @click.command()
@@ -189,9 +218,12 @@ def enrol(
     show_default=True,
     help="Wait until each statement is recorded (committed), or until both authorities have cosigned it (final).",
 )
+@_open_option
 @click.option("--json", "as_json", is_flag=True, help="Print the receipts as JSON, one object.")
-def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> None:
+def submit(files: tuple[Path, ...], gateway: str, wait: str, in_the_open: bool, as_json: bool) -> None:
     """Send signed statements. Each FILE contains one, or a CBOR sequence of many.
+
+    If one has readable parties or prices, nothing is sent, unless you say --open.
 
     Prints a line for each: its id, its state, the number of its entry, and `duplicate` if the ledger had it already.
     Resending a statement is safe: the response is the same and nothing is executed twice. Exit status: 0 all are on the
@@ -202,7 +234,11 @@ def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> N
 
     statements: list[bytes] = []
     for file in files:
-        statements += _statements(file)
+        raws = _statements(file)
+        if not in_the_open:
+            for raw in raws:
+                _refuse_unsealed(parse_statement(raw), f"{file}: nothing was sent")
+        statements += raws
 
     def progress(done: int) -> None:
         if len(statements) > SEQUENCE_MAX_STATEMENTS and sys.stderr.isatty():

@@ -4,15 +4,12 @@ import warnings
 
 import pytest
 
-from comity._api.client.sdk.fields import UnsealedWarning
 from comity._api.client.usage_warnings import warn
 
 
 def test_our_warnings_are_errors():
     with pytest.raises(UserWarning, match="a new warning"):
         warn("a new warning")
-    with pytest.raises(UnsealedWarning):
-        warn("a new warning", UnsealedWarning)
 
 
 @pytest.mark.parametrize("category", [DeprecationWarning, FutureWarning, UserWarning])

@@ -76,9 +76,9 @@ from comity._api.client.sdk.fields import (
     ASSIGN_IMPORT,
     IN_THE_OPEN,
     LATEST,
+    refuse_unsealed,
     warn_if_import_is_ambiguous,
     warn_if_trucks_are_freed,
-    warn_if_unsealed,
 )
 from comity._api.client.sdk.handles import (
     AsyncDeclarationHandle,
@@ -221,7 +221,7 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
         await self.close()
 
     async def close(self) -> None:
-        """Stop sending. Without an outbox folder, first wait up to `timeout_s` for what `queue` has accepted."""
+        """Stop sending. First wait up to `timeout_s` for incidents and photos that no outbox folder holds."""
         await AsyncRuntime.run(self._delivery.close())
 
     def movement(self, mrn: str) -> AsyncMovementHandle:
@@ -289,15 +289,16 @@ class AsyncConnection(statements.NewMovement[Coroutine[Any, Any, Result[records.
     ) -> Statement:
         """Sign a statement of any kind, store it, and return it without waiting. A handle's `queue` does this.
 
-        Raises `OSError` if it cannot be stored. An incident is then sent from memory.
+        Raises `Misuse` if the connection has no `outbox`. Raises `OSError` if the statement cannot be stored, and an
+        incident is then sent from memory.
         """
         return self._delivery.enqueue(self._sign(kind, subject, payload, idempotency_key))
 
     def _sign(self, kind: str, subject: str, payload: Payload | None, idempotency_key: str | None = None) -> Statement:
         arguments = {IDEMPOTENCY_KEY: idempotency_key, **(payload or {})}
         statement = AsyncRuntime.shielded(lambda: self._identity.sign(kind, subject, arguments))  # a token has a lock
-        if not arguments.get(IN_THE_OPEN):
-            warn_if_unsealed(statement)
+        if arguments.get(IN_THE_OPEN) is not True:
+            refuse_unsealed(statement)
         return statement
 
     async def submit(

@@ -45,6 +45,7 @@ from comity._api.client.sender.sender import Report, Sender
 from comity._api.client.sender.spare import hold_in_memory, pending_twin
 from comity._api.client.sender.verdicts import OTHER_LEDGER, Verdict, classify, is_from_gateway
 from comity._api.client.track import Track
+from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement, parse_statement
 
 T = TypeVar("T")
@@ -228,6 +229,8 @@ class Delivery:
 
         Raises OSError unless it is on disk or, if it is an incident, on the ledger.
         """
+        if self.settings.folder is None:
+            raise Misuse("queue: the statement would be lost when the program ends: connect with outbox=FOLDER")
         deadline_s = self.deadline_s()
         try:
             seq = self._add(statement, deadline_s, is_own=True, is_patient=True)

@@ -11,10 +11,10 @@ from typing import Any
 
 from comity._api.client.usage_warnings import warn
 from comity._api.protocol.freed_trucks import freeing_warning
-from comity._contracts.declaration.private_fields import default_sealed_fields
+from comity._contracts.declaration.private_fields import unsealed_fields
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
-from comity._ledger.errors import UsageWarning
+from comity._ledger.errors import Misuse
 from comity._ledger.statement import Statement
 
 IN_THE_OPEN = "in_the_open"
@@ -30,20 +30,12 @@ _SEALING_CALLS = {
 _EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
 
 
-class UnsealedWarning(UsageWarning):
-    """A statement has readable parties or prices. If you make this warning an error, the statement is not sent."""
-
-
-def warn_if_unsealed(statement: Statement) -> None:
-    content: Any = statement.payload.get("content") or statement.payload.get("figures")
-    if not statement.kind.startswith("declaration.") or not content:
-        return
-    sealable = default_sealed_fields({"goods": (), **content})
-    names = dict.fromkeys(each.rpartition("/")[2] for each in sealable if not each.startswith("documents/"))
-    if names:
+def refuse_unsealed(statement: Statement) -> None:
+    """Raise Misuse if the statement has readable parties or prices."""
+    if names := unsealed_fields(statement.kind, statement.payload):
         way = _SEALING_CALLS.get(statement.kind, "`comity inbound`")
         advice = f"seal them with {way}, or pass {IN_THE_OPEN}=True"
-        warn(f"{statement.sub}: {', '.join(names)} will be on the ledger unsealed, for ever: {advice}", UnsealedWarning)
+        raise Misuse(f"{statement.sub}: {', '.join(names)} would be on the ledger unsealed, for ever: {advice}")
 
 
 def warn_if_import_is_ambiguous(statement: Statement, trial: Mapping[str, Any]) -> None:

@@ -34,7 +34,8 @@ class AsyncHandle(Generic[T, S]):
 
     Attributes:
         subject: The record's MRN, UCR or id.
-        queue: The same methods without waiting. They return the `Statement` once it is in the outbox.
+        queue: The same methods without waiting. They return the `Statement` once it is in the `outbox`, which
+            the connection must have.
         sign: The same methods without a network. They return the signed `Statement`, for the connection's `send`.
     """
 

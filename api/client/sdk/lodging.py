@@ -23,8 +23,8 @@ refused or replaced, so that a restarted program undoes nothing. To request that
 another reason. An amendment or a correction is recognised only by the `.openings` and `.hashes` in `out`, so workers
 must share that folder. Back it up, because repeating a call does not restore them.
 
-A handle's `lodge`, `request_amendment`, `control_result` and `correct` sign their content as given. They issue an
-`UnsealedWarning` if parties or prices are readable, unless you pass `in_the_open=True`.
+A handle's `lodge`, `request_amendment`, `control_result` and `correct` sign their content as given. They raise `Misuse`
+if parties or prices are readable, unless you pass `in_the_open=True`. So do `declare_import` and `amend_import`.
 """
 
 from __future__ import annotations

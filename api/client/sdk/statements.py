@@ -1458,7 +1458,7 @@ class DeclarationStatements(Statements[R]):
         - `partner`: name of the authority asked to recognise it
         - `carrier`: participant id of the carrier, who may then read it
         - `declarant`: the trader on whose behalf the home authority's system signs
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.lodge", locals())
 
@@ -1529,7 +1529,7 @@ class DeclarationStatements(Statements[R]):
 
         - `content`: the whole corrected content, if corrected
         - `version`: the version that the decision is about
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.control_result", locals())
 
@@ -1584,7 +1584,7 @@ class DeclarationStatements(Statements[R]):
         - `declarant`: the trader on whose behalf the home authority's system signs
         - `reveals`: the sealed groups that this content may publish for ever; only if the declarant itself
           signs
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.request_amendment", locals())
 
@@ -1943,7 +1943,7 @@ class DeclarationStatements(Statements[R]):
 
         - `reason_code`: the reason, which each side reads in its language
         - `version`: the version that the decision is about
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.correct", locals())
 
@@ -2084,7 +2084,7 @@ class DeclarationStatements(Statements[R]):
           return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then
           settles. All but `release` need `figures`
         - `shared`: true if the import also covers other exports, which may have its number
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.declare_import", locals())
 
@@ -2110,7 +2110,7 @@ class DeclarationStatements(Statements[R]):
           release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or
           return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then
           settles. All but `release` need `figures`
-        - `in_the_open`: true: do not warn that parties or prices are unsealed; this argument is not signed
+        - `in_the_open`: true: publish readable parties and prices for ever; this argument is not signed
         """
         return self._statement("declaration.amend_import", locals())
 

@@ -9,7 +9,7 @@ them. `database` keeps the file, and has `repair` replace a damaged one.
 A connection queues every statement before it sends it. That queue is its *outbox*. With `outbox=folder`, the statement
 and its photo are written in one SQLite transaction before the call continues. Threads and processes may share the
 folder, which must be on a local disk. An open connection also sends what another process of the same participant has
-left there. Without a folder the queue is in memory, and ends with the program.
+left there. Without a folder the outbox is in memory and ends with the program, so a handle's `queue` raises `Misuse`.
 
 To see whether everything has been sent, read `waiting`, which is the number of queued statements and files. `flush`
 returns True when nothing waits, even if something was refused, so read `refused` too. A refusal stays there until you

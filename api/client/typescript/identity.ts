@@ -98,11 +98,11 @@ export function readableFields(declared?: Declared): string[] {
   return SEALED.filter((name) => parts.some((each) => each?.[name] !== undefined));
 }
 
-function warnIfUnsealed({ content, figures }: { content?: Declared; figures?: Declared }): void {
+function refuseUnsealed({ content, figures }: { content?: Declared; figures?: Declared }): void {
   const names = readableFields(content ?? figures);
   const command = content ? "connection.lodge(), which also amends and corrects" : "`comity inbound`";
   const advice = `seal them with ${command}, or pass in_the_open: true`;
-  if (names.length) console.warn(`comity: ${names.join(", ")} will be on the ledger unsealed, for ever: ${advice}`);
+  if (names.length) throw new TypeError(`${names.join(", ")} would be on the ledger unsealed, for ever: ${advice}`);
 }
 
 /** Return the payload of a call, with the hash of a `photo` in its place. */
@@ -112,7 +112,7 @@ export async function payloadOf(given: {
   latest?: boolean;
 }): Promise<object> {
   const { photo, in_the_open, latest: _unsigned, ...payload } = given;
-  if (!in_the_open) warnIfUnsealed(payload);
+  if (in_the_open !== true) refuseUnsealed(payload);
   if (photo === undefined) return payload;
   if ("photo_sha256" in payload) throw new TypeError("photo: expected it or photo_sha256, got both");
   if (!(photo instanceof Uint8Array) || hex(photo.subarray(0, 3)) !== "ffd8ff") {

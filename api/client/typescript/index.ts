@@ -13,7 +13,8 @@
 //   `{ name, data }`. Where Python raises `Misuse`, it throws a `TypeError`.
 // - A repeated `lodge` compares sealed values only if the gateway has its envelope key, and never compares files.
 //   Where that leaves a doubt, another connection's repeated lodging warns, and its repeated amendment throws.
-// - A handle's methods sign a content as it is given, and warn of readable parties or prices.
+// - A handle's methods sign a content as it is given. They throw a `TypeError` if parties or prices are readable,
+//   unless you pass `in_the_open: true`.
 // - A plan has no defaults, and a position takes integers.
 // - Results, events and crossing certificates are verified, and records are not. Pass a PDF to `verifyFile`. That reads
 //   it in the calling thread, so a server that takes PDFs from strangers should call it in a worker.

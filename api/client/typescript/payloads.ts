@@ -1490,7 +1490,7 @@ export interface DeclarationLodgePayload {
   content: Content;
   /** the trader on whose behalf the home authority's system signs */
   declarant?: string;
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 
@@ -1528,7 +1528,7 @@ export interface DeclarationControlResultPayload {
   note?: string;
   /** the version that the decision is about */
   version?: number;
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 
@@ -1549,7 +1549,7 @@ export interface DeclarationRequestAmendmentPayload {
   declarant?: string;
   /** the sealed groups that this content may publish for ever; only if the declarant itself signs */
   reveals?: Array<"prices" | "parties" | "vehicles" | "national_fields" | "documents" | "description" | "specification">;
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 
@@ -1676,7 +1676,7 @@ export interface DeclarationCorrectPayload {
   reason_code?: "checked" | "inspection" | "seal_damaged" | "quantity_differs" | "goods_differ" | "natural_change" | "document_missing" | "data_error" | "equipment_fault" | "vehicle_fault" | "outage" | "quota" | "health" | "trader_request" | "legal_order" | "other";
   /** the version that the decision is about */
   version?: number;
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 
@@ -1730,7 +1730,7 @@ export interface DeclarationDeclareImportPayload {
   procedure?: "release" | "storage" | "from_storage" | "back_to_storage" | "refusal" | "late_refusal" | "other" | "unknown";
   /** true if the import also covers other exports, which may have its number */
   shared?: boolean;
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 
@@ -1743,7 +1743,7 @@ export interface DeclarationAmendImportPayload {
   note?: string;
   /** what is asked for the goods: `release`; `storage` in a customs warehouse or free zone; release `from_storage`; `back_to_storage` after a release; `refusal` (destruction, abandonment or return); `late_refusal` (the same, of released goods); `other`; or `unknown`, which an officer then settles. All but `release` need `figures` */
   procedure?: "release" | "storage" | "from_storage" | "back_to_storage" | "refusal" | "late_refusal" | "other" | "unknown";
-  /** true: do not warn that parties or prices are unsealed; this argument is not signed */
+  /** true: publish readable parties and prices for ever; this argument is not signed */
   in_the_open?: boolean;
 }
 

@@ -41,8 +41,9 @@ reference to a document, so does its copy in the console, and an import that cit
 
 You choose for yourself with `comity import --open`, `comity envelope seal --hide`, or `leave_open` in `POST
 /v1/seal/declaration`. A handle's methods and `comity sign` sign their content as given, and so does a connector if that
-content is already sealed. To publish what was sealed, an amendment also needs `reveals`, which `comity import --open`
-adds if it can reach a gateway.
+content is already sealed. If parties or prices are readable, the methods need `in_the_open`, and `comity sign` and
+`comity submit` need `--open`. To publish what was sealed, an amendment also needs `reveals`, which
+`comity import --open` adds if it can reach a gateway.
 """
 
 from __future__ import annotations

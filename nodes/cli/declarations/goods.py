@@ -45,7 +45,8 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
     """Move the goods items of a payload, up to 999, to a separate list. The payload keeps only the list's hash.
 
     Then run `comity sign --payload OUT`, `comity attachment put LIST --kind goods` and `comity submit`. For a
-    declaration with private fields, `comity envelope seal` does the split automatically.
+    declaration with private fields, `comity envelope seal` does the split automatically. Otherwise `sign` and `submit`
+    need --open.
     """
     from comity._contracts.declaration.goods_list import fold
     from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr

@@ -140,7 +140,7 @@ def _arguments_of(schema: Schema) -> dict[str, Any]:
         described["properties"]["photo"] = photo
         described["required"] = [name for name in described["required"] if name != PHOTO_HASH]
     if described["properties"].keys() & {"content", "figures"}:
-        meaning = "true: do not warn that parties or prices are unsealed; this argument is not signed"
+        meaning = "true: publish readable parties and prices for ever; this argument is not signed"
         described["properties"] = described["properties"] | {"in_the_open": {"type": "boolean", "description": meaning}}
     if "cancellation" in described["properties"]:
         meaning = "true: you mean the latest of several imports with this number; this argument is not signed"

@@ -54,14 +54,16 @@ test("every subject is read", async () => {
   assert.equal(record.subject, "CN/新G99999");
 });
 
-test("a readable price is warned of, unless that is asked for", async ({ mock }) => {
-  const warn = mock.method(console, "warn", () => {});
+test("a readable price is refused, unless that is asked for", async () => {
   const content = { goods: [{ hs: "100199", value: { amount: 1, currency: "USD" } }] };
-  const warned = await officer.declaration("A-1").sign.lodge({ content });
-  const asked = await officer.declaration("A-1").sign.lodge({ content, in_the_open: true });
-  assert.equal(warn.mock.callCount(), 1);
-  assert.match(warn.mock.calls[0].arguments[0], /value will be on the ledger unsealed/);
-  assert.equal(asked.raw.length, warned.raw.length);
+  const handle = officer.declaration("A-1");
+  const refusal = { name: "TypeError", message: /value would be on the ledger unsealed/ };
+  await assert.rejects(handle.lodge({ content }), refusal);
+  await assert.rejects(handle.sign.lodge({ content }), refusal);
+  await assert.rejects(handle.sign.declareImport({ figures: content }), refusal);
+  const { raw } = await handle.sign.lodge({ content, in_the_open: true });
+  assert.ok(Buffer.from(raw).includes("USD"));
+  assert.ok(!Buffer.from(raw).includes("in_the_open"));
 });
 
 async function fetchWithSetAside(...request) {

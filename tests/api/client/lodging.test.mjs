@@ -98,6 +98,7 @@ for (const wrong of [{}, { ...open, version: 1 }, { ...open, amend: "a", correct
   await assert.rejects(exporter.lodge(content(), wrong), TypeError);
 await isAbsent(open.ucr);
 
-// The released method's warning names the call that seals.
-await exporter.declaration(open.ucr).sign.lodge({ home: "kz-kgd", partner: "cn-gacc", content: content() });
-assert.match(warnings.pop(), /seal them with connection\.lodge\(\)/);
+// A handle's refusal names the call that seals.
+const unsealed = exporter.declaration(open.ucr).lodge({ home: "kz-kgd", partner: "cn-gacc", content: content() });
+await assert.rejects(unsealed, /seal them with connection\.lodge\(\)/);
+await isAbsent(open.ucr);

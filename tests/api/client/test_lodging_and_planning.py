@@ -2,7 +2,6 @@
 
 import json
 import time
-import warnings
 from types import SimpleNamespace
 
 import httpx
@@ -10,7 +9,7 @@ import pytest
 
 from comity._api.client.sdk import plans
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity.client import ClientError, Malformed, Misuse, PayloadError, Retry, UnsealedWarning, connect_async
+from comity.client import ClientError, Malformed, Misuse, PayloadError, Retry, connect_async
 from comity.verify import verify
 from tests.api.client.connection_support import AlteringTransport, command, connected, lose
 from tests.support.commands import run_command
@@ -133,17 +132,27 @@ def test_the_next_file_of_the_same_name_gets_its_own_folder(world, tmp_path):
     assert connected(world, TRADER).lodge(sheet, ucr="OIL-3", overrides=fields, out=tmp_path).state == "lodged"
 
 
-def test_the_open_call_warns_unless_it_is_asked_for_and_signs_the_same(world):
-    handle = connected(world, TRADER).declaration("OPEN-1")
-    fields = {"home": KZ, "partner": CN, "content": priced()}
-    with pytest.warns(UnsealedWarning, match="consignor, consignee, value") as caught:
-        assert handle.sign.lodge(**fields).payload == fields
-    assert caught.pop(UnsealedWarning).filename == __file__  # the garbage collector may add other warnings
-    with warnings.catch_warnings(action="error", category=UnsealedWarning):
-        for way in (handle, handle.queue):
-            with pytest.raises(UnsealedWarning):
+def test_parties_and_prices_are_published_only_on_request(world, tmp_path):
+    with connected(world, TRADER, outbox=tmp_path) as trader:
+        handle = trader.declaration("OPEN-1")
+        fields = {"home": KZ, "partner": CN, "content": priced()}
+        for way in (handle, handle.sign, handle.queue):
+            with pytest.raises(Misuse, match="consignor, consignee, value would be on the ledger unsealed"):
                 way.lodge(**fields)
+        with pytest.raises(Misuse, match="unsealed"):
+            trader.submit("declaration.lodge", "OPEN-1", fields | {"in_the_open": "no"})
+        assert trader.waiting == 0
         assert handle.lodge(**fields, in_the_open=True).statement.payload == fields
+
+
+def test_the_price_of_an_import_is_published_only_on_request(world):
+    sign = connected(world, OFFICER).declaration("OPEN-2").sign
+    number, item = "39855301/280226/0000001", {"hs": "100199", "mass_g": 1_000}
+    figures = {"goods": [item | {"value": {"amount": 1, "currency": "USD"}}]}
+    with pytest.raises(Misuse, match=r"value would be .*`comity inbound`"):
+        sign.declare_import(number=number, figures=figures)
+    assert sign.declare_import(number=number, figures=figures, in_the_open=True).payload["figures"] == figures
+    assert sign.declare_import(number=number, figures={"goods": [item]}).payload["figures"] == {"goods": [item]}
 
 
 def test_a_plan_has_the_defaults_of_the_command_and_both_mention_an_open_trip(world):

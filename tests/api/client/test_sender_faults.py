@@ -156,7 +156,9 @@ def test_with_a_clock_at_1970_incidents_and_fixes_with_true_times_get_a_new_date
     assert dates == dict.fromkeys((position.cti, arrival.cti), true.at_ms // 1000)
 
 
-async def test_an_idempotency_key_outlives_its_connection_and_equal_arguments_do_not_count(world, monkeypatch):
+async def test_an_idempotency_key_outlives_its_connection_and_equal_arguments_do_not_count(
+    world, tmp_path, monkeypatch
+):
     mrn, real_time, results = started(world), time.time, []
     for ahead_s in (0, 5):  # the bytes differ, as they do after a restart
         monkeypatch.setattr(time, "time", lambda ahead_s=ahead_s: real_time() + ahead_s)
@@ -168,8 +170,10 @@ async def test_an_idempotency_key_outlives_its_connection_and_equal_arguments_do
     async with connected(world, OFFICER, how=connect_async) as officer:
         with pytest.raises(RejectedStatement, match="other fields"):
             await officer.movement(mrn).note(kind="remark", note="b", idempotency_key="1")
+    async with connected(world, OFFICER, how=connect_async, outbox=tmp_path) as officer:
         for _ in range(2):
             officer.movement(mrn).queue.note(kind="remark", note="a")
+        assert await officer.flush()
     assert len(logged(world, mrn)) == 3
 
 
@@ -195,11 +199,11 @@ def test_calls_end_and_statements_are_sent_while_nothing_can_be_read(world, tmp_
         assert len(officer.unconfirmed) == 2
 
 
-def test_a_silent_gateway_is_asked_once_and_leaves_the_call_time_for_the_next(world):
+def test_a_silent_gateway_is_asked_once_and_leaves_the_call_time_for_the_next(world, tmp_path):
     mrn, asked = started(world), []
     with (
         proxy(world.urls[KZ], lambda path: asked.append(path) or "trickle") as silent,
-        connected(world, GATE, [silent, *[world.urls[KZ]] * 9], timeout_s=10) as gate,
+        connected(world, GATE, [silent, *[world.urls[KZ]] * 9], outbox=tmp_path, timeout_s=10) as gate,
     ):
         gate.movement(mrn).read(seals=[], photo=photo_of(mrn, 1))
         gate.movement(mrn).queue.read(seals=[], photo=photo_of(mrn, 2))
@@ -239,12 +243,20 @@ def test_bad_arguments_fail_at_once_and_not_in_the_background(world, tmp_path):
         gate.discard(gate.movement(c.make_mrn(1)).sign.reach_border())
 
 
-def test_a_program_that_ends_with_statements_in_memory_says_so(world):
+def test_a_connection_without_an_outbox_queues_nothing(world):
+    with connected(world, GATE, DEAD, timeout_s=0.2) as gate:
+        with pytest.raises(Misuse, match="outbox="):
+            gate.movement(c.make_mrn(1)).queue.incident(code="accident")
+        assert gate.waiting == 0
+
+
+def test_a_program_that_ends_with_a_photo_in_memory_says_so(world):
     program = f"""
-import sys
-from comity.client import connect
-gate = connect("{DEAD}", participant="{GATE}", key=sys.argv[1], trust=sys.argv[2])
-gate.movement("{c.make_mrn(1)}").queue.reach_border()
+import contextlib, sys
+from comity.client import ClientError, connect
+gate = connect("{DEAD}", participant="{GATE}", key=sys.argv[1], trust=sys.argv[2], timeout_s=0.2)
+with contextlib.suppress(ClientError):
+    gate.movement("{c.make_mrn(1)}").read(seals=[], photo={photo_of(c.make_mrn(1), 1)!r})
 """
     command = [sys.executable, "-c", program, world.key(GATE), world.trust(KZ)]
     assert b"may be lost" in subprocess.run(command, check=True, capture_output=True, timeout=PATIENCE_S).stderr

@@ -15,7 +15,7 @@ from comity._api.documents.formats import preparing
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.declaration.private_fields import every_private_field
 from comity._contracts.payloads import SCHEMAS
-from comity.client import Misuse, PayloadError, UnsealedWarning, connect_async
+from comity.client import Misuse, PayloadError, connect_async
 from tests.api.client.connection_support import connected
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
@@ -66,14 +66,16 @@ def accept_amendment(world, ucr):
     world.say("declaration.accept_amendment", OFFICER, ucr, {"amendment": pending})
 
 
-def test_each_open_call_with_a_content_warns_of_it_and_names_the_call_that_seals(world):
+def test_each_open_call_with_a_content_is_refused_and_names_the_call_that_seals(world):
     kinds = {kind for kind, schema in SCHEMAS.items() if any(each.name == "content" for each in schema.fields)}
     assert kinds == {f"declaration.{event}" for event in SEALING}
     others = {"lodge": {"home": KZ, "partner": CN}, "control_result": {"result": "corrected"}}
     for event, (who, arguments) in SEALING.items():
         fields = {"content": priced(), **others.get(event, {"reason": "checked"})}
-        with pytest.warns(UnsealedWarning, match=".*".join([re.escape("lodge("), *arguments])):
-            assert getattr(connected(world, who).declaration("OPEN").sign, event)(**fields).payload == fields
+        sign = getattr(connected(world, who).declaration("OPEN").sign, event)
+        with pytest.raises(Misuse, match=".*".join([re.escape("lodge("), *arguments])):
+            sign(**fields)
+        assert sign(**fields, in_the_open=True).payload == fields
 
 
 @pytest.mark.parametrize("event", SEALING)

@@ -37,7 +37,7 @@ def sign(key: Path, name: str, data: bytes) -> Any:
     (key.parent / name).write_bytes(data)
     return run_command(
         *("sign", "--key", key, "--as", "kz/declarant/astyk", "--kind", "declaration.lodge", "--about", UCR),
-        *("--payload", key.parent / name, "--out", key.parent / "s.cose"),
+        *("--payload", key.parent / name, "--open", "--out", key.parent / "s.cose"),
     )
 
 

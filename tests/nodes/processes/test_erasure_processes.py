@@ -120,8 +120,8 @@ def say(kind: str, who: tuple[str, ...], gateway: str, payload: dict[str, Any] |
     elif payload is not None:
         given = ("--payload", str(payload))
     Path("said.cose").unlink(missing_ok=True)
-    must("sign", *who, "--kind", kind, "--about", UCR, *given, "--out", "said.cose")
-    must("submit", "said.cose", "--gateway", gateway, "--wait", "final")
+    must("sign", *who, "--kind", kind, "--about", UCR, *given, "--open", "--out", "said.cose")
+    must("submit", "said.cose", "--open", "--gateway", gateway, "--wait", "final")
 
 
 def say_sealed(kind: str, who: tuple[str, ...], gateway: str, version: int, **more: Any) -> None:

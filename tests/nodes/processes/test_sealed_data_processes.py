@@ -27,9 +27,9 @@ envelope seal --payload lodge.json --about KZ26-000001 --hide consignee --hide v
     KZ_GATEWAY --policy border/policy/kz-kgd.policy --as kz/declarant/agro --key declarant.key --out lodge.cbor \
     --envelope lodge.envelope --openings lodge.openings
 sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000001 --payload lodge.cbor \
-    --ledger border/genesis.cbor --out lodge.cose
+    --ledger border/genesis.cbor --open --out lodge.cose
 attachment put lodge.envelope --kind envelope --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
-submit lodge.cose --gateway KZ_GATEWAY
+submit lodge.cose --open --gateway KZ_GATEWAY
 proof lodge.cose --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key --wait 10 --out lodge.tlog-proof
 document attach invoice.pdf --about KZ26-000001 --gateway KZ_GATEWAY --policy border/policy/kz-kgd.policy --as \
     kz/declarant/agro --key declarant.key
@@ -44,9 +44,9 @@ document openings KZ26-000001 --gateway KZ_GATEWAY --as kz-kgd/registrar --key \
 attachment mirror --from KZ_GATEWAY --to CN_GATEWAY --as cn-gacc/system --key cn-system.key --position mirrored
 goods split --payload parcels.json --about KZ26-000002 --out parcels.cbor --list parcels.goods
 sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000002 --payload \
-    parcels.cbor --ledger border/genesis.cbor --out parcels.cose
+    parcels.cbor --ledger border/genesis.cbor --open --out parcels.cose
 attachment put parcels.goods --kind goods --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
-submit parcels.cose --gateway KZ_GATEWAY
+submit parcels.cose --open --gateway KZ_GATEWAY
 goods show parcels.goods --statement parcels.cose
 disclosure new --statement lodge.cose --proof lodge.tlog-proof --openings lodge.openings --field consignee --out \
     consignee.disclosure
@@ -102,7 +102,7 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     assert (other.exit_code, "not_for_this_key" in other.output) == (EXIT_FAILED, True)
     # Deleting the envelope on both sides leaves the proof, the audit and the statement's answer as they were.
     registrar = ["--as", "kz-kgd/registrar", "--key", "border/authorities/kz-kgd/registrar.key"]
-    seal = json.loads(must("submit", "lodge.cose", "--gateway", gateways["kz-kgd"], "--json"))
+    seal = json.loads(must("submit", "lodge.cose", "--open", "--gateway", gateways["kz-kgd"], "--json"))
     assert seal["results"][0]["duplicate"]
     digest = hashlib.sha256(Path("lodge.envelope").read_bytes()).hexdigest()
     must("attachment", "delete", digest, "--gateway", gateways["kz-kgd"], *registrar)
@@ -121,7 +121,7 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     assert gone.exit_code == EXIT_FAILED
     must("verify", "lodge.tlog-proof", "--policy", "border/policy/kz-kgd.policy")
     must("disclosure", "verify", "consignee.disclosure", "--policy", "border/policy/kz-kgd.policy")
-    must("submit", "lodge.cose", "--gateway", gateways["kz-kgd"])
+    must("submit", "lodge.cose", "--open", "--gateway", gateways["kz-kgd"])
     policy = ["--policy", "border/policy/kz-kgd.policy"]
     must("export", "archive", "--gateway", gateways["kz-kgd"], *policy, *registrar)
     must("audit", "archive", *policy, "--jobs", "1")

@@ -36,7 +36,7 @@ def payload(tmp_path: Path) -> Path:
 
 def signed(payload: Path, key: Path, out: Path) -> Path:
     arguments = ("--as", WHO, "--key", key, "--kind", "declaration.lodge", "--about", large.UCR, "--payload", payload)
-    assert run_command("sign", *arguments, "--out", out).exit_code == EXIT_OK
+    assert run_command("sign", *arguments, "--open", "--out", out).exit_code == EXIT_OK
     return out
 
 

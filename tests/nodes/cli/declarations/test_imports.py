@@ -112,7 +112,8 @@ def test_the_payload_file_is_what_sign_takes(document: Path, key: Path, tmp_path
     out = tmp_path / "out"
     assert run_command("import", document, *SIDES, "--out", out, "--document", f"PH-77={phyto}").exit_code == EXIT_OK
     about = ("--kind", "declaration.lodge", "--about", "KZ-AGRO-2026/77", "--payload", out / "wheat.payload.json")
-    signed = run_command("sign", "--key", key, "--as", "kz/declarant/astyk", *about, "--out", tmp_path / "wheat.cose")
+    signer = ("--key", key, "--as", "kz/declarant/astyk")
+    signed = run_command("sign", *signer, *about, "--open", "--out", tmp_path / "wheat.cose")
     assert signed.exit_code == EXIT_OK, signed.output
     content: Any = parse_statement((tmp_path / "wheat.cose").read_bytes()).payload["content"]
     assert content["documents"][0]["sha256"] == hashlib.sha256(b"a certificate").digest()
