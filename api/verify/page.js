@@ -290,16 +290,17 @@ function written(shown, name, found) {
     return;
   }
   const assessment = found.assessment ?? NOT_AUTHENTIC;
-  // At a gate, the only question is whether the truck may pass now.
   const isPass = found.kind === "pass";
-  const isGood = found.holds && (isPass || (assessment.in_order === "yes" && assessment.current !== "no"));
+  const isGood = found.holds && assessment.in_order === "yes" && assessment.current !== "no";
   const isBad = !found.holds || [assessment.in_order, assessment.current].includes("no");
   // A PDF is never marked as good, because its page may be forged. One without a proof is not marked as a forgery.
   const isKnownKind = found.kind !== "unknown";
   const isUnverified = !isKnownKind || ["no_proof", "unreadable"].includes(assessment.pdf);
   shown.className = `report ${isGood && !assessment.pdf ? "holds" : isBad && !isUnverified ? "fails" : "undecided"}`;
   shown.replaceChildren(make("h2", "file", `${name}: ${KINDS[found.kind] ? t(KINDS[found.kind]) : found.kind}`));
-  if (isPass) shown.append(make("p", `gate ${isGood ? "holds" : "fails"}`, isGood ? own.mayPass : own.mayNotPass));
+  // The page sees no truck, and a valid pass may have been copied from another.
+  const atGate = found.holds ? ["gate undecided", own.comparePass] : ["gate fails", own.mayNotPass];
+  if (isPass) shown.append(make("p", ...atGate));
   const legs = (found.legs ?? [found]).filter((leg) => assessment.authentic && leg.certificate && !leg.isSuperseded);
   const form = found.holds ? found.form : null;
   if (form) shown.append(banner(form, assessment));

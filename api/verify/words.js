@@ -15,7 +15,7 @@ export const WORDS = {
   "verify.choose": ["Choose files", "Выбрать файлы", "Файлдарды таңдау", "选择文件"],
   "verify.camera": ["Scan a code", "Сканировать QR-код", "QR-кодты сканерлеу", "扫描二维码"],
   "verify.stop": ["Stop the camera", "Выключить камеру", "Камераны өшіру", "关闭摄像头"],
-  "verify.mayPass": ["MAY PASS", "ПРОЕЗД РАЗРЕШЁН", "ӨТУГЕ БОЛАДЫ", "准予通行"],
+  "verify.comparePass": ["VALID: COMPARE IT WITH THE TRUCK", "ПРОПУСК ДЕЙСТВИТЕЛЕН: СВЕРЬТЕ ЕГО С МАШИНОЙ", "РҰҚСАТТАМА ЖАРАМДЫ: ОНЫ КӨЛІКПЕН САЛЫСТЫРЫҢЫЗ", "通行证有效：请与车辆核对"],
   "verify.mayNotPass": ["MAY NOT PASS", "ПРОЕЗД ЗАПРЕЩЁН", "ӨТУГЕ БОЛМАЙДЫ", "不得通行"],
   "verify.checks": ["The checks, one by one", "Проверки по порядку", "Тексерулер тізімі", "各项检查"],
   "verify.policySource": ["A trust file lists the public keys of both customs services. Get it once from either service itself, never from the person who shows you a certificate.", "Файл доверия содержит открытые ключи обеих таможенных служб. Получите его один раз у самой таможенной службы, а не у того, кто предъявляет подтверждение.", "Сенім файлында екі кеден қызметінің ашық кілттері бар. Оны растаманы көрсеткен адамнан емес, кеден қызметінің өзінен бір рет алыңыз.", "信任文件列有双方海关的公钥。请直接向任一方海关索取一次，切勿向出示证明的人索取。"],

@@ -18,9 +18,12 @@ A pass has the thumbprint of the truck's key, with which the truck can answer a 
 ## At a gate
 
 With a pass, a gate admits a truck without a connection. It needs a current trust file, a clock that is accurate to a
-minute, and its own reading of the plate, containers and customs seals. `comity pass verify` compares only what you give
-it. A pass that was copied for another truck fails with `other_vehicle`, `other_containers` or `other_seals`. Other
-failures are `pass_expired`, `pass_not_yet_valid` and `quorum_not_met`.
+minute, and its own reading of the plate, containers and customs seals. `comity pass verify` needs all three. A pass
+that was copied for another truck fails with `other_vehicle`, `other_containers` or `other_seals`. Other failures are
+`pass_expired`, `pass_not_yet_valid` and `quorum_not_met`.
+
+`comity verify` and the verification page see no truck, so they never say "may pass". In JSON and in Python, the fact
+`may_pass` is true only if all three were compared, and otherwise null for a valid pass.
 
 Gateways issue no pass (409 `may_not_pass`) after a declaration is suspended, withdrawn or amended, or while the
 movement has a breach and is not being sent back. An earlier pass stays valid until it expires, by default after 30

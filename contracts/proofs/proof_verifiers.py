@@ -421,7 +421,10 @@ def _describe_roles(value: bytes, time_ms: int) -> str:
 
 
 def check_pass(data: bytes, context: Context) -> Verification:
-    """Verify a crossing pass against the time, and the vehicle and load observed, in `context`."""
+    """Verify a crossing pass against the time, and the vehicle and load observed, in `context`.
+
+    The fact `may_pass` of a valid pass is None unless its vehicle, containers and seals were all compared.
+    """
     checks = CheckList()
     policy = _policy(checks, context)
     crossing = later = None
@@ -437,7 +440,8 @@ def check_pass(data: bytes, context: Context) -> Verification:
             checks.not_reached(name, "a pass")
         return Verification("pass", checks.made, PASS_NOT_CHECKED)
     not_checked = _check_pass_facts(checks, crossing, context)
-    found = Verification("pass", checks.made, not_checked, pass_view(crossing))
+    view = pass_view(crossing)
+    found = Verification("pass", checks.made, not_checked, view)
     if policy is not None:
         found.tree = Checkpoint(crossing.facts.origin, crossing.facts.size, crossing.facts.root)
         found.pin = period_of(policy, [kid for kid, _ in crossing.signatures])[1]
@@ -449,6 +453,8 @@ def check_pass(data: bytes, context: Context) -> Verification:
         found.assessment = assess_pass(
             crossing.facts, signers, is_in_time="time" not in failed, may_pass=failed <= {"time"}
         )
+    if not found.holds or None not in (context.vehicle, context.containers, context.seals):
+        view["may_pass"] = found.holds
     return _with_summary(found, _pass_summary(crossing))
 
 
@@ -559,7 +565,7 @@ def pass_view(crossing: CrossingPass) -> dict[str, Any]:
         **({} if facts.trusted is None else {"trusted": list(facts.trusted)}),
         **({} if facts.baseline is None else baseline_view(facts.baseline)),
         "signers": [kid.hex() for kid, _ in crossing.signatures],
-        "may_pass": not crossing_pass.objections(facts),
+        "may_pass": False if crossing_pass.objections(facts) else None,  # only `check_pass` can say True
     }
 
 

@@ -99,4 +99,4 @@ def test_a_pass_is_read_from_a_photo(bank):
     case = Case("a.pass", crossing().encode())
     bank.prepare(case)
     bank.choose("photo.png", photo_of(encode_pass_code(case.file)))
-    assert bank.page.text(".report .gate") == "MAY PASS"
+    assert bank.page.text(".report .gate") == "VALID: COMPARE IT WITH THE TRUCK"

@@ -167,7 +167,7 @@ def test_valid_files_are_shown_as_valid_and_tampered_ones_are_not(shown: dict[st
             assert report["answers"] == [each.text for each in answers(expected.assessment)], case.name
         if expected.holds:
             held += 1
-            assert report["isGreen"] == (expected.kind == "pass" or expected.assessment.in_order == "yes"), case.name
+            assert report["isGreen"] == (expected.assessment.in_order == "yes"), case.name
             assert report["isFolded"]
             assert report["summary"], case.name
             assert all(verdict.endswith(": passes. ") for verdict in report["checks"])

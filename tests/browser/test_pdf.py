@@ -96,6 +96,7 @@ def test_a_missing_proof_damage_and_forgery_are_told_apart(page):
 def command_on(folder, data, *options, status=0):
     (folder / "file").write_bytes(data)
     (folder / "policy").write_bytes(POLICY)
+    options += ("--require", "authentic")
     return run_command("verify", folder / "file", "--policy", folder / "policy", *options, status=status).stdout
 
 

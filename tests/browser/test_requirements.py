@@ -124,7 +124,7 @@ def test_a_pass_is_read_from_the_camera_where_the_systems_reader_fails(page, url
     page.evaluate("() => { window.BarcodeDetector = class { detect = () => Promise.reject(new Error()); }; }")
     page.evaluate(CAMERA, list(photo_of(encode_pass_code(case.file))))
     page.click("#camera")
-    expect(page.locator(".report .gate")).to_have_text("MAY PASS")
+    expect(page.locator(".report .gate")).to_have_text("VALID: COMPARE IT WITH THE TRUCK")
     expect(page.locator("#video")).to_be_hidden()
 
 

@@ -38,7 +38,15 @@ stays adverse.
 An officer may correct the loaded mass as a `data_error`, which could also hide a theft. So that is resolved only when
 somebody else has weighed the same, and a second officer has agreed. The audit lists the correction either way.
 
-**An authentic file exits with 0 even if it records a loss**, unless you add `--require in-order`. One that is out of
-date does so too, unless you add `--against` and `--require current`. A journey with bad news, and a pass that may not
-be used now, always exit with 1.
+**`comity verify` exits with 0 only if a certificate or journey is authentic, in order and, with `--against`, current.**
+Other files cannot show a whole crossing, so the command asks less of them:
+
+| file | exits with 0 if it is authentic, and |
+| --- | --- |
+| a status proof | "in order" is not `no`; with `--against`, "current" is not `no`, and the source is not too old |
+| the proof of a statement, a disclosure, evidence | nothing else: it shows only that something was signed |
+| a pass | never: `comity pass verify` [compares it with the truck](#at-a-gate) |
+
+`--require authentic` drops these conditions. `--require in-order` and `--require current` each demand a `yes` of any
+file. A journey whose legs differ, and a pass that may not be used now, always exit with 1.
 """

@@ -22,7 +22,7 @@ record in the file.
 
 - **Any change counts**, because a hash cannot show what has changed. Another truck that uses the same declaration or
   permit also gives `no`.
-- An archive whose last block is over a day old gives `not_shown` instead of `yes`, and with `--require current` exit
+- An archive whose last block is over a day old gives `not_shown` instead of `yes`, and therefore exit
   status 3. `--max-age` sets another limit. A gateway has none by default, because its ledger may be quiet.
 - A source can withhold its newest checkpoint. Read the time in the answer, or refuse an old one with `--max-age`. Only
   new entries make a new checkpoint, so allow for quiet nights.

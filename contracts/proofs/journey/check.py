@@ -20,8 +20,8 @@ dispatch to that of destination.
 | `not_checked` | a trust file is missing |
 | `fails` | a certificate is invalid |
 
-`comity verify` exits with 0 only for the result `holds`. Such a journey may still have a leg that has not ended, or
-whose documents are not shown; `--require in-order` then exits with 1. If the result is `not_checked` or `fails`, no
+A journey with the result `holds` may still have a leg that has not ended, or whose documents are not shown. `comity
+verify` then exits with 1, unless you give `--require authentic`. If the result is `not_checked` or `fails`, no
 journey file or PDF is written.
 
 A journey file cannot show what happened between two legs, such as whether customs watched a transshipment. Nor can it

@@ -53,7 +53,7 @@ EXAMPLES: Final = {
     "audit": Example("audit the folder that `comity export` has written", "archive --policy kz-kgd.trust"),
     "verify": Example(
         "verify a certificate, and fail unless its crossing is in order",
-        "wheat.crossing --policy kz-kgd.trust --require in-order",
+        "wheat.crossing --policy kz-kgd.trust",
     ),
     "movement history": Example("see who signed each step of a truck's trip", "123ABC18"),
     "status": Example("ask a gateway whether the network works", "--gateway https://gateway.example"),

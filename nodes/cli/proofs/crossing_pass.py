@@ -21,6 +21,7 @@ from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.shell_commands import command
 
 QR_SCALE = 6
+_SEEN_OPTIONS = "--vehicle, --container or --no-containers, and --seal or --no-seals"
 
 
 TIME = Quantity("time", lambda text: time_ms(text) // 1000)
@@ -73,7 +74,8 @@ def fetch(
     with open_client(gateway, participant_id, key) as client:
         data = client.crossing_pass(movement or mrn_of(client, mrn, "decision"), form=form)
     write_new(out, data, PRIVATE_FILE_MODE)
-    click.echo(f"{out}: {len(data)} bytes; verify with: {command('pass', 'verify', out, '--policy', 'POLICY')}")
+    verifying = command("pass", "verify", out, "--policy", "POLICY")
+    click.echo(f"{out}: {len(data)} bytes; verify with: {verifying}, and {_SEEN_OPTIONS}")
     if qr is not None:
         _write_qr(data, qr)
 
@@ -155,9 +157,9 @@ def verify(
 ) -> None:
     """Decide offline whether the truck at a gate may pass.
 
-    Give everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
-    status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read, or the pass
-    is of a later format.
+    Say what you see on the truck: --vehicle, each --container or else --no-containers, and each --seal or else
+    --no-seals. Exit status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be
+    read, or the pass is of a later format.
     """
     from comity._contracts.kernel.identifiers import parse_container, parse_seal
     from comity._contracts.kernel.plates import parse_any_vehicle
@@ -178,7 +180,10 @@ def verify(
         containers=seen["containers"] if containers or no_containers else None,
         seals=seen["seals"] if seals or no_seals else None,
     )
-    report([(file, check_pass(read_scanned(file), context))], as_json)
+    data = read_scanned(file)
+    if None in (context.vehicle, context.containers, context.seals):
+        stop(f"a pass may have been copied, so say what you see: {_SEEN_OPTIONS}", EXIT_USAGE)
+    report([(file, check_pass(data, context))], as_json, ())
 
 
 def _check_qr_output(path: Path) -> None:

@@ -160,7 +160,7 @@ def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bo
     from comity._nodes.cli.proofs.verify import report
 
     policies = [read_policy(path) for path in policy_paths]
-    report([(file, evidence_verification(policies, read_small_file(file))) for file in files], as_json)
+    report([(file, evidence_verification(policies, read_small_file(file))) for file in files], as_json, ("authentic",))
 
 
 @evidence.command()

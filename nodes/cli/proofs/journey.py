@@ -63,7 +63,7 @@ def journey_make(files: tuple[Path, ...], policy_paths: tuple[Path, ...], out: P
     ordered = in_order_of_travel(list(legs.values()))
     by_hash = {leg.sha256: raw for raw, leg in legs.items()}
     write_new(out, encode_journey([by_hash[leg.sha256] for leg in ordered]), _FILE_MODE)
-    report([(out, verification_of(link(ordered)))], as_json)
+    report([(out, verification_of(link(ordered)))], as_json, ("authentic",))
 
 
 @journey.command("pdf")

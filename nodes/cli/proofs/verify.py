@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from datetime import timedelta
@@ -39,6 +39,9 @@ if TYPE_CHECKING:
 
 _START_BYTES = 64
 _ZIP_START = b"PK\x03\x04"
+_STALE = "is not shown to be current: update the archive, or accept its age with --max-age"
+# At a gate, the only question is whether the truck may pass now.
+_AT_GATE = {True: "MAY PASS", False: "MAY NOT PASS", None: "NOT COMPARED WITH A TRUCK"}
 
 
 @click.command()
@@ -76,8 +79,9 @@ _ZIP_START = b"PK\x03\x04"
     "--require",
     "required",
     multiple=True,
-    type=click.Choice(("in-order", "current")),
-    help="Exit with 1 unless this answer is yes too. May be repeated. current needs --against.",
+    type=click.Choice(("authentic", "in-order", "current")),
+    help="An answer that must be yes; may be repeated. With authentic, only the named answers count. current needs "
+    "--against.",
 )
 @click.option(
     "--verbose/--brief",
@@ -110,9 +114,10 @@ def verify(
 
     Of a PDF, only the attached proof is verified. Compare its page with the proven boxes that are printed here.
 
-    An authentic file can record a loss, and still exits with 0. To stop on bad news, add --require in-order.
+    A certificate or journey must be authentic, in order and, with --against, current. A status proof must have no bad
+    news. A pass needs `comity pass verify`, which compares it with the truck. --require authentic asks for less.
 
-    Exit status: 0 every check of every FILE passes, 1 a check fails or a --require is not met, 2 usage error, 3 a file
+    Exit status: 0 every FILE is as required, 1 a check fails or an answer is not as required, 2 usage error, 3 a file
     cannot be read or claims a later format, or the source is unreachable, too old, of another ledger or does not prove
     its answer.
     """
@@ -190,12 +195,12 @@ def _refuse_old_answers(found: Verification, oldest_s: int) -> None:
 def report(
     found: list[tuple[Path, Verification]],
     as_json: bool,
-    required: tuple[str, ...] = (),
+    required: tuple[str, ...],
     *,
     verbose: bool = True,
     language: str = "en",
 ) -> None:
-    """Print the verification results. Exit with 0 only if all checks pass and each `required` answer is yes."""
+    """Print the verification results. Exit with 0 only if all checks pass and each file is as `--require` asks."""
     from comity._api.messages.formatting import translate
     from comity._contracts.proofs.file_verifier import all_not_checked
 
@@ -218,19 +223,36 @@ def report(
         failed = [check for _, each in found for check in each.checks if check.code in MISSING_SIGNER_CODES]
         if failed and not any(has_advice(check.detail) for check in failed):
             click.echo(stale_policy_hint("the policy file"), err=True)
-    unmet = [
-        (file, name, each.assessment.stale and (name, answer) == ("current", "not_shown"))
-        for file, each in found
-        for name, answer in (("in-order", each.assessment.in_order), ("current", each.assessment.current))
-        if name in required and answer != "yes"
-    ]
-    for file, name, is_stale in unmet:
-        advice = ": update the archive, or accept its age with --max-age" if is_stale else ""
-        click.echo(f"{file}: --require {name} is not met{advice}", err=True)
+    unmet = [(file, shortfall) for file, each in found for shortfall in _shortfalls(each, required)]
+    for file, shortfall in unmet:
+        click.echo(f"{escape_controls(str(file))}: {shortfall}", err=True)
     unverified = [each.assessment for _, each in found if not each.holds]
-    if not all(each.later_format for each in unverified) or not all(is_stale for *_, is_stale in unmet):
+    if not all(each.later_format for each in unverified) or not all(each == _STALE for _, each in unmet):
         raise SystemExit(EXIT_FAILED)
     raise SystemExit(EXIT_UNAVAILABLE if unverified or unmet else EXIT_OK)
+
+
+def _shortfalls(found: Verification, required: tuple[str, ...]) -> Iterator[str]:
+    """Yield each way in which a file's answers are not those that `--require`, or else its kind, demands."""
+    assessment = found.assessment
+    has_defaults = found.holds and "authentic" not in required
+    is_crossing = has_defaults and found.kind in ("crossing", "journey")
+    # It lacks the records that a yes may need, but its own can say no.
+    is_status = has_defaults and found.kind == "status-proof"
+    if has_defaults and found.kind == "pass" and _may_pass(found) is None:
+        yield "was not compared with a truck: use `comity pass verify`"
+    needs_order = is_crossing or "in-order" in required or (is_status and assessment.in_order == "no")
+    if needs_order and assessment.in_order != "yes":
+        yield "is not shown to be in order"
+    is_doubted = assessment.current == "no" or assessment.stale
+    needs_current = "current" in required or (is_crossing and assessment.comparisons) or (is_status and is_doubted)
+    if needs_current and assessment.current != "yes":
+        yield _STALE if assessment.stale and assessment.current == "not_shown" else "is not shown to be current"
+
+
+def _may_pass(found: Verification) -> bool | None:
+    """Return None for a valid pass that was not compared with a truck."""
+    return found.holds and found.facts["may_pass"]
 
 
 def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> None:
@@ -245,8 +267,7 @@ def _print(file: Path, found: Verification, language: str, *, verbose: bool) -> 
         plain,
     )
 
-    # At a gate, the only question is whether the truck may pass now.
-    at_gate = "" if found.kind != "pass" else ": MAY PASS" if found.holds else ": MAY NOT PASS"
+    at_gate = f": {_AT_GATE[_may_pass(found)]}" if found.kind == "pass" else ""
     click.echo(f"{escape_controls(str(file))}: {found.kind}{at_gate}")
     for answer in answers(found.assessment, language, is_known_kind=found.kind != "unknown"):
         echo_answer(answer)

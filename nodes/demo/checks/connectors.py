@@ -182,7 +182,13 @@ class Connectors:
         require(fetched == ended, f"expected the certificates of {ended}, got those of {fetched}")
         if files:
             verified = await asyncio.to_thread(
-                run_comity, "verify", *map(str, files), "--policy", str(self._trust(authority))
+                run_comity,
+                "verify",
+                *map(str, files),
+                "--require",
+                "authentic",
+                "--policy",
+                str(self._trust(authority)),
             )
             require(verified.status == 0, f"comity verify exited with status {verified.status}: {verified.said()}")
         return f"{len(files)} certificates verify; {len(list((folder / 'stops').iterdir()))} stops were reported"

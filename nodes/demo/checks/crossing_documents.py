@@ -132,7 +132,7 @@ def verify_crossing_documents(run: DemoRun, network: Network) -> None:
         files = sorted([*run.places.papers.glob(f"*{CERTIFICATE}"), *run.places.papers.glob(f"*{TRANSPARENT}")])
         home, other = network.authorities[:2]
         policy = str(run.places.policy(other.name))
-        ended = run_comity("verify", *map(str, files), "--policy", policy, "--json")
+        ended = run_comity("verify", *map(str, files), "--require", "authentic", "--policy", policy, "--json")
         require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
         kinds = sorted({each["kind"] for each in ended.report()["proofs"]})
         require(kinds == ["crossing", "transparent-statement"], f"expected a certificate and receipts, got {kinds}")

@@ -48,7 +48,9 @@ def check_farm_goods(run: DemoRun, network: Network) -> None:
     """Verify the saved files and audit the archive, with every server stopped."""
     with run.steps.step("verify", "Status proofs and crossing certificates verify offline") as step:
         files = sorted(path for path in run.places.papers.iterdir() if path.is_file())
-        ended = run_comity("verify", *map(str, files), "--policy", str(run.places.policy(CN)), "--json")
+        ended = run_comity(
+            "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
+        )
         require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
         verified = {file.name: each for file, each in zip(files, ended.report()["proofs"], strict=True)}
         named = {document["id"] for each in verified.values() for document in each.get("documents", ())}

@@ -68,7 +68,9 @@ def verify_as_bank(run: DemoRun) -> None:
     """Add the bank's verdicts. It needs no server."""
     with run.steps.step("bank", "A bank verifies the carriers' files offline") as step:
         files = sorted(run.places.papers.glob("*/*"))
-        ended = run_comity("verify", *map(str, files), "--policy", str(run.places.policy(CN)), "--json")
+        ended = run_comity(
+            "verify", *map(str, files), "--require", "authentic", "--policy", str(run.places.policy(CN)), "--json"
+        )
         require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
         for file, proof in zip(files, ended.report()["proofs"], strict=True):
             verdicts = run.report["verdicts"][file.parent.name][file.stem]

@@ -91,9 +91,12 @@ def test_a_pass_is_too_new_only_if_both_sides_signed_it_so(tmp_path, node, versi
     )
     scanned = replace(true, file=encode_pass_code(true.file).encode())
     cases = {true: 3, scanned: 3, edited: 1, one_sided: 1, replace(true, now_s=true.now_s + 86_400): 1}
+    facts = parse_pass(known.file).facts
+    gate = ("pass", "verify", *(f"--container={each}" for each in facts.containers))
+    gate += tuple(f"--seal={each}" for each in facts.seals)
     for case, status in cases.items():
-        assert_status(tmp_path, case, status, "pass", "verify", "--at", time_text(case.now_s))
-    assert_status(tmp_path, true, 1, "pass", "verify", "--at", time_text(true.now_s), "--vehicle", "KZ/999ZZZ02")
+        assert_status(tmp_path, case, status, *gate, "--at", time_text(case.now_s), "--vehicle", facts.vehicle)
+    assert_status(tmp_path, true, 1, *gate, "--at", time_text(true.now_s), "--vehicle", "KZ/999ZZZ02")
     reports = run(node, list(cases), tmp_path)
     assert_same_answers(list(cases), reports)
     assert not any(report["holds"] for report in reports)

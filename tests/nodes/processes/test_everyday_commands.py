@@ -90,7 +90,7 @@ def test_a_held_truck_is_found_by_its_plate_and_says_what_stops_it(world):
     assert completed("movement show -c stranger", "") == []
     assert row["DECLARATIONS"] in completed("declaration release", "")
     assert "seized, 1,500" in run("movement certificate 102ABC18")
-    run(f"verify {mrn}.crossing")
+    run(f"verify {mrn}.crossing --require authentic")
     run("movement certificate 102ABC18 --out new/")
     assert (world.folder / "new" / f"{mrn}.crossing").is_file()
 

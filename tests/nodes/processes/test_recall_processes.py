@@ -145,7 +145,7 @@ class Story:
         assert self.bank(untouched)["current"] == "yes"
         new = self.certificate(self.weighed[0], "new")
         assert self.bank(new)["in_order"] == "not_yet"
-        assert "previous leg" not in run_command("verify", new, *self.trust, "--verbose", status=0).stdout
+        assert "previous leg" not in run_command("verify", new, *self.trust, "--verbose", status=1).stdout
         assert b"it read low" not in new.read_bytes()
         assert self.weighed[1].encode() not in new.read_bytes()
         with pytest.raises(NotFound):

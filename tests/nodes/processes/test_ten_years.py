@@ -259,10 +259,10 @@ def test_the_first_days_trust_file_and_one_update_verify_every_period(corridor: 
     updated = light("trust", "update", trust, "--from", corridor.url, "--wait", f"{PATIENCE_S:.0f}")
     topics = sorted(each["topic"] for each in updated["decisions"])
     assert topics == [f"log_key/{CN}"] * 3 + [f"log_key/{KZ}"] * 3 + [f"registrar_key/{CN}"]
-    offline = light("verify", *corridor.kept, "--policy", trust)
+    offline = light("verify", *corridor.kept, "--require", "authentic", "--policy", trust)
     assert [each["holds"] for each in offline["proofs"]] == [True] * 21
     assert any("retired keys" in line for line in offline["not_checked"])
-    online = light("verify", *corridor.kept, "--policy", trust, "--against", corridor.url)
+    online = light("verify", *corridor.kept, "--require", "authentic", "--policy", trust, "--against", corridor.url)
     assert all("the pass" in line for line in online["not_checked"] if "retired keys" in line)
 
     # The last validators came from snapshots, and still hand out the pins that the first ones made.
@@ -299,7 +299,7 @@ def check_plain_policies(corridor: AgeingNetwork, first_policy: Path, oldest: st
     comity("membership", "policy", *known, "--gateway", corridor.url, "--out", by_membership)
     comity("proof", oldest, *corridor.officer, "--out", proof)
     for policy in (by_governance, by_membership):
-        comity("verify", proof, *corridor.kept[-3:], "--policy", policy)
+        comity("verify", proof, *corridor.kept[-3:], "--require", "authentic", "--policy", policy)
 
 
 def check_gateway_and_archive(corridor: AgeingNetwork, first_day: Path, trust: Path) -> None:

@@ -45,7 +45,7 @@ def command(tmp_path):
 
 @pytest.mark.parametrize("language", ["en", "ru", "kk", "zh"])
 def test_a_forged_page_gets_the_true_buyer_mass_and_verdict(command, language):
-    shown = command(forged(), "--language", language).output
+    shown = command(forged(), "--language", language).stdout
     answers, boxes = shown.split(translate(language, "answer.boxes", mrns=sale().mrn))
     for text in (SELLER, BUYER, mass(30_000_000, language).replace("\xa0", " ")):
         assert text in boxes
@@ -74,7 +74,7 @@ def test_padding_is_no_damage():
 
 
 def test_programs_get_the_boxes_too(command):
-    result = command(true_pdf(), "--json")
+    result = command(true_pdf(), "--require", "authentic", "--json")
     (report,) = json.loads(result.stdout)["proofs"]
     assert (result.exit_code, report["kind"], report["assessment"]["pdf"]) == (0, "crossing", "attached")
     assert report["boxes"][sale().mrn][1]["rows"] == [[BUYER, "disclosed by the holder"]]

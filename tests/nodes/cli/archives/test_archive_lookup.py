@@ -63,7 +63,7 @@ def test_the_light_install_finds_by_days_and_writes_certificates(
     assert f"escort/{c.MRN}: " in found.stdout
     assert " since 20" in found.stdout
     certificate = tmp_path / "court" / f"{c.MRN}.crossing"
-    assert run_command("verify", certificate, *options[2:]).exit_code == EXIT_OK
+    assert run_command("verify", certificate, *options[2:], "--require", "authentic").exit_code == EXIT_OK
     assert run_command("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_FAILED
 
 

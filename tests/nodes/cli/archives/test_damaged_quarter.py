@@ -73,7 +73,16 @@ def answers(quarter):
         "find": ("find", quarter.lost, "--archive", "archive", "--no-index", *days),
         "tables": ("export", "archive", "--format", "csv", "--out", "out/tables", *days),
         "state": ("state", "export", "archive", "--at", quarter.month, "--states", "out/states"),
-        "verify": ("verify", "early.crossing", "--against", "archive", "--require", "current"),
+        "verify": (
+            "verify",
+            "early.crossing",
+            "--against",
+            "archive",
+            "--require",
+            "authentic",
+            "--require",
+            "current",
+        ),
     }
     shutil.rmtree("out", ignore_errors=True)
     return {name: run_command(*words, *TRUST) for name, words in commands.items()}
@@ -115,7 +124,7 @@ def test_an_old_archive_says_first_what_it_does_not_cover(quarter):
     days = "--from", f"{quarter.month}-11", "--to", f"{quarter.month}-28"
     (line,) = run_command("traffic", "archive", *TRUST, *days, "--allow-partial", status=0).stdout.splitlines()
     assert "Covered: none of it" in line
-    current = "--against", "archive", "--require", "current", "--max-age", 40 * 86_400
+    current = "--against", "archive", "--require", "authentic", "--require", "current", "--max-age", 40 * 86_400
     run_command("verify", "early.crossing", *TRUST, *current, status=0)
 
 

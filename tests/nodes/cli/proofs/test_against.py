@@ -29,9 +29,9 @@ def compare(tmp_path):
     later_day().book.export(tmp_path / "archive")
     (tmp_path / "policy").write_bytes(POLICY)
 
-    def run(file, *options, against=tmp_path / "archive", status=0):
+    def run(file, *options, against=tmp_path / "archive", status=0, required=("--require", "authentic")):
         (tmp_path / "file").write_bytes(later_day().files.get(file, file))
-        arguments = ("--policy", tmp_path / "policy", "--against", against, *options)
+        arguments = ("--policy", tmp_path / "policy", "--against", against, *required, *options)
         return run_command("verify", tmp_path / "file", *arguments, status=status).output
 
     return run
@@ -44,6 +44,13 @@ def test_a_later_change_is_named_and_stops_a_program_that_requires_a_current_fil
     assert "lacks records" in compare("withdrawn, cut", "--require", "current", status=1)
     assert json.loads(compare(later_day().absence, "--json", *ANY_AGE))["proofs"][0]["assessment"]["current"] == "yes"
     assert "its tree is not part of the ledger" in compare(fork()[1], status=1)
+
+
+def test_a_certificate_that_is_compared_must_be_current(compare):
+    compare("unchanged", *ANY_AGE, required=())
+    assert "is not shown to be current" in compare("ruled", *ANY_AGE, required=(), status=1)
+    assert "is not shown to be current" in compare("ruled", *ANY_AGE, required=("--require", "in-order"), status=1)
+    assert "update the archive" in compare("unchanged", required=(), status=3)
 
 
 def test_an_archive_on_a_web_server_is_compared_like_a_folder(compare, tmp_path):
@@ -78,7 +85,9 @@ def test_an_answer_older_than_the_maximum_age_is_an_error(compare, monkeypatch):
 def test_the_command_s_function_takes_one_source_as_text(compare, tmp_path, capsys):
     compare("ruled")
     with pytest.raises(SystemExit, match="0"):
-        verify.callback((tmp_path / "file",), tmp_path / "policy", None, False, against=str(tmp_path / "archive"))
+        verify.callback(
+            (tmp_path / "file",), tmp_path / "policy", None, False, str(tmp_path / "archive"), ("authentic",)
+        )
     assert "proved a later change" in capsys.readouterr().out
 
 
@@ -87,7 +96,7 @@ def test_every_leg_of_a_journey_is_compared_with_its_own_ledger(tmp_path):
     arrived, ucr = first.cross(content())
     onward, _ = second.cross(content(cites=[citation(arrived, ucr)]), until="unload")
     (tmp_path / "a.journey").write_bytes(encode_journey([arrived, onward]))
-    arguments = ["verify", tmp_path / "a.journey", "--require", "current"]
+    arguments = ["verify", tmp_path / "a.journey", "--require", "authentic", "--require", "current"]
     for name, border in (("first", first), ("second", second)):
         border.declare(content())
         export(border, tmp_path / name)

@@ -1,4 +1,4 @@
-"""`comity verify` prints the three answers, and stops a program on bad news only if asked to."""
+"""`comity verify` prints the three answers, and stops a program on bad news unless asked not to."""
 
 import json
 import zipfile
@@ -33,16 +33,32 @@ def verify(tmp_path):
 
 
 @pytest.mark.parametrize("answer", SCRIPTS)
-def test_an_authentic_file_exits_with_0_unless_it_must_be_in_order(verify, answer):
-    plain, required = verify(answer, "--json"), verify(answer, "--require", "in-order")
-    (found,) = json.loads(plain.stdout)["proofs"]
-    assert (plain.exit_code, found["holds"], found["assessment"]["in_order"]) == (0, True, answer)
-    assert required.exit_code == (0 if answer == "yes" else 1)
-    assert ("--require in-order is not met" in required.stderr) == (answer != "yes")
+@pytest.mark.parametrize("options", [(), ("--require", "in-order")])
+def test_a_certificate_exits_with_0_only_if_it_is_in_order(verify, answer, options):
+    result = verify(answer, *options)
+    assert result.exit_code == (0 if answer == "yes" else 1)
+    assert ("is not shown to be in order" in result.stderr) == (answer != "yes")
 
 
-def test_one_bad_file_among_good_ones_fails_the_requirement(verify):
-    assert verify("yes no yes", "--require", "in-order").exit_code == 1
+@pytest.mark.parametrize("answer", SCRIPTS)
+def test_a_program_may_ask_only_whether_it_is_authentic(verify, answer):
+    result = verify(answer, "--require", "authentic", "--json")
+    (found,) = json.loads(result.stdout)["proofs"]
+    assert result.exit_code == 0
+    assert found["assessment"]["in_order"] == answer
+
+
+def test_one_bad_file_among_good_ones_fails(verify):
+    assert verify("yes no yes").exit_code == 1
+
+
+def test_a_status_proof_fails_only_on_bad_news(verify, tmp_path):
+    chain = SignedChain().send(DECLARED[0])
+    (tmp_path / "lodged").write_bytes(chain.status_proof(f"declaration/{c.UCR}"))
+    (tmp_path / "absent").write_bytes(chain.status_proof("declaration/NEVER-LODGED"))
+    assert verify("lodged").exit_code == 0
+    assert verify("absent").exit_code == 1
+    assert verify("absent", "--require", "authentic").exit_code == 0
 
 
 def test_a_withdrawal_is_printed_above_the_checks(verify):

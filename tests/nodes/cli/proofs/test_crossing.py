@@ -42,7 +42,7 @@ def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install
     assert "is discharged; custody has been with cn-gacc" in done.stdout
     assert "In order:  NOT SHOWN." in done.stdout
     assert out.stat().st_mode & 0o077 == 0
-    verified = run_light("verify", out, *policy_of(archive), "--verbose")
+    verified = run_light("verify", out, *policy_of(archive), "--require", "authentic", "--verbose")
     assert verified.returncode == EXIT_OK, verified.stdout
     for line in (
         "Authentic: Yes.",
@@ -72,7 +72,7 @@ def test_without_declarations_none_of_their_content_is_in_the_file(archive: Path
     arguments = ("--movement", c.MRN, *policy_of(archive), "--out", out, "--without-declarations")
     assert run_command("crossing", "make", archive, *arguments).exit_code == EXIT_OK
     assert b"Tacheng" not in out.read_bytes()
-    result = run_command("verify", out, *policy_of(archive), "--verbose")
+    result = run_command("verify", out, *policy_of(archive), "--require", "authentic", "--verbose")
     assert result.exit_code == EXIT_OK
     assert f"declarations {c.UCR}" in result.output
 
@@ -99,7 +99,10 @@ def test_an_altered_archive_or_one_of_another_log_gives_no_certificate(archive: 
     stranger = tmp_path / "stranger.policy"
     stranger.write_bytes(corridor.policy_text("kz").replace(b"group both all", b"group both any"))
     assert run_command("crossing", "make", archive, "--policy", stranger, *arguments).exit_code == EXIT_OK
-    assert run_command("verify", tmp_path / "a.crossing", *policy_of(archive)).exit_code == EXIT_OK
+    assert (
+        run_command("verify", tmp_path / "a.crossing", *policy_of(archive), "--require", "authentic").exit_code
+        == EXIT_OK
+    )
 
 
 @pytest.mark.parametrize(
@@ -147,7 +150,7 @@ def test_a_gateway_is_asked_as_the_named_participant_and_for_the_declarations_to
     made = run_command("crossing", "make", *caller, "--movement", c.MRN, *policy_of(archive), "--out", out)
     assert made.exit_code == EXIT_OK, made.output
     assert asked == [(url, "kz-kgd/officer", "officer.key"), (c.MRN, True)]
-    assert run_command("verify", out, *policy_of(archive)).exit_code == EXIT_OK
+    assert run_command("verify", out, *policy_of(archive), "--require", "authentic").exit_code == EXIT_OK
 
 
 def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from datetime import UTC, datetime
 from io import BytesIO
 from pathlib import Path
@@ -14,6 +15,7 @@ from comity._contracts.proofs.pass_code import encode_pass_code
 from comity._ledger.parsing.codes import RUSSIAN_KEYS
 from comity._nodes.cli.proofs.crossing_pass import QR_SCALE
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
+from comity.verify import Context, verify_file
 from tests.support.commands import run_command
 from tests.support.nodes.light_install import run_light
 from tests.support.proofs.proving import AT_S, POLICY, signed, started
@@ -21,12 +23,10 @@ from tests.support.proofs.proving import AT_S, POLICY, signed, started
 FACTS = started().facts()
 AT = datetime.fromtimestamp(AT_S, UTC).isoformat()
 LATER = datetime.fromtimestamp(FACTS.until_s + 120, UTC).isoformat()
-SEEN = (
-    "--vehicle",
-    FACTS.vehicle,
-    *(word for each in FACTS.containers for word in ("--container", each)),
-    *(word for each in FACTS.seals for word in ("--seal", each)),
-)
+VEHICLE = ("--vehicle", FACTS.vehicle)
+CONTAINERS = tuple(word for each in FACTS.containers for word in ("--container", each))
+SEALS = tuple(word for each in FACTS.seals for word in ("--seal", each))
+SEEN = (*VEHICLE, *CONTAINERS, *SEALS)
 
 
 @pytest.fixture
@@ -42,6 +42,40 @@ def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
     assert result.exit_code == EXIT_OK, result.output
     assert "holds" in result.output
     assert "not checked:" in result.output
+    assert "pass: MAY PASS" in result.output
+
+
+@pytest.mark.parametrize("seen", [(), (*VEHICLE, *CONTAINERS), (*VEHICLE, *SEALS), (*CONTAINERS, *SEALS)])
+def test_a_gate_must_say_all_that_it_sees(gate: Path, seen: tuple[str, ...]) -> None:
+    result = run_command("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *seen)
+    assert result.exit_code == EXIT_USAGE
+    assert "MAY PASS" not in result.output
+
+
+def test_verify_admits_no_truck_because_it_compares_none(gate: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("time.time", lambda: AT_S)
+    result = run_command("verify", "a.pass", "--policy", "kz.policy")
+    assert result.exit_code == EXIT_FAILED
+    assert "pass: NOT COMPARED WITH A TRUCK" in result.stdout
+    assert "comity pass verify" in result.stderr
+    run_command("verify", "a.pass", "--policy", "kz.policy", "--require", "authentic", status=EXIT_OK)
+
+
+@pytest.mark.parametrize(
+    ("changes", "may_pass"),
+    [
+        ({}, True),
+        ({"vehicle": None}, None),
+        ({"containers": None}, None),
+        ({"seals": None}, None),
+        ({"seals": ()}, False),
+        ({"at_s": FACTS.until_s + 120}, False),
+    ],
+)
+def test_a_program_reads_may_pass_only_for_the_truck_that_it_compared(changes: dict, may_pass: bool | None) -> None:
+    seen = Context(POLICY, AT_S, vehicle=FACTS.vehicle, containers=FACTS.containers, seals=FACTS.seals)
+    found = verify_file(signed(FACTS).encode(), "", replace(seen, **changes))
+    assert found.facts["may_pass"] is may_pass
 
 
 @pytest.mark.parametrize(
@@ -49,10 +83,10 @@ def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
     [
         (("--at", LATER, *SEEN), "pass expired 120 s ago"),
         (("--at", "2020-01-01T00:00:00+05:00", *SEEN), "not valid for another"),
-        (("--at", AT, "--vehicle", "KZ/999XXX02"), "pass is for other vehicle"),
-        (("--at", AT, "--no-seals"), "pass is for other seals"),
-        (("--at", AT, "--no-containers"), "pass is for other containers"),
-        ((), "pass "),
+        (("--at", AT, "--vehicle", "KZ/999XXX02", *CONTAINERS, *SEALS), "pass is for other vehicle"),
+        (("--at", AT, *VEHICLE, *CONTAINERS, "--no-seals"), "pass is for other seals"),
+        (("--at", AT, *VEHICLE, *SEALS, "--no-containers"), "pass is for other containers"),
+        (SEEN, "pass "),
     ],
 )
 def test_an_invalid_pass_exits_with_1_and_gives_the_reason(gate: Path, arguments: tuple[str, ...], says: str) -> None:
@@ -124,7 +158,7 @@ def test_show_prints_the_pass_and_marks_it_as_not_verified(gate: Path) -> None:
     assert "NOT VERIFIED" in result.output
     assert FACTS.vehicle in result.output
     shown = json.loads(run_command("pass", "show", "a.pass", "--json").stdout)
-    assert (shown["mrn"], shown["until_s"], shown["may_pass"]) == (FACTS.mrn, FACTS.until_s, True)
+    assert (shown["mrn"], shown["until_s"], shown["may_pass"]) == (FACTS.mrn, FACTS.until_s, None)
 
 
 @pytest.mark.parametrize("suffix", ["svg", "png"])

@@ -183,9 +183,9 @@ def test_verify_against_an_archive_tells_a_backdated_file_from_a_real_one(trust,
     real, forged = tmp_path / "real.crossing", tmp_path / "forged.crossing"
     real.write_bytes(three_periods()[1][0].documents[-1].file)
     forged.write_bytes(invented()[-1].file)
-    assert "retired keys" in run("verify", forged, "--policy", trust)
+    assert "retired keys" in run("verify", forged, "--policy", trust, "--require", "authentic")
     assert "is not part of the ledger" in run("verify", forged, "--policy", trust, "--against", archive, status=1)
-    assert "retired keys" not in run("verify", real, "--policy", trust, "--against", archive)
+    assert "retired keys" not in run("verify", real, "--policy", trust, "--against", archive, "--require", "authentic")
     short = Periods().export(tmp_path / "short")
     assert "key_retired" in run("verify", real, "--policy", trust, "--against", short, status=3)
 
