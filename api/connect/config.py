@@ -99,6 +99,7 @@ class Input:
     defaults: Mapping[str, Any] = field(default_factory=dict)  # for fields that a message lacks
     declarants: Mapping[str, str] = field(default_factory=dict)  # participant ids by business number; `*` for others
     carrier: str = ""
+    has_implied_kinds: bool = False  # whether `kinds` follow from `codes` and `declarants`
     amends: Annotated[bool, Key("amend")] = False
     # Whether the sender gives no two messages the same id.
     has_unique_ids: Annotated[bool, Key("unique_ids")] = True

@@ -74,14 +74,23 @@ legal_basis = { agreement = "Smart Customs", article = "4", effective = 2025-07-
 
 [in.tacheng]
 folder = "from-tacheng"
+kinds = ["declaration.lodge"]         # all that it may sign
 mappings = "suppliers"                # saved answers about spreadsheets
 encoding = "gb18030"                  # of CSV files, if they are not in UTF-8
 sheet_fields = { destination_country = "KZ" }   # as `comity import --set`
 ```
 
-**Whoever can write to an input decides in your name.** By default, the connector signs any kind of statement that
-arrives there, except those of `registry` and `governance`. Set the input's `kinds` to exactly the kinds that it may
-sign.
+**Whoever can write to an input decides in your name.** So an input signs only what it is set up for:
+
+| it has | it signs |
+| --- | --- |
+| `declarants` | `lodge`, and with `amend = true` also `request_amendment` |
+| `codes` | the kinds that they name, except those of `registry` and `governance` |
+| a code for `release_import` or `clear_import` | also `assign_import` and `cancel_import`, which record refused goods |
+| `kinds` | exactly these, whatever else it has |
+
+Any other use needs `kinds`, such as a trader's own declarations, or import declarations and their receipts. `comity
+connect check` prints what each input signs, and the line to add. A message of another kind becomes a dead letter.
 
 Under `paths`, you say where each value is in your system's messages. In XML, a path starts below the root element. If
 it begins with `/`, it includes the root, and matches only messages with that root.
@@ -93,6 +102,7 @@ for the files with which the declarant can later disclose a sealed field.
 from __future__ import annotations
 
 import base64
+import json
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import astuple, replace
@@ -117,6 +127,7 @@ from comity._api.connect.config import (
 )
 from comity._api.connect.followers import events
 from comity._api.documents.formats.exporting import format_names
+from comity._api.documents.inbound.procedure import AFTER_APPROVAL
 from comity._api.runtime.proxies import is_loopback
 from comity._contracts.catalogue import CONTRACTS, kind_parts
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
@@ -133,6 +144,11 @@ _LEAST_SECRET_BYTES = 24  # as Standard Webhooks asks
 _NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
 # An input signs these only if its `kinds` name them.
 _RESERVED_CONTRACTS = ("registry", "governance")
+# What import declarations and their receipts lead to.
+IMPORT_KINDS = frozenset(each for each in SCHEMAS if each.startswith("declaration.") and each.endswith("_import"))
+_APPROVALS = frozenset(f"declaration.{event}" for event in AFTER_APPROVAL)
+# An approval may be that of a refusal, which would stay unrecorded without these.
+_REFUSAL_KINDS = frozenset({"declaration.assign_import", "declaration.cancel_import"})
 _NO_SUCH_FIELD = (
     "no statement has such a field: see its contract's page, such as docs/reference/contract-declaration.md#payloads"
 )
@@ -342,25 +358,50 @@ def _input(name: str, table: ConfigTable, taken: set[str | Path]) -> Input:
         transport = read_fields(Folder, table, path=_folder(table, taken).path)
     else:
         transport = _listener(table) if key == "listen" else _amqp(table, "queue")
+    has_implied_kinds = "kinds" not in table
     kinds = _kinds(table, SCHEMAS, [each for each in SCHEMAS if kind_parts(each)[0] not in _RESERVED_CONTRACTS])
     paths = _optional_table(table, "paths", ConfigTable.text)
     if paths and ("code" not in paths or paths.keys() & {"kind", "payload"}):
         raise table.fault("paths", "expected the path of code, and none of kind or payload")
     for unknown in sorted(paths.keys() - FIELD_NAMES - {"id", "code", "subject", "reference"}):
         raise table.fault("paths", f"{unknown}: {_NO_SUCH_FIELD}")
-    return read_table(
+    source = read_table(
         Input,
         table,
         {"carrier": _participant},
         name=name,
         transport=transport,
         kinds=kinds,
+        has_implied_kinds=has_implied_kinds,
         codes=_optional_table(table, "codes", lambda codes, code: _code_steps(codes, code, kinds)),
         paths=paths,
         defaults=_optional_table(table, "defaults", _default),
         declarants=_optional_table(table, "declarants", _participant),
         sheet_fields=_optional_table(table, "sheet_fields", ConfigTable.text),
     )
+    return replace(source, kinds=_implied_kinds(source, table)) if has_implied_kinds else source
+
+
+def _implied_kinds(source: Input, table: ConfigTable) -> frozenset[str]:
+    """Return the kinds that an input's codes and declarants stand for."""
+    lodging = {"declaration.lodge", *(["declaration.request_amendment"] if source.amends else [])}
+    kinds = {step.kind for steps in source.codes.values() for step in steps}
+    if kinds & _APPROVALS:
+        kinds |= _REFUSAL_KINDS
+    if source.declarants:
+        kinds |= lodging
+    if not kinds:
+        raise table.fault(
+            "kinds",
+            f"expected all that this input may sign, because it has no codes or declarants: to lodge, add "
+            f"{kinds_line(lodging)}; for import declarations and receipts, add {kinds_line(IMPORT_KINDS)}",
+        )
+    return frozenset(kinds)
+
+
+def kinds_line(kinds: Collection[str]) -> str:
+    """Return the line of an input's table that allows exactly these kinds."""
+    return f"kinds = {json.dumps(sorted(kinds))}"
 
 
 def _optional_table(table: ConfigTable, key: str, read: Any) -> dict[str, Any]:

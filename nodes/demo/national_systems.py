@@ -65,6 +65,7 @@ from = {first}
 [in.customs]
 folder = "from-customs"
 settle_s = 0.2
+kinds = ["declaration.*"]
 
 [in.customs.defaults]
 reason = "accepted by the national system"

@@ -18,6 +18,7 @@ from comity._api.connect.config import (
     Amqp,
     ConnectorConfig,
     Folder,
+    Input,
     Listener,
     Routine,
     Tables,
@@ -37,6 +38,7 @@ from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.bridges.check import BridgeCheckResult as Result
 from comity._nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
+from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
 
 # Fields that a message brings along without a path for them.
 _IMPLIED_FIELDS = ("number", "version")
@@ -47,6 +49,7 @@ def check_connector(config: ConnectorConfig, secrets: Secrets) -> list[Result]:
     results += _ledger(config, secrets)
     results += (_transport(f"out.{each.name}", each.transport, min(each.kinds)) for each in config.outputs)
     results += (_transport(f"in.{each.name}", each.transport) for each in config.inputs)
+    results += (result for each in config.inputs for result in _signed_kinds(each))
     results += (_openings(each.name, each.openings) for each in config.inputs if each.openings is not None)
     results += _ports(config)
     if config.tables is not None:
@@ -68,6 +71,13 @@ def _tables(tables: Tables, path: Path) -> Result:
     except (OSError, LedgerError) as error:
         return Result(what, str(error), unavailable=isinstance(error, OSError))
     return Result(what)
+
+
+def _signed_kinds(source: Input) -> Iterator[Result]:
+    yield Result(f"in.{source.name}: signs only {', '.join(sorted(source.kinds))}")
+    if source.has_implied_kinds and not source.kinds >= IMPORT_KINDS:
+        line = kinds_line(source.kinds | IMPORT_KINDS)
+        yield Result(f"in.{source.name}: if your customs system puts import declarations or receipts there, add {line}")
 
 
 def _openings(name: str, folder: Path) -> Result:

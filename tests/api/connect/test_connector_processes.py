@@ -5,6 +5,7 @@ import datetime
 import json
 import multiprocessing
 import random
+import re
 import shutil
 import socket
 import sqlite3
@@ -42,7 +43,8 @@ pytestmark = pytest.mark.processes
 KZ_SYSTEM, CN_SYSTEM = f"{KZ}/system", f"{CN}/system"
 LATE_TRIP = 72
 WHEAT = (EXAMPLES / "wheat-r055.xml").read_bytes()
-INBOX = '[in.system]\nfolder = "in"\nsettle_s = 0\n'
+KINDS = 'kinds = ["declaration.*"]\n'
+INBOX = f'[in.system]\n{KINDS}folder = "in"\nsettle_s = 0\n'
 SINGLE_WINDOW = f'{INBOX}amend = true\ndeclarants = {{ "000140000017" = "{TRADER}" }}\n'
 
 
@@ -213,6 +215,20 @@ def test_early_answers_wait_and_late_or_bad_ones_stop_nothing(world, tmp_path):
     assert world.record(ucr)["status"] == "accepted"
 
 
+def test_a_brokers_folder_cannot_decide_and_check_says_what_it_signs(world, tmp_path):
+    ucr, _, _ = world.numbers()
+    tables = f'[in.broker]\nfolder = "in"\nsettle_s = 0\ndeclarants = {{ "*" = "{TRADER}" }}\n'
+    home = world.connector(tmp_path, KZ_SYSTEM, tables)
+    world.say("declaration.lodge", TRADER, ucr, {"home": KZ, "partner": CN, "content": c.content()})
+    home.drop("register.json", decision("register", ucr))
+    home.command("run", "--once", status=None)
+    assert world.kinds(ucr) == ["lodge"]
+    assert "may not sign" in home.dead_letters("broker")["register.json"]
+    checked = home.command("check").stdout
+    assert "ok  in.broker: signs only declaration.lodge\n" in checked
+    assert re.search(r'add kinds = \[.*"declaration.declare_import".*"declaration.lodge".*\]', checked)
+
+
 def test_an_answer_that_has_waited_too_long_is_a_dead_letter(world, tmp_path):
     home = world.connector(tmp_path, KZ_SYSTEM, INBOX, settings="patience_hours = 0")
     home.drop("orphan.json", decision("register", "KZ-NEVER-LODGED"))
@@ -245,7 +261,7 @@ def test_webhooks_survive_a_receiver_that_is_down_and_messages_that_it_chokes_on
     tables = (
         f'[out.hook]\nwebhook = "http://127.0.0.1:{port}/"\nsecret_file = "secret"\nfrom = {first}\n'
         'subjects = ["KZ-TEST-*"]\n'
-        f'[in.system]\nlisten = "127.0.0.1:{listen}"\nsecret_file = "secret"\n'
+        f'[in.system]\n{KINDS}listen = "127.0.0.1:{listen}"\nsecret_file = "secret"\n'
     )
     home = world.connector(tmp_path, KZ_SYSTEM, tables, settings=f'metrics = "127.0.0.1:{metrics}"')
     assert "NO  out.hook" in home.command("check", status=3).stdout
@@ -315,7 +331,7 @@ def test_queues_of_a_real_broker_that_is_down_at_first(world, tmp_path):
         tables = (
             f'[out.events]\n{common}queue = "events"\nsubjects = ["{ucr}"]\nfrom = {first}\n'
             f'[out.drafts]\n{common}exchange = "amq.topic"\nformat = "cn-decmessage"\nfrom = {first}\n'
-            f'[in.system]\n{common}queue = "decisions"\n'
+            f'[in.system]\n{KINDS}{common}queue = "decisions"\n'
         )
         home = world.connector(tmp_path, KZ_SYSTEM, tables)
         home.command("check", status=3)
@@ -398,7 +414,7 @@ def names_and_rights_are_checked(world, broker, tmp_path):
 
 
 def test_a_single_run_decides_a_file_that_is_taken_while_all_else_is_idle(world, tmp_path, monkeypatch):
-    home = world.connector(tmp_path, KZ_SYSTEM, '[in.system]\nfolder = "in"\nsettle_s = 2\n')
+    home = world.connector(tmp_path, KZ_SYSTEM, f'[in.system]\n{KINDS}folder = "in"\nsettle_s = 2\n')
     ucr = world.lodged()[0]
     home.once()
     store = FolderReader._store

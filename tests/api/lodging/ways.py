@@ -127,6 +127,7 @@ def by_envelope_seal(world, folder, event, form, goods):
 def connector_of(world, folder, who, settings="", form=JSON):
     fields = ", ".join(f'{name} = "{value}"' for name, value in _fields(form).items())
     tables = f'[in.files]\nfolder = "in"\nsettle_s = 0\namend = true\nsheet_fields = {{ {fields} }}\n'
+    tables += 'kinds = ["declaration.*"]\n'
     return world.connector(folder, who, tables, settings=settings)
 
 

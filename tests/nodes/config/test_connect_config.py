@@ -11,6 +11,8 @@ from tests.support.connectors.receiver import SECRET
 
 HEAD = 'gateway = "http://127.0.0.1:1"\npolicy = "t"\nparticipant = "kz-kgd/system"\nkey = "k"\ndata = "data"\n'
 OUT, IN = '[out.a]\nfolder = "out"\n', '[in.b]\nfolder = "in"\n'
+LODGES = 'kinds = ["declaration.lodge"]\n'
+BROKER = IN + 'declarants = { "*" = "kz/agro" }\n'
 
 
 def load(folder, text):
@@ -81,18 +83,18 @@ def test_the_behaviour_of_release_0_3_0_is_a_choice(tmp_path, is_set):
     hook = '[out.a]\nwebhook = "https://customs.example/"\nsecret_file = "secret"\n'
     queue = '[in.b]\namqp = "amqps://me@mq.example"\npassword_file = "amqp.password"\nqueue = "q"\n'
     hook += "delivered_on_409 = true\ntrust_refusals = true\n" * is_set
-    config = load(tmp_path, HEAD + hook + queue + "create_queue = true\n" * is_set)
+    config = load(tmp_path, HEAD + hook + queue + LODGES + "create_queue = true\n" * is_set)
     (output,), (source,) = config.outputs, config.inputs
     assert [output.transport.delivered_on_409, output.trusts_refusals, source.transport.creates_queue] == [is_set] * 3
 
 
 def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_path):
     drafts = OUT + 'format = "cn-decmessage"\nprofiles = "importers"\n'
-    sheets = IN + 'mappings = "suppliers"\nunique_ids = false\nignore_unknown_references = true\n'
+    sheets = BROKER + 'mappings = "suppliers"\nunique_ids = false\nignore_unknown_references = true\n'
     sheets += "answers_by_first_reference = true\n"
     sheets += '[in.b.sheet_fields]\n"consignor.name" = "塔城"\ndispatch_country = "CN"\n'
-    queue = '[in.c]\namqp = "amqps://me@mq.example/?heartbeat=30"\npassword_file = "amqp.password"\nqueue = "q"'
-    config = load(tmp_path, HEAD + drafts + sheets + queue)
+    queue = '[in.c]\namqp = "amqps://me@mq.example/?heartbeat=30"\npassword_file = "amqp.password"\nqueue = "q"\n'
+    config = load(tmp_path, HEAD + drafts + sheets + queue + LODGES)
     given, plain = config.inputs
     assert config.outputs[0].profiles == tmp_path / "importers"
     assert (given.mappings, given.has_unique_ids) == (tmp_path / "suppliers", False)
@@ -100,6 +102,41 @@ def test_spreadsheets_and_profiles_are_set_with_paths_relative_to_the_file(tmp_p
     assert (given.answers_by_first_reference, plain.answers_by_first_reference) == (True, False)
     assert given.sheet_fields == {"consignor.name": "塔城", "dispatch_country": "CN"}
     assert (plain.mappings, plain.sheet_fields, plain.has_unique_ids) == (None, {}, True)
+
+
+@pytest.mark.parametrize(
+    ("tables", "events"),
+    [
+        (BROKER, {"lodge"}),
+        (BROKER + "amend = true", {"lodge", "request_amendment"}),
+        (BROKER + 'codes = { A = ["declaration.register", "declaration.accept"] }', {"lodge", "register", "accept"}),
+        (IN + 'amend = true\ncodes = { R = "declaration.release" }', {"release"}),
+        (
+            IN + 'codes = { R = "declaration.release_import" }',
+            {"release_import", "assign_import", "cancel_import"},
+        ),
+        (BROKER + 'kinds = ["declaration.release"]', {"release"}),
+    ],
+)
+def test_an_input_signs_only_what_it_is_set_up_for(tmp_path, tables, events):
+    (source,) = load(tmp_path, HEAD + tables).inputs
+    assert source.kinds == {f"declaration.{event}" for event in events}
+
+
+def test_an_input_that_is_set_up_for_nothing_is_told_the_line_that_it_needs(tmp_path):
+    with pytest.raises(ConfigError, match=r"in\.b\.kinds") as raised:
+        load(tmp_path, HEAD + IN + "amend = true\n")
+    lodging, imports = re.findall(r"kinds = \[.*?\]", str(raised.value))
+    assert load(tmp_path, HEAD + IN + lodging).inputs[0].kinds == {
+        "declaration.lodge",
+        "declaration.request_amendment",
+    }
+    assert "declaration.declare_import" in load(tmp_path, HEAD + IN + imports).inputs[0].kinds
+
+
+def test_a_code_alone_does_not_let_an_input_change_the_registry(tmp_path):
+    with pytest.raises(ConfigError, match="that this input may sign"):
+        load(tmp_path, HEAD + IN + 'codes = { S = "registry.suspend" }')
 
 
 def test_the_examples_of_the_manual_make_one_valid_file(tmp_path):
