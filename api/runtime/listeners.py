@@ -25,6 +25,17 @@ def listening_addresses(host: str) -> list[str]:
     return addresses
 
 
+def bind_exactly(host: str, port: int) -> list[socket.socket]:
+    """Bind as `bind_listeners` does, but never let a name stand for all addresses. Raises OSError.
+
+    This is for a port without authentication, which only its network protects.
+    """
+    if not is_ip_address(host) and _OWN_NAME_PLACEHOLDER in system_addresses(host):
+        advice = "give the IP address at which the devices reach this machine"
+        raise OSError(errno.EADDRNOTAVAIL, f"the hosts file gives {host} the address {_OWN_NAME_PLACEHOLDER}: {advice}")
+    return bind_listeners(host, port)
+
+
 def _host_and_port(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 

@@ -25,8 +25,8 @@ the terminal's private key.
 | `readings.kind` | `message`, `vehicle`, `containers`, `seals`, `photo`, `pass` (QR text), `hikvision` or `dahua` |
 | `readings.preset`, `map` | instead of `kind`: a [known reader](#drivers), or [its paths](#mapping-a-reader) |
 | `readings.reads` | the fields of [the lane's message](#the-lanes-message) that it sends, such as `["plate", "tags"]` |
-| `readings.required` | true for [another system](docs/reference/lanes.md#other-systems) whose yes the lane needs |
-| `readings.yes_needs_plate` | true to ignore its `yes` without a plate |
+| `readings.required` | false lets trucks pass while [another system](docs/reference/lanes.md#other-systems) is silent |
+| `readings.yes_needs_plate` | false takes its `yes` without a plate for the truck in the lane |
 | `readings.direction` | what it reports of an arriving truck: `forward`, `reverse` or `any` (a rear camera's default) |
 | `readings.field` | the JSON path of the value, such as `result.0.plate` |
 | `readings.country` | the country under which an unknown plate is shown, or a list to choose from by its shape |
@@ -189,7 +189,8 @@ def _rules(
     signs: tuple[str, ...],
 ) -> LaneRules:
     devices = (*(kind for each in readings for kind in each.provides), *(("weighbridge",) if weighbridge else ()))
-    required = tuple(each.name for each in readings if each.required)
+    systems = [each for each in readings if "answer" in each.reads]
+    required = tuple(each.name for each in systems if each.required)
     if devices.count("weighbridge") > 1 or devices.count("presence") > 1:
         raise table.fault("readings", "expected at most one source of the mass, and one of the presence")
     if len(required) > MAX_SYSTEMS:
@@ -202,7 +203,7 @@ def _rules(
         devices=devices,
         signs=signs,
         required=required,
-        yes_needs_plate=tuple(each.name for each in readings if each.yes_needs_plate),
+        yes_needs_plate=tuple(each.name for each in systems if each.yes_needs_plate and "plate" in each.reads),
         weighs_net=weighbridge is not None and weighbridge.value == "Net",
         reads_trailers="trailer" in devices,
     )
@@ -239,8 +240,9 @@ def _readings(table: ConfigTable, broker: Broker | None, http: bool) -> tuple[tu
             raise item.fault("name", f"expected a unique name without /, got {name!r}")
         country, *more = _countries(item) if "country" in item else ("",)
         known = {"name": name, "country": country, "more_countries": tuple(more), **_mapped(item)}
+        stated = {key for key in ("required", "yes_needs_plate") if key in item}
         readings[name] = read_fields(ReaderConfig, item, **known)
-        _check_reads(item, readings[name])
+        _check_reads(item, readings[name], stated)
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):
@@ -264,7 +266,8 @@ def _mapped(table: ConfigTable) -> dict[str, Any]:
     return {"kind": "message", "mapping": mapping, "reads": reads, "of_trailer": is_at_rear}
 
 
-def _check_reads(table: ConfigTable, reader: ReaderConfig) -> None:
+def _check_reads(table: ConfigTable, reader: ReaderConfig, stated: set[str]) -> None:
+    """`stated` has the settings for an answer that the file gives, since their defaults suit any reader."""
     reads = {*reader.reads}
     if reader.kind != "message" and reads:
         raise table.fault("reads", 'expected it only with kind = "message"')
@@ -274,9 +277,9 @@ def _check_reads(table: ConfigTable, reader: ReaderConfig) -> None:
         raise table.fault("reads", "expected only plate beside answer; declare another reader for the rest")
     if "answer" in reads and len(reader.name) > MAX_NAME_CHARS:
         raise table.fault("name", f"expected at most {MAX_NAME_CHARS} characters, since it goes on record")
-    if reader.required and "answer" not in reads:
+    if "required" in stated and reader.required and "answer" not in reads:
         raise table.fault("required", 'expected it only with kind = "message" and "answer" in reads')
-    if reader.yes_needs_plate and reads != {"answer", "plate"}:
+    if "yes_needs_plate" in stated and reader.yes_needs_plate and reads != {"answer", "plate"}:
         raise table.fault("yes_needs_plate", 'expected it only with "answer" and "plate" in reads')
 
 

@@ -6,6 +6,7 @@ from contextlib import ExitStack, closing
 from datetime import UTC, datetime
 
 import httpx
+import pytest
 import standardwebhooks
 from starlette.applications import Starlette
 
@@ -56,3 +57,10 @@ def test_silent_connections_do_not_keep_a_webhook_from_a_connector():
             silent.enter_context(socket.create_connection(("127.0.0.1", port)))
         with httpx.Client(trust_env=False, timeout=PATIENCE_S) as client:
             assert client.post(f"http://127.0.0.1:{port}", content="{}", headers=headers).status_code == 202
+
+
+def test_a_lane_refuses_a_name_that_would_stand_for_all_addresses(monkeypatch):
+    monkeypatch.setattr("comity._api.runtime.listeners.system_addresses", lambda host: ["127.0.1.1"])
+
+    with pytest.raises(OSError, match="give the IP address"):
+        ReadingServer(Starlette(), "gate-computer", 0)

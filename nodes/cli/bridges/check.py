@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from comity._api.runtime.listeners import bind_listeners, close_listeners
+from comity._api.runtime.listeners import bind_exactly, close_listeners
 from comity._api.runtime.redaction import redact
 from comity._ledger.errors import LedgerError
 from comity._ledger.keys.loader import KeyLocation, private_key
@@ -175,7 +175,7 @@ def _check_folder(folder: Path) -> BridgeCheckResult:
 def _check_listening(host: str, port: int) -> BridgeCheckResult:
     what = f"address for readings {host}:{port}"
     try:
-        close_listeners(bind_listeners(host, port))
+        close_listeners(bind_exactly(host, port))
     except OSError as error:
         return BridgeCheckResult(what, error.strerror or str(error), unavailable=True)
     return BridgeCheckResult(what)

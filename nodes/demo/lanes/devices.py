@@ -29,8 +29,8 @@ _READERS: Final = """readings = [
 ]
 """
 _PORTALS: Final = {
-    "optional": '{ name = "portal", kind = "message", reads = ["answer", "plate"] }',
-    "required": '{ name = "portal", kind = "message", reads = ["answer", "plate"], required = true }',
+    "optional": '{ name = "portal", kind = "message", reads = ["answer", "plate"], required = false }',
+    "required": '{ name = "portal", kind = "message", reads = ["answer", "plate"] }',
 }
 _SCALE_INTERVAL_S: Final = 0.5
 

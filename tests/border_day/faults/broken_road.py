@@ -237,8 +237,10 @@ class BrokenRoad(Road):
     def _portals_objection(self, truck):
         if self in truck.bad_news_heard_by:
             return f"{truck} has an alarm"
+        if self in truck.refused_at and self not in truck.approved_at:
+            return f"{truck} was refused"
         if self._post.story.portal_is_required and self not in truck.approved_at:
-            return f"{truck} {'was refused' if self in truck.refused_at else 'has no approval'}"
+            return f"{truck} has no approval"
         return ""
 
     def check_sign(self):

@@ -1,5 +1,7 @@
 """The lanes keep the simulator's invariants, and the simulator notices when they do not."""
 
+from dataclasses import replace
+
 import pytest
 
 from tests.border_day.faults.alarm_simulation import ESCAPE, play_alarm
@@ -36,6 +38,11 @@ def test_a_few_seeds_hold():
     # Seed 8 is the first in which only an officer's hold keeps the barrier shut.
     assert failures(range(9)) == {}
     assert failures(range(5), well_equipped) == {}
+
+
+def test_a_no_stops_the_truck_although_the_lane_needs_no_yes():
+    # In each of these seeds the portal refuses a truck. In 47 it misses a plate, and in 50 it misreads one.
+    assert failures((39, 47, 50, 82), lambda seed: replace(well_equipped(seed), portal_is_required=False)) == {}
 
 
 def test_a_refused_truck_that_passes_a_poorly_equipped_lane_was_warned_of():

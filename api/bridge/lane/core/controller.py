@@ -9,7 +9,7 @@ The barrier opens once, when a proof that both authorities have cosigned shows
 | --- | --- |
 | the movement has a finding | an officer answers it. An outage does not lift it |
 | the lane has [an open alarm](docs/reference/holds.md#an-open-alarm) | an officer closes it |
-| [a required system](#other-systems) has not approved the truck | it answers `yes` |
+| [another system](#other-systems) has refused the truck, or not approved it | it answers `yes` |
 | [a hold](docs/reference/holds.md) or `comity bridge stop` names the truck | that is lifted. It also applies offline |
 | the ledger has rejected the lane's statement | a retry succeeds, on a new reading or after 60 seconds |
 | the lane's hardware token is unavailable | the token is back |

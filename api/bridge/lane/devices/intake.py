@@ -27,7 +27,7 @@ from comity._api.bridge.lane.devices.listeners import MAX_CONNECTIONS, BodyReade
 from comity._api.bridge.lane.devices.parsing import ReaderConfig, read_all
 from comity._api.bridge.report import Unreadable
 from comity._api.documents.attachments.kinds import MAX_PHOTO_BYTES
-from comity._api.runtime.listeners import bind_listeners
+from comity._api.runtime.listeners import bind_exactly
 
 NO_CONTENT, BAD_REQUEST, NOT_FOUND, TOO_LARGE, SERVICE_UNAVAILABLE = 204, 400, 404, 413, 503
 # A device counts as faulty after this many unusable messages in a row. A single one may be a dirty plate.
@@ -171,7 +171,7 @@ class ReadingServer(uvicorn.Server):
             timeout_graceful_shutdown=2,
         )
         super().__init__(config)
-        self._sockets = bind_listeners(host, port)
+        self._sockets = bind_exactly(host, port)
         self.port = int(self._sockets[0].getsockname()[1])
 
     @contextmanager

@@ -15,8 +15,8 @@ portal's place, so check those two yourself.
 | a rear camera | a reader of `trailer` | an unread truck can pass as the one behind it |
 | a second camera or a tag reader | a reader of `plate` or `tags` | a truck can be taken for one with a near plate |
 | a trigger for the cameras | `trigger` | after a gap, the truck waits for an officer |
-| the portal's yes, if it has a portal | `required = true` | a truck passes after a no, or a misread alarm |
-| a plate in that yes, if it reads plates | `yes_needs_plate = true` | an unread truck's yes counts for another |
+| the portal's yes, if it has a portal | no `required = false` | a truck passes if the portal fails, or answers late |
+| a plate in that yes | no `yes_needs_plate = false` | an unread truck's yes counts for another |
 | the portal at the deck, after the signal | | a follower's misread yes can replace a no |
 
 The entry signal is a light or a barrier before the scale. It must admit a truck only when the scale is empty, and keep
@@ -54,14 +54,8 @@ class Need(Enum):
         "or a second camera"
     )
     TRIGGER = "after a restart or a sensor's fault, the truck waits for an officer: add a `trigger` for the cameras"
-    REQUIRED_PORTAL = (
-        "a truck passes after another system's no, or after its alarm with a misread plate: set required = true on "
-        "each reader of `answer`"
-    )
-    NAMED_YES = (
-        "the yes for a truck whose plate was not read can count for another: set yes_needs_plate = true on each "
-        "reader of `answer` and `plate`"
-    )
+    REQUIRED_PORTAL = "a truck passes if another system fails, or answers late: remove its required = false"
+    NAMED_YES = "the yes for a truck whose plate was not read can count for another: remove yes_needs_plate = false"
     PORTAL_AT_DECK = "that the portal stands at the deck; up the queue, a follower's misread yes can replace a no"
 
 

@@ -90,11 +90,11 @@ class ReaderConfig:
     of_trailer: Annotated[bool, Key("trailer")] = False
     # The direction that it reports for a vehicle on its way to the barrier. By default `forward`, or `any` at the rear.
     direction: Annotated[str, OneOf((message.FORWARD, message.REVERSE, "any"))] = ""
-    # For the kind `message`: the fields that it sends, and whether the lane needs its yes.
+    # For the kind `message`: the fields that it sends, and, if it answers, whether the lane needs its yes.
     reads: tuple[str, ...] = ()
-    required: bool = False
+    required: bool = True
     mapping: ReaderMap | None = None
-    yes_needs_plate: bool = False
+    yes_needs_plate: bool = True
 
     @property
     def provides(self) -> tuple[str, ...]:

@@ -108,6 +108,25 @@ def rules_with(folder, reader):
     return load_lane_config(folder / "lane.toml").rules
 
 
+@pytest.mark.parametrize(
+    ("reader", "required", "yes_needs_plate"),
+    [
+        ('reads = ["plate", "answer"]', ("x",), ("x",)),
+        ('reads = ["answer"]', ("x",), ()),
+        ('reads = ["plate", "answer"], required = false', (), ("x",)),
+        ('reads = ["plate", "answer"], yes_needs_plate = false', ("x",), ()),
+        ('reads = ["plate"]', (), ()),
+    ],
+)
+def test_a_system_must_say_yes_with_the_plate_unless_the_file_asks_for_less(
+    tmp_path, reader, required, yes_needs_plate
+):
+    rules = rules_with(tmp_path, f'kind = "message", {reader}')
+
+    assert rules.required == required
+    assert rules.yes_needs_plate == yes_needs_plate
+
+
 def test_the_plate_of_an_answer_is_no_second_camera(tmp_path):
     rules = rules_with(tmp_path, 'kind = "message", reads = ["plate", "answer"], required = true')
     assert (rules.required, rules.confirms_plates) == (("x",), False)

@@ -17,7 +17,7 @@ zero_between_trucks = true
 trigger.url = "http://127.0.0.1:9000/trigger"
 readings = [
   { name = "gantry", kind = "message", reads = ["plate", "mass", "presence", "trailer", "tags"] },
-  { name = "portal", kind = "message", reads = ["answer", "plate"], required = true, yes_needs_plate = true },
+  { name = "portal", kind = "message", reads = ["answer", "plate"] },
 ]
 """
 
@@ -45,9 +45,7 @@ def check_without(tmp_path, monkeypatch):
         ([', "trailer"'], [Need.REAR_CAMERA]),
         ([', "tags"'], [Need.SECOND_IDENTIFIER]),
         (['trigger.url = "http://127.0.0.1:9000/trigger"'], [Need.TRIGGER]),
-        ([", required = true"], [Need.REQUIRED_PORTAL]),
-        ([", yes_needs_plate = true"], [Need.NAMED_YES]),
-        ([", yes_needs_plate = true", ', "plate"'], []),
+        ([', "plate"'], []),
     ],
 )
 def test_a_lane_that_lacks_something_is_warned_and_passes(check_without, texts, needs):
@@ -56,9 +54,16 @@ def test_a_lane_that_lacks_something_is_warned_and_passes(check_without, texts, 
     assert f"not checked: {Need.PORTAL_AT_DECK.value}" in result.stderr
 
 
+@pytest.mark.parametrize(("setting", "need"), [("required", Need.REQUIRED_PORTAL), ("yes_needs_plate", Need.NAMED_YES)])
+def test_only_a_file_that_weakens_the_portal_is_warned_of_it(check_without, setting, need):
+    result = check_without(content=UNATTENDED.replace('"answer", "plate"]', f'"answer", "plate"], {setting} = false'))
+
+    assert [each for each in Need if f"warning: {each.value}" in result.stderr] == [need]
+
+
 @pytest.mark.parametrize(("text", "setting"), [(', "mass"', "zero_between_trucks"), (', "plate"', "yes_needs_plate")])
 def test_a_setting_without_its_device_is_refused(check_without, text, setting):
-    result = check_without(text)
+    result = check_without(text, content=UNATTENDED.replace('"plate"]', '"plate"], yes_needs_plate = true'))
     assert (result.exit_code, setting in result.stderr) == (2, True)
 
 

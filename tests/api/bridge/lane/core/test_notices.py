@@ -171,11 +171,17 @@ def test_an_unnamed_no_follows_the_movement_whatever_the_cameras_have_read(lane,
     assert why(lane, enter(lane)) == Reason.OBJECTION
 
 
+@pytest.mark.parametrize("plate", [PLATE, GARBLED])
+def test_the_no_of_a_system_whose_yes_is_not_required_stops_the_truck(lane, plate):
+    hear(lane, "yes", PLATE)
+    hear(lane, "no", plate, system="not required")
+    assert why(lane, enter(lane)) == "objection"
+
+
 @pytest.mark.parametrize(
     ("answer", "plate", "how"),
     [
         ("no", GARBLED, {"is_old": True}),
-        ("no", GARBLED, {"system": "not required"}),
         ("alarm", GARBLED, {"is_old": True}),
         ("alarm", "", {"is_old": True}),
         ("alarm", BEHIND, {}),
