@@ -193,8 +193,8 @@ def _rules(
     required = tuple(each.name for each in systems if each.required)
     if devices.count("weighbridge") > 1 or devices.count("presence") > 1:
         raise table.fault("readings", "expected at most one source of the mass, and one of the presence")
-    if len(required) > MAX_SYSTEMS:
-        raise table.fault("readings", f"expected at most {MAX_SYSTEMS} that are required")
+    if len(systems) > MAX_SYSTEMS:
+        raise table.fault("readings", f"expected at most {MAX_SYSTEMS} readers of `answer`")
     rules = read_fields(
         LaneRules,
         table,

@@ -46,6 +46,23 @@ async def test_an_alarm_with_a_misread_plate_stops_the_truck(lane, seen, named):
     assert (await drives_in(lane, mrn, plate=[seen]), lane.ledger.open(mrn)) == (False, ["reported"])
 
 
+@pytest.mark.parametrize("named", [NAMED, {}])
+async def test_only_a_later_stand_in_overrules_the_no_of_a_system_that_need_not_say_yes(tmp_path, named):
+    lane = LaneOnContracts(LanePost(), tmp_path, EXIT)
+    mrn = trip(lane.ledger, "started")
+    stand_in = {"lane": lane.who, "stands_in_for": ["portal"]}
+    lane.ledger.do("read", KZ, mrn, stand_in)
+    lane.ledger.now_ms += 1000
+    lane.enter(grams(45), plate=[PLATE], trailer=[TRAILER], seals=[*lane.ledger.movement(mrn).seals_in_force()])
+    lane.hear("portal", answer="no", **named)
+    assert not await opens(lane)
+    assert lane.why() == "objection portal: no"
+
+    lane.ledger.do("read", KZ, mrn, stand_in)
+
+    assert await opens(lane)
+
+
 @pytest.mark.parametrize("answer", ["alarm", "no"])
 async def test_bad_news_of_a_truck_with_a_near_plate_stops_only_that_one(lane, answer):
     mrn = empty(lane.ledger, PLATE)

@@ -1,4 +1,4 @@
-"""Seals and signs the statement for an intent. Prices and parties never reach the ledger unsealed."""
+"""Seals and signs the statement for an intent. A content that its author has sealed is signed as it is."""
 
 from __future__ import annotations
 

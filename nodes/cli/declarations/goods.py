@@ -40,8 +40,9 @@ def goods() -> None:
     type=FILE,
     help="File to write the goods list to. Upload it before the statement.",
 )
+@click.option("--open", "is_open", is_flag=True, help="Let carriers read the items' prices, though all else is sealed.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as_json: bool) -> None:
+def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, is_open: bool, as_json: bool) -> None:
     """Move the goods items of a payload, up to 999, to a separate list. The payload keeps only the list's hash.
 
     Then run `comity sign --payload OUT`, `comity attachment put LIST --kind goods` and `comity submit`. For a
@@ -49,6 +50,7 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
     need --open.
     """
     from comity._contracts.declaration.goods_list import fold
+    from comity._contracts.declaration.private_fields import unsealed_fields
     from comity._contracts.kernel.identifiers import IdentifierError, parse_ucr
 
     payload = payload_of_file(payload_path)
@@ -64,6 +66,13 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
         stop(f"--about: {error}", EXIT_USAGE)
     except LedgerError as error:
         stop(f"{payload_path}: {error}", EXIT_USAGE)
+    # `sign` and `submit` see only the payload, so they could no longer refuse prices that have moved to the list.
+    readable_before, readable_after = (
+        unsealed_fields("declaration.lodge", {"content": it}) for it in (content, folded)
+    )
+    if readable_before and not readable_after and not is_open:
+        advice = "seal them with `comity envelope seal`, or say --open"
+        stop(f"{payload_path}: the list would have the items' prices unsealed: {advice}", EXIT_USAGE)
     write_all_or_none(
         (list_path, listed.encode(), PUBLIC_FILE_MODE),
         (out, cbor.encode({**payload, "content": folded}), PUBLIC_FILE_MODE),

@@ -149,7 +149,7 @@ class OnlineJudge:
 
     def _not_ready(self, visit: Visit, view: MovementView) -> Halt | None:
         lane = self._lane
-        systems = stood_in_for(lane.terminal, view, lane.now_ms, notices.unmatched_since_ms(lane, visit))
+        systems = stood_in_for(lane.terminal, view, lane.now_ms, notices.refused_since_ms(lane, visit))
         return not_ready(lane, visit, systems)
 
     def take_proof(self, visit: Visit, view: MovementView | None) -> Decision:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import secrets
 from pathlib import Path
 
 import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
+from comity._contracts.declaration.private_fields import conceal, default_sealed_fields
 from comity._ledger import cbor
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import MAX_STATEMENT_BYTES, parse_statement
@@ -76,6 +78,20 @@ def test_signing_a_large_declaration_unsplit_suggests_goods_split(count: int, ke
     done = run_command("sign", *arguments, "--out", tmp_path / "no.cose")
     assert done.exit_code == EXIT_USAGE
     assert "`comity goods split` moves its goods to a separate list" in done.output
+
+
+def test_a_list_gets_the_only_readable_prices_only_on_request(tmp_path: Path) -> None:
+    content = large.content(count=60)
+    content["goods"][0]["value"] = {"amount": 100, "currency": "USD"}
+    names = [each for each in default_sealed_fields(content) if not each.startswith("goods/")]
+    (tmp_path / "p.cbor").write_bytes(cbor.encode({"content": conceal(content, names, secrets.token_bytes)[0]}))
+    files = ("--payload", tmp_path / "p.cbor", "--out", tmp_path / "a", "--list", tmp_path / "b")
+
+    refused = run_command("goods", "split", *files, "--about", large.UCR, status=EXIT_USAGE)
+
+    assert "prices unsealed" in refused.output
+    assert not (tmp_path / "b").exists()
+    run_command("goods", "split", *files, "--about", large.UCR, "--open", status=EXIT_OK)
 
 
 def test_a_payload_without_goods_is_a_usage_error(tmp_path: Path) -> None:

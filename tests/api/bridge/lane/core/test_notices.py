@@ -171,6 +171,14 @@ def test_an_unnamed_no_follows_the_movement_whatever_the_cameras_have_read(lane,
     assert why(lane, enter(lane)) == Reason.OBJECTION
 
 
+def test_a_truck_cannot_wait_out_the_no_of_a_system_whose_yes_is_not_required(lane):
+    hear(lane, "no", PLATE, system="not required")
+    wait(lane, 4 * HALF_HOUR_S)
+    notices.expire(lane)
+    hear(lane, "yes", PLATE)
+    assert why(lane, enter(lane)) == "objection"
+
+
 @pytest.mark.parametrize("plate", [PLATE, GARBLED])
 def test_the_no_of_a_system_whose_yes_is_not_required_stops_the_truck(lane, plate):
     hear(lane, "yes", PLATE)
@@ -411,7 +419,7 @@ def test_a_misread_no_that_is_repeated_after_the_arrival_needs_no_second_stand_i
     visit = enter(lane)
     wait(lane, 10)
     hear(lane, "no", GARBLED)
-    assert notices.unmatched_since_ms(lane, visit) == {"portal": first_ms}
+    assert notices.refused_since_ms(lane, visit) == {"portal": first_ms}
 
 
 def test_an_alarm_on_its_way_to_the_record_still_stops_the_truck(lane):
