@@ -63,7 +63,7 @@ def test_text_direction_marks_in_a_policy_name_are_escaped(tmp_path: Path) -> No
     )
     file = tmp_path / "a.crossing"
     file.write_bytes(crossed().certificate())
-    shown = run_command("verify", file, "--policy", policy, "--verbose")
+    shown = run_command("verify", file, "--policy", policy, "--verbose", "--require", "authentic")
     assert shown.exit_code == 0, shown.output
     assert "\u202e" not in shown.output
     assert r"quorum b\u202eth" in shown.output
