@@ -162,6 +162,7 @@ def test_a_closed_pipe_does_not_change_the_exit_status(tmp_path: Path, policy: P
     read, write = os.pipe()
     os.close(read)
     command = [sys.executable, "-m", "comity._nodes.cli", "verify", str(file), "--policy", str(policy)]
+    command += ["--require", "authentic"]
     done = subprocess.run(command, stdout=write, stderr=subprocess.PIPE, text=True, check=False)
     os.close(write)
     assert (done.returncode, done.stderr) == (0, "")
