@@ -127,7 +127,7 @@ from comity._api.connect.config import (
 )
 from comity._api.connect.followers import events
 from comity._api.documents.formats.exporting import format_names
-from comity._api.documents.inbound.procedure import AFTER_APPROVAL
+from comity._api.documents.inbound.procedure import APPROVAL_KINDS, REFUSAL_KINDS
 from comity._api.runtime.proxies import is_loopback
 from comity._contracts.catalogue import CONTRACTS, kind_parts
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
@@ -146,9 +146,6 @@ _NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,39}")
 _RESERVED_CONTRACTS = ("registry", "governance")
 # What import declarations and their receipts lead to.
 IMPORT_KINDS = frozenset(each for each in SCHEMAS if each.startswith("declaration.") and each.endswith("_import"))
-_APPROVALS = frozenset(f"declaration.{event}" for event in AFTER_APPROVAL)
-# An approval may be that of a refusal, which would stay unrecorded without these.
-_REFUSAL_KINDS = frozenset({"declaration.assign_import", "declaration.cancel_import"})
 _NO_SUCH_FIELD = (
     "no statement has such a field: see its contract's page, such as docs/reference/contract-declaration.md#payloads"
 )
@@ -386,8 +383,8 @@ def _implied_kinds(source: Input, table: ConfigTable) -> frozenset[str]:
     """Return the kinds that an input's codes and declarants stand for."""
     lodging = {"declaration.lodge", *(["declaration.request_amendment"] if source.amends else [])}
     kinds = {step.kind for steps in source.codes.values() for step in steps}
-    if kinds & _APPROVALS:
-        kinds |= _REFUSAL_KINDS
+    if kinds & APPROVAL_KINDS:
+        kinds |= REFUSAL_KINDS
     if source.declarants:
         kinds |= lodging
     if not kinds:

@@ -25,7 +25,7 @@ from comity._api.connect.inputs.identity import Identity
 from comity._api.connect.inputs.imports import REFUSED_NUMBER, RELEASE_IMPORT, ImportPlanner, report_skipped_release
 from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.inputs import DeclarationFile, Group, ReceiptFile
-from comity._api.documents.inbound.procedure import AFTER_APPROVAL, undecided
+from comity._api.documents.inbound.procedure import APPROVAL_KINDS, undecided
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.catalogue import contract_of, kind_parts
 from comity._contracts.event_traits import kinds_with
@@ -36,7 +36,6 @@ from comity._contracts.kernel.schema import Field
 from comity._contracts.payloads import SCHEMAS
 
 _CANCEL_IMPORT = "declaration.cancel_import"
-_AFTER_APPROVAL = tuple(f"declaration.{event}" for event in AFTER_APPROVAL)
 _IMPORT_DECISIONS = kinds_with("exports", "each")
 _ABOUT_ONE_EXPORT = kinds_with("exports", "one")
 _STATEMENT_ID = re.compile("[0-9a-fA-F]{64}")
@@ -143,7 +142,7 @@ class Planner:
         if steps and (decision.reference or not decision.subject):
             given = replace(linked, number=str(_canonical(parse_declaration_number, values.get("number", ""))))
             cancels = any(step.kind == _CANCEL_IMPORT for step in steps)
-            approves = any(step.kind in _AFTER_APPROVAL for step in steps)
+            approves = any(step.kind in APPROVAL_KINDS for step in steps)
             former_ucr = self._links.cancelled_on(given.number)
             if not cancels and not (approves and self._imports.is_return(former_ucr, given.number)):
                 former_ucr = ""
@@ -197,7 +196,7 @@ class Planner:
                 continue
             if not step.when or step.when in _states(intent, record):
                 unbound = replace(intent, payload=_payload(step, values, source.defaults, record))
-                if step.kind in _AFTER_APPROVAL and self._imports.is_return(linked.ucr, unbound.payload.get("number")):
+                if step.kind in APPROVAL_KINDS and self._imports.is_return(linked.ucr, unbound.payload.get("number")):
                     if step.kind == RELEASE_IMPORT:
                         report_skipped_release(linked.ucr, unbound.payload["number"], REFUSED_NUMBER)
                     continue
@@ -215,7 +214,7 @@ class Planner:
                     by_first_reference=source.answers_by_first_reference,
                     by_newest_file=source.decides_on_newest_file,
                 )
-        if "number" in values and any(step.kind in _AFTER_APPROVAL for step in steps):
+        if "number" in values and any(step.kind in APPROVAL_KINDS for step in steps):
             number = _canonical(parse_declaration_number, str(values["number"]))
             yield from self._imports.refusal_intents(source, linked.ucr, number, identity)
 

@@ -17,7 +17,7 @@ from comity._api.documents.formats.preparing import WCO, Draft, Source, prepare
 from comity._api.documents.inbound.figures import has_values, seal_figures
 from comity._api.protocol.freed_trucks import freeing_warning
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
-from comity._contracts.declaration.private_fields import COMMITMENTS
+from comity._contracts.declaration.private_fields import COMMITMENTS, unsealed_fields
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_signable
@@ -41,6 +41,17 @@ def _has_open_content(intent: Intent) -> bool:
     return intent.kind.startswith("declaration.") and isinstance(content, dict) and COMMITMENTS not in content
 
 
+def _refuse_partly_sealed(intent: Intent) -> None:
+    """The connector cannot add to an author's envelope, so it would publish whatever the author has left open."""
+    content = intent.payload.get("content") or intent.payload.get("figures")
+    is_sealed_by_author = isinstance(content, dict) and COMMITMENTS in content
+    if is_sealed_by_author and (names := unsealed_fields(intent.kind, intent.payload)):
+        raise BadMessageError(
+            f"{intent.kind}: is sealed only in part, so {', '.join(names)} would be published for ever: "
+            "seal those too, or seal nothing and leave that to the connector"
+        )
+
+
 class Signer:
     def __init__(self, ledger: Ledger, records: Records, key: PrivateKey) -> None:
         self._ledger = ledger
@@ -51,6 +62,7 @@ class Signer:
 
     def sign(self, intent: Intent, cti: bytes) -> SignedIntent:
         """Raises BadMessageError, and NotYetError while an authority has no envelope key."""
+        _refuse_partly_sealed(intent)
         try:
             sealed, warnings = self._sealed_content(intent) if _has_open_content(intent) else (self._sealed(intent), ())
             validate_signable(intent.kind, intent.subject, sealed.payload)
