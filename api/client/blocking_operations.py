@@ -289,6 +289,15 @@ class Operations:
         """Return the keys that wait for a registrar of the gateway's authority."""
         return list((self._run(self._driver.document("/v1/enrolments", authenticated=True)))["asked"])
 
+    def _participants(self, role: str) -> Iterator[dict[str, Any]]:
+        return self._pages(
+            lambda cursor: self._driver.listed("/v1/participants", "participants", {"role": role}, cursor)
+        )
+
+    def _terminal_gaps(self) -> dict[str, Any]:
+        """Return the terminals of the caller's authority that lack their steps or their place."""
+        return self._run(self._driver.document("/v1/terminal-gaps", authenticated=True))
+
     def membership(self) -> dict[str, Any]:
         """Return the validators of the Raft cluster, as the gateway reports them."""
         return self._run(self._driver.document("/v1/membership", authenticated=False))

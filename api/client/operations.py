@@ -289,6 +289,15 @@ class AsyncOperations:
         """Return the keys that wait for a registrar of the gateway's authority."""
         return list((await self._run(self._driver.document("/v1/enrolments", authenticated=True)))["asked"])
 
+    def _participants(self, role: str) -> AsyncIterator[dict[str, Any]]:
+        return self._pages(
+            lambda cursor: self._driver.listed("/v1/participants", "participants", {"role": role}, cursor)
+        )
+
+    async def _terminal_gaps(self) -> dict[str, Any]:
+        """Return the terminals of the caller's authority that lack their steps or their place."""
+        return await self._run(self._driver.document("/v1/terminal-gaps", authenticated=True))
+
     async def membership(self) -> dict[str, Any]:
         """Return the validators of the Raft cluster, as the gateway reports them."""
         return await self._run(self._driver.document("/v1/membership", authenticated=False))

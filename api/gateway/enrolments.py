@@ -68,7 +68,7 @@ class EnrolmentQueue:
         ]
 
     def settle(self, kid: bytes) -> None:
-        """Remove the request for a key that has been enrolled."""
+        """Remove the request for a key that has been enrolled or declined."""
         self._notices.remove_notice(self._rules, kid.hex())
 
     def sweep(self) -> None:

@@ -136,6 +136,7 @@ _SEVERITIES_AND_DELAYS = {
     "binding_optional": (ADVICE, 0),
     "decisions_unnamed": (ADVICE, 0),
     "terminals_unrestricted": (ADVICE, 0),
+    "yards_without_place": (ADVICE, 0),
     "unbound_tokens": (ADVICE, 0),
     "metrics_off": (ADVICE, 0),
 }

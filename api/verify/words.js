@@ -600,7 +600,7 @@ export const WORDS = {
   "keys.compare": ["Before you enrol the key, compare these digits with its owner, in person or by telephone.", "Сверьте цифры с человеком лично или по телефону. Только потом подключайте.", "Сандарды адаммен бетпе-бет немесе телефон арқылы салыстырыңыз. Содан кейін ғана қосыңыз.", "请当面或通过电话与本人核对数字，然后再登记。"],
   "keys.name": ["Name that others see", "Название, которое видят другие", "Басқаларға көрінетін атау", "对外显示的名称"],
   "keys.kinds.hint": ["The agency issues and recognises only these.", "Орган выдаёт и признаёт только эти виды.", "Орган тек осы түрлерді береді және таниды.", "该机构只能签发和认可这些类型。"],
-  "keys.another": ["Already enrolled: this key is added", "Ключ уже был: этот добавится к прежним.", "Бұрын кілті болған: бұл кілт қосылады.", "此人已有密钥：将添加此密钥。"],
+  "keys.another": ["Already enrolled: a further key", "Уже подключён: ещё один ключ", "Бұрын қосылған: тағы бір кілт", "已登记：另一把密钥"],
   "keys.days": ["Valid for, in days", "На сколько дней", "Неше күнге", "有效天数"],
   "keys.participants": ["Enrolled", "Подключены", "Қосылғандар", "已登记"],
   "keys.ends": ["Key expires", "Ключ действует до", "Кілт мерзімі", "密钥到期"],

@@ -18,6 +18,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
 from comity._contracts.queries.repeated_notes import repeated_findings
 from comity._contracts.queries.signing_warnings import signing_warnings
+from comity._contracts.queries.terminal_gaps import new_terminal_gap
 from comity._contracts.queries.work import LISTINGS, Work, work_of
 from comity._contracts.registry.record import load_participant
 from comity._ledger.statement import Statement
@@ -63,6 +64,7 @@ class _Trial(BlockExecution):
     def __init__(self, state: StateView, time_ms: int, height: int, hidden: Collection[str]) -> None:
         super().__init__(state, time_ms, height)
         self._working = self._revertible = self._watched = _WatchedWorkingSet(state)
+        self._parameter_state = state
         self.begin()
         for key in hidden:
             self._working.put(key, None)
@@ -86,6 +88,7 @@ class _Trial(BlockExecution):
         """Execute a statement, unless a validator would refuse it at intake."""
         fault = refusal or mistyped_mass(statement.kind, statement.payload)
         fault = fault or repeated_findings(self._working, statement)
+        fault = fault or new_terminal_gap(self._working, self._parameter_state, statement)
         if fault is None:
             return self.execute(statement, lambda _statement, _key: None)
         outcome, self.detail = fault

@@ -16,9 +16,9 @@ Enrol customs' own scanners and check scales for `control`. A lane that is enrol
 refuse a handover, and take a truck back. A customs lane may report what it sees of any trip, and so may an unrestricted
 terminal, which the contracts' tables count as a customs lane.
 
-A terminal that was enrolled without steps may sign every step. Its registrar ends that with `assign_steps` for this
-terminal, or with `require_steps` for all terminals of that side. After `require_steps`, a terminal without steps is
-a yard that can sign for no trip.
+A terminal that an earlier release enrolled without steps may sign every step. Its registrar ends that with
+`assign_steps` for this terminal, or with `require_steps` for all of that side. After `require_steps`, a terminal
+without steps is a yard that can sign for no trip.
 """
 
 from __future__ import annotations

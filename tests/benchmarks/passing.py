@@ -30,6 +30,7 @@ from comity._nodes.demo.processes import comity_command
 from comity._nodes.demo.traffic import TrafficTiming, Trip
 from comity._nodes.demo.up import DemoNetwork, demonstration
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
+from tests.support.contracts import corridor as c
 from tests.support.ports import free_port
 
 AT_ONCE = 8
@@ -126,7 +127,7 @@ async def lane(started: DemoNetwork, folder: Path, name: str) -> AsyncIterator[L
     """`comity bridge lane`, enrolled for the post from which the trucks leave."""
     home, key = started.scenario.authorities[0], new_key(folder)
     who = f"kz/terminal/{name}"
-    enrolled = {"key": key.public.cose_key, "roles": ["terminal"]}
+    enrolled = c.with_steps({"key": key.public.cose_key, "roles": ["terminal"]})
     await started.traffic.say(home.registrar, home.name, "registry.enrol", who, enrolled)
     found = Lane(name, free_port())
     servers = [await asyncio.start_server(each, "127.0.0.1", 0) for each in (found.weighbridge, found.barrier)]

@@ -10,6 +10,7 @@ from comity._api.client.http import Client, TokenSigner
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from tests.support.contracts import corridor as c
 from tests.support.harnesses.validator_processes import ORIGIN
 
 DECLARANT = "kz/declarant/agro"
@@ -42,5 +43,5 @@ class People:
         client.submit(statement.raw, wait="final")
 
     def enrol(self, client: Client, name: str, registrar: str, role: str) -> None:
-        payload = {"key": self.keys[name].public.cose_key, "roles": [role]}
+        payload = c.with_steps({"key": self.keys[name].public.cose_key, "roles": [role]})
         self.say(client, "registry.enrol", registrar, name, payload)

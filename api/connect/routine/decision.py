@@ -41,9 +41,9 @@ carrier or declarant. A declaration has one carrier at a time, so a declarant wh
 [names each in turn](docs/guides/permits.md#name-each-carrier-in-turn). With `needs_named_carrier = false`, any carrier
 may take goods whose declaration has none.
 
-A yard that is enrolled with a place of its own [signs only for plans that name
-it](docs/reference/terminals.md#what-a-yard-may-send). So list in `yards` the places of both countries at which
-a firm loads and unloads. A plan gets those of its declarants, its carrier and its receiver.
+A yard [signs only for plans that name its place](docs/reference/terminals.md#what-a-yard-may-send). So list in `yards`
+the places of both countries at which a firm loads and unloads. A plan gets those of its declarants, its carrier and its
+receiver. `comity connect check` fails for a yard that no firm lists.
 
 A plan that the connector makes names no customs guarantee. It states no tare either, because the yard's scale weighs
 the empty truck. The exception is a vehicle whose attested tare is near or above 22 t. Its plan states the tare, or it

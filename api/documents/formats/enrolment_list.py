@@ -10,12 +10,13 @@ Russian, Kazakh or Chinese. CSV must be in UTF-8, or in
 | --- | --- |
 | `id` | such as `kz/truck/t-201` |
 | `key` | the public key: a `.pub` file in hex or base64, or PEM |
-| `role`, `description`, `post` | optional; the role is `truck` if empty, and may be written as on the screen |
+| `role`, `description` | optional; the role is `truck` if empty, and may be written as on the screen |
+| `steps`, `post` | [what a terminal needs](docs/reference/terminals.md#what-a-terminal-needs); steps as `load, seal` |
 | `valid until` | optional: `2027-12-31` or `31.12.2027`, to the end of that day in your country's official time |
 
 A list may come from a carrier, who could slip in a row that makes its own key an officer's. So the console leaves out
-any row with a role of customs, agency or auditor, until you confirm [the key's 25 digits](#your-key). The command warns
-of such a row unless you gave that role with `--role`. In a script, it still enrols the row.
+any row with a role of customs, terminal, agency or auditor, until you confirm [the key's 25 digits](#your-key). The
+command asks about such a row unless you gave its role with `--role`. In a script, it leaves the row out.
 """
 
 from __future__ import annotations
@@ -37,9 +38,13 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import ListReader, ListRow, bare_text
 from comity._api.messages import Message, catalogue, message_of
+from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.machine import AGENCY, AUDITOR, OFFICER, REGISTRAR, ROLES, SYSTEM, TERMINAL
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_subject
+from comity._contracts.queries.terminal_gaps import Gap, terminal_gap
+from comity._contracts.registry.record import REVOKED, SUSPENDED
+from comity._contracts.registry.terminal_steps import STEPS
 from comity._contracts.registry.v3.contract import MAX_KEY_LIFE_MS
 from comity._ledger.algorithms import EDDSA, ES256, PublicKey
 from comity._ledger.errors import LedgerError
@@ -48,8 +53,8 @@ if TYPE_CHECKING:
     from comity._api.documents.formats.tabular.grid import Cell
 
 KIND = "registry.enrol"
-# These decide for an authority, issue certificates, or read every record.
-_PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, AGENCY, AUDITOR})
+# These decide for an authority, weigh and stop trucks, issue certificates, or read every record.
+PRIVILEGED_ROLES = frozenset({REGISTRAR, OFFICER, SYSTEM, TERMINAL, AGENCY, AUDITOR})
 
 # The headings of each column, in lower case and without spaces or punctuation.
 _HEADINGS = {
@@ -82,7 +87,8 @@ _HEADINGS = {
         ),
         *("действуетдо", "действителендо", "срокдействия", "срокдействиядо"),
     ),
-    "post": ("post", "пост", "бекет", "口岸"),
+    "post": ("post", "place", "пост", "место", "бекет", "орын", "口岸", "地点"),
+    "steps": ("step", "steps", "операция", "операции", "операциялар", "环节"),
 }
 _READER = ListReader(_HEADINGS, ("id", "key"), "enrol_list.no_heading")
 _COLUMN_OF_FIELD = {"sub": "id", "valid_until_ms": "valid_until"}
@@ -111,7 +117,7 @@ class ListedParticipant:
     @property
     def is_privileged(self) -> bool:
         """Whether it must not pass unnoticed among trucks: a list may come from a carrier."""
-        return not _PRIVILEGED_ROLES.isdisjoint(self.payload["roles"])
+        return not PRIVILEGED_ROLES.isdisjoint(self.payload["roles"])
 
 
 def read_enrolment_list(data: bytes, roles: Sequence[str] = ("truck",), encoding: str = "") -> list[ListedParticipant]:
@@ -140,7 +146,9 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
     texts = {name: cell.text.strip() for name, cell in cells.items()}
     listed = ListedParticipant(number, unicodedata.normalize("NFKC", texts.get("id", "")).lower())
     payload = listed.payload
-    payload["roles"] = _roles(texts.get("roles", "")) or list(roles)
+    payload["roles"] = _choices(texts.get("roles", ""), ROLES, "role") or list(roles)
+    if steps := _choices(texts.get("steps", ""), STEPS, "value.steps"):
+        payload["steps"] = steps
     payload |= {name: texts[name] for name in ("description", "post") if name in texts}
     try:
         key = parse_public_key(texts.get("key", ""))
@@ -162,15 +170,17 @@ def _participant(number: int, cells: Mapping[str, Cell], roles: Sequence[str]) -
             listed.problems[column] = _fault(column, texts.get(column, ""), error)
     if "post" in payload and TERMINAL not in payload["roles"]:
         listed.problems.setdefault("post", Message("enrol_list.post_not_of_terminal"))
+    if "steps" in payload and TERMINAL not in payload["roles"]:
+        listed.problems.setdefault("steps", Message("outcome.steps_not_of_terminal"))
     for name, cell in cells.items():
         if cell.is_broken:
             listed.problems[name] = Message("enrol_list.formula", text=f"{cell.text!r:.40}")
     return listed
 
 
-def _roles(text: str) -> list[str]:
-    """Read roles by their ids, or by their names on the console's screens in any language."""
-    by_name = {bare_text(name): role for role in ROLES for name in (role, *catalogue()[f"role.{role}"])}
+def _choices(text: str, choices: Sequence[str], message_prefix: str) -> list[str]:
+    """Read roles or steps by their ids, or by their names on the console's screens in any language."""
+    by_name = {bare_text(name): each for each in choices for name in (each, *catalogue()[f"{message_prefix}.{each}"])}
     found: list[str] = []
     for part in re.split("[,;、\n]", unicodedata.normalize("NFKC", text).lower()):
         names = [part] if bare_text(part) in by_name else part.split()
@@ -183,6 +193,8 @@ def _fault(column: str, text: str, error: PayloadError) -> Message:
     got = f"{text!r:.70}" if text else Message("text.nothing")
     if column == "roles" and text:
         return Message("enrol_list.bad_role", roles=tuple(Message(f"role.{role}") for role in ROLES), got=got)
+    if column == "steps":
+        return Message("enrol_list.bad_step", steps=", ".join(STEPS), got=got)
     if column in _FAULT_CODES:
         return Message(_FAULT_CODES[column], got=got)
     return message_of(error.detail)
@@ -198,6 +210,24 @@ def settle_expiries(listed: Sequence[ListedParticipant], utc_offset_min: int, no
             elif each.payload["valid_until_ms"] > now_ms + MAX_KEY_LIFE_MS:
                 years = MAX_KEY_LIFE_MS // _LEAP_YEAR_MS
                 each.problems.setdefault("valid_until", Message("enrol_list.too_late", years=years))
+
+
+def mark_new_terminal(listed: ListedParticipant, corridor: Corridor) -> None:
+    """Mark a row that is not enrolled yet, if it is a terminal that validators would refuse."""
+    gap = terminal_gap(listed.payload, corridor)
+    if gap is not None:
+        listed.problems.setdefault("steps" if gap is Gap.STEPS else "post", Message(f"enrol_list.no_{gap}"))
+
+
+def key_problem(keys: Sequence[Mapping[str, Any]], kid: bytes, now_ms: int) -> Message | None:
+    """Say why a row cannot stand as enrolled, given the keys in its participant's view. Return None if it can."""
+    key = next((each for each in keys if each["kid"] == kid.hex()), None)
+    if key is None:
+        return Message("enrol_list.other_key")
+    has_expired = key["valid_until_ms"] is not None and key["valid_until_ms"] <= now_ms
+    if key["state"] == REVOKED or has_expired:
+        return Message("enrol_list.key_ended")
+    return Message("enrol_list.key_suspended") if key["state"] == SUSPENDED else None
 
 
 def _end_of_day_ms(text: str) -> int:

@@ -708,6 +708,7 @@ class Asked(Model):
     enrolled: bool = Field(
         description="The participant has had a key before: sign `registry.rotate`, not `registry.enrol`."
     )
+    privileged: bool = Field(description="The key would act for customs, or as a terminal, an agency or an auditor.")
 
 
 class EnrolmentRequests(Model):

@@ -35,7 +35,7 @@ from comity._api.gateway.routes.files import wanted_attachments as _wanted_attac
 from comity._api.gateway.routes.log import browser as _log_browser
 from comity._api.gateway.routes.log import events, evidence, log, statements
 from comity._api.gateway.routes.network import enrolment_lists as _enrolment_lists
-from comity._api.gateway.routes.network import enrolments, governance, membership, reference, status
+from comity._api.gateway.routes.network import enrolments, governance, membership, reference, status, terminal_gaps
 from comity._api.gateway.routes.pages import api_page, console, verify
 from comity._api.gateway.routes.proofs import bundles as _bundles
 from comity._api.gateway.routes.proofs import certificates, lanes, proofs
@@ -108,6 +108,7 @@ ROUTES = (
     _sealing,
     _log_browser,
     _enrolment_lists,
+    terminal_gaps,
     reference,
     contracts,
     _any_contract,

@@ -26,8 +26,8 @@ again. **It replaces nothing of customs, and outvotes nobody:**
 - Sealing again, a yard can even enter the id of a seal that customs found broken, but their finding still counts.
 - A yard's correction closes no finding, not even that of its own overload. An officer answers it.
 
-The ledger cannot tell a trip's own yard from its neighbour, unless the plan says so. So enrol each yard with a place of
-its own as `post`, such as `KZ/ELEVATOR-7@46700000,82700000`, and put that place in the plan's `route`. [The connector
+The ledger cannot tell a trip's own yard from its neighbour, unless the plan says so. So each yard has a place of
+its own as `post`, such as `KZ/ELEVATOR-7@46700000,82700000`. Put that place in the plan's `route`. [The connector
 can do that](docs/reference/routine-steps.md). If the truck goes to another yard, customs amend the route.
 """
 

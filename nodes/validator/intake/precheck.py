@@ -5,8 +5,8 @@ Every proposed statement stays in the Raft logs of both authorities for days, ev
 the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
 What the contracts reject in the current state is refused only if the payload itself is invalid or reveals a hidden
-field. So are a mistyped mass and repeated findings, which contracts may accept. Any other statement is proposed,
-because a pending statement may change its result.
+field. So are a mistyped mass, repeated findings and an incomplete terminal, which contracts may accept. Any other
+statement is proposed, because a pending statement may change its result.
 
 The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
 so a validator that is behind must not refuse a statement permanently because of it.
@@ -23,6 +23,7 @@ from comity._contracts.kernel.containment import ContainedError, is_machine_erro
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity._contracts.queries.repeated_notes import repeated_findings
+from comity._contracts.queries.terminal_gaps import new_terminal_gap
 from comity._contracts.releases import ReleaseNeeded
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.chain.chain import Chain
@@ -54,7 +55,9 @@ def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
     for _ in range(ATTEMPTS):
         try:
             if not has_goods:
-                return _refusal_if_new(chain, statement, repeated_findings(WorkingSet(chain.state), statement))
+                working = WorkingSet(chain.state)
+                fault = repeated_findings(working, statement) or new_terminal_gap(working, chain.state, statement)
+                return _refusal_if_new(chain, statement, fault)
             return _refusal_of_mistyped_mass(chain, statement) or _rejection_by_contract(chain, statement)
         except ReleaseNeeded:  # the ledger needs a newer release
             return None

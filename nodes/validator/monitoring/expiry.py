@@ -18,14 +18,17 @@ that participant: give `comity status` the options `--as` and `--key`.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
 
 from comity._api.gateway.expiry import DAY_MS, WARNING_DAYS, ExpiryTime, certificate_expiries, expiring_soon
-from comity._contracts.kernel.machine import TERMINAL
+from comity._contracts.corridors.in_force import corridor_in_state
+from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.working_set import StateView, UnreadableRecord
+from comity._contracts.queries.terminal_gaps import Gap, gap_of
 from comity._contracts.registry.record import ACTIVE, Participant, decode_authority, decode_participant
 from comity._contracts.releases import UnsupportedVersion, upcoming_unsupported_versions
 from comity._ledger.errors import LedgerError
@@ -69,12 +72,12 @@ class ExpiryCounts:
 
     participants: int = 0
     within_days: dict[int, int] = field(default_factory=lambda: dict.fromkeys((0, *WARNING_DAYS), 0))
-    terminals_without_steps: int = 0
+    terminal_gaps: Counter[Gap] = field(default_factory=Counter)
 
-    def count(self, participant: Participant, now_ms: int) -> None:
+    def count(self, participant: Participant, now_ms: int, corridor: Corridor) -> None:
         self.participants += 1
-        if TERMINAL in participant.roles and not participant.steps:
-            self.terminals_without_steps += any(key.usable(now_ms) for key in participant.keys)
+        if gap := gap_of(participant, corridor):
+            self.terminal_gaps[gap] += any(key.usable(now_ms) for key in participant.keys)
         for ending in key_expiries(participant, now_ms):
             days = ending.within_days(now_ms)
             for band in self.within_days:
@@ -96,13 +99,13 @@ class ParticipantScanner:
 
     def walk(self, now_ms: int) -> None:
         """Count the next batch of participants. A read error propagates, and the next call resumes there."""
-        left = COUNTED_AT_ONCE
+        left, corridor = COUNTED_AT_ONCE, corridor_in_state(self._state.get)
         while left > 0:
             after = self._after
             for name in islice(self._records.keys(self._prefixes[self._prefix], after), left):
                 raw = self._state.get(name)
                 if raw is not None:
-                    self._counting.count(decode_participant(raw), now_ms)
+                    self._counting.count(decode_participant(raw), now_ms, corridor)
                 self._after = name
                 left -= 1
             if left == 0:

@@ -16,6 +16,7 @@ from comity._contracts.catalogue import CONTRACT_NAMES
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.kernel.parameters import parameter_value
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
+from comity._contracts.queries.terminal_gaps import Gap
 from comity._contracts.registry.terminal_steps import steps_required_key
 from comity._contracts.release_history import current_release, first_release, has_version, release_number
 from comity._ledger.errors import LedgerError
@@ -218,10 +219,13 @@ def _lax_settings(sources: StatusSources) -> Iterator[Observation]:
         for name, (wanted, code) in production.PARAMETERS.items():
             if (value := parameter_value(sources.chain.state.get, name)) != wanted:
                 yield Observation(code, "", f"the parameter {name} is {value}, and should be {wanted}")
-        authority, count = sources.config.authority, sources.expiry.counted().terminals_without_steps
-        if count and sources.chain.state.get(steps_required_key(authority)) is None:
-            cause = f"{count} of its terminals may sign every step, so that a yard could offer or accept"
+        authority, gaps = sources.config.authority, sources.expiry.counted().terminal_gaps
+        if gaps[Gap.STEPS] and sources.chain.state.get(steps_required_key(authority)) is None:
+            cause = f"{gaps[Gap.STEPS]} of its terminals may sign every step, so that a yard could offer or accept"
             yield Observation("terminals_unrestricted", authority, cause)
+        if gaps[Gap.PLACE]:
+            cause = f"{gaps[Gap.PLACE]} of its yards may read and load the trucks of other yards"
+            yield Observation("yards_without_place", authority, cause)
     if sources.config.http_address is None:
         yield Observation("metrics_off", sources.config.name, "it serves no metrics, so no alert covers it")
 

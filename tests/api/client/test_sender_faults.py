@@ -79,7 +79,10 @@ def grpc_of(world):
 def enrolled(world, role):
     who = f"kz/{role}/n-{next(_serials)}"
     world.say(
-        "registry.enrol", f"{KZ}/registrar", who, {"key": private_key(world.key(who)).public.cose_key, "roles": [role]}
+        "registry.enrol",
+        f"{KZ}/registrar",
+        who,
+        c.with_steps({"key": private_key(world.key(who)).public.cose_key, "roles": [role]}),
     )
     return who
 

@@ -241,6 +241,8 @@ def _of_writers(story: s.AccessStory[Any]) -> Iterator[Question]:
     yield Question("/v1/membership", "", "POST", b"good", "text/plain")
     yield Question("/v1/enrolments", "", "POST", b"{}", "application/json")
     yield Question("/v1/enrolments", sided=True)
+    yield Question(f"/v1/enrolments/{NOTHING}", "", "DELETE", sided=True)
+    yield Question("/v1/terminal-gaps")
     yield Question("/v1/erasures", "", "POST", b"no request", COSE)
     yield Question("/v1/holds", "", "POST", b"no hold", COSE, sided=True)
     need = b'{"since_ms": 1, "why": "incomplete"}'

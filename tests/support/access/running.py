@@ -98,7 +98,7 @@ class RunningBook:
         return time.time_ns() // 1_000_000
 
     def sign(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any], /) -> Statement:
-        members: dict[str | int, Any] = dict(payload.items())
+        members: dict[str | int, Any] = dict(c.with_steps(payload) if kind == "registry.enrol" else payload)
         now_s, cti = int(time.time()), secrets.token_bytes(16)
         key = key_of(self._network, iss)
         return sign_statement(key, kind=kind, iss=iss, sub=sub, iat_s=now_s, cti=cti, payload=members)

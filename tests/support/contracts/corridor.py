@@ -21,6 +21,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.reference.advice import kinds_by_outcome
 from comity._contracts.registry.record import Participant, load_participant
+from comity._contracts.registry.terminal_steps import STEPS
 from comity._ledger.algorithms import EDDSA, PrivateKey, PublicKey
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Untrue
@@ -55,6 +56,12 @@ CAST: dict[str, tuple[str, tuple[str, ...]]] = {
     "cn/carrier/silk": ("cn-gacc/registrar", ("carrier",)),
 }
 EVERYONE = ("kz-kgd/registrar", "cn-gacc/registrar", *CAST)
+
+
+def with_steps(enrolment):
+    """Give a terminal that has no steps all of them, because validators refuse it otherwise."""
+    return {"steps": list(STEPS), **enrolment} if "terminal" in enrolment["roles"] else enrolment
+
 
 HOLD = "ABC0000001"
 ESEAL_ID = "KZE0000001"

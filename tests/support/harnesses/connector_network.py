@@ -92,7 +92,7 @@ class ConnectorNetwork:
                 "key": private_key(self.key(who)).public.cose_key,
                 "roles": list(roles),
             }
-            raws.append(self.sign("registry.enrol", f"{side_of(who)}/registrar", who, payload))
+            raws.append(self.sign("registry.enrol", f"{side_of(who)}/registrar", who, c.with_steps(payload)))
         receipts = self.client(f"{KZ}/system").submit_many(raws, wait="final")
         assert all(getattr(each, "final", False) for each in receipts), receipts
         self.seen_everywhere(max(each.index for each in receipts))

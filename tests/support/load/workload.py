@@ -24,11 +24,13 @@ from typing import Any
 
 from comity._api.protocol.tokens import sign_token
 from comity._contracts.kernel.identifiers import iso6346_check_digit
+from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS
 from comity._ledger.algorithms import EDDSA, PrivateKey, eddsa
 from comity._ledger.merkle import leaf_hash
 from comity._ledger.statement import sign_statement
 from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import Network
+from tests.support.contracts import corridor as c
 
 POSITIONS_PER_LEG = 4
 DAY_S = 86_400
@@ -50,6 +52,7 @@ class _Signers:
     genesis_sha256: bytes
     # Only where the ledger requires it, because earlier contract versions have no such field.
     names_versions: bool
+    has_steps: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,6 +232,7 @@ def _sign_lane(signers: _Signers, lane: int, first: int, count: int) -> list[byt
 
 def _enrolment(signers: _Signers, authority: int, participant: str, role: str) -> bytes:
     payload = {"key": _key_of(signers, participant).public.cose_key, "roles": [role]}
+    payload = c.with_steps(payload) if signers.has_steps else payload
     step = _Step("registry.enrol", f"{signers.names[authority]}/registrar", participant, payload)
     return _sign(signers, step, f"enrol/{participant}")
 
@@ -261,6 +265,7 @@ class Workload:
             int(time.time()),
             self.genesis_sha256,
             bool(dict(Genesis.decode(genesis).parameters).get("named_decisions")),
+            Genesis.decode(genesis).contracts["registry"] >= REGISTRY_WITH_STEPS,
         )
 
     def _map(self, work: Callable[[Any], Any], items: list[Any]) -> list[Any]:

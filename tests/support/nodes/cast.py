@@ -45,7 +45,9 @@ class Cast:
 
     async def start_a_movement(self) -> list[Statement]:
         enrolments = [
-            self.sign("registry.enrol", by, name, {"key": self.keys[name].public.cose_key, "roles": list(roles)})
+            self.sign(
+                "registry.enrol", by, name, c.with_steps({"key": self.keys[name].public.cose_key, "roles": list(roles)})
+            )
             for name, (by, roles) in c.CAST.items()
         ]
         declaring = [self.sign(f"declaration.{event}", by, c.UCR, what) for event, by, what in c.DECLARATION_STEPS]

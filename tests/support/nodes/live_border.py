@@ -37,7 +37,12 @@ class LiveBorder(TripScript):
     def enrol(self, name, *roles):
         self.keys[name] = PrivateKey.generate()
         registrar = "cn-gacc/registrar" if name.startswith("cn") else "kz-kgd/registrar"
-        self.do("registry.enrol", registrar, name, {"key": self.keys[name].public.cose_key, "roles": list(roles)})
+        self.do(
+            "registry.enrol",
+            registrar,
+            name,
+            c.with_steps({"key": self.keys[name].public.cose_key, "roles": list(roles)}),
+        )
 
     def say(self, event, who, subject, payload=None):
         kind = event if "." in event else f"escort.{event}"

@@ -12,13 +12,14 @@ from pydantic import Field
 
 from comity._api.documents.formats.enrolment_list import (
     ListedParticipant,
+    key_problem,
+    mark_new_terminal,
     read_enrolment_list,
     settle_expiries,
 )
 from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.row_lists import MAX_LIST_BYTES
 from comity._api.documents.formats.wco.importer import as_json
-from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.records import CodedMessage, Model
 from comity._api.gateway.queries import fetch_corridor
@@ -36,17 +37,18 @@ from comity._api.gateway.routes.csv_encoding import CsvEncoding
 from comity._api.messages import Message, located, message_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.registry.record import decode_participant, key_index_key, participant_key
+from comity._contracts.registry.views import participant_view
 
 router = APIRouter(tags=["enrolments"])
 
 
 class EnrolmentRow(Model):
-    """`enrolled` means that the participant has this key already. `problems` has a message for each faulty column."""
+    """`enrolled` means that this is a valid key of the participant. `problems` has a message for each faulty column."""
 
     row: int
     id: str
     status: Literal["new", "enrolled", "faulty"]
-    privileged: bool = Field(False, description="It has a role of customs, agency or auditor: confirm it separately.")
+    privileged: bool = Field(False, description="It is of customs, or a terminal, agency or auditor: confirm it.")
     kid: str | None = None
     payload: dict[str, Any]
     problems: dict[str, str]
@@ -109,25 +111,30 @@ async def post_enrolment_list(
             raise Problem("bad_document", located(error.found, located(error.where, error.message))) from error
     own_key = participant_key(caller.id)
     country = decode_participant((await gateway.pool.records([own_key]))[own_key]).country
-    utc_offset_min = (await fetch_corridor(gateway.pool)).utc_offset_min(country) or 0
-    settle_expiries(listed, utc_offset_min, time.time_ns() // 1_000_000)
+    corridor, now_ms = await fetch_corridor(gateway.pool), time.time_ns() // 1_000_000
+    settle_expiries(listed, corridor.utc_offset_min(country) or 0, now_ms)
     sound = [each for each in listed if not each.problems]
     keys = [key for each in sound for key in (participant_key(each.id), key_index_key(each.kid))]
     records = await gateway.pool.records(keys) if keys else {}
-    return json_response({"rows": [_row(each, records, caller, country) for each in listed]}, 200, NO_STORE)
+    for each in sound:
+        raw = records.get(participant_key(each.id))
+        known = None if raw is None else decode_participant(raw)
+        if key_index_key(each.kid) in records and (known is None or known.key(each.kid) is None):
+            each.problems["key"] = Message("enrol_list.key_taken")
+        elif known is not None:
+            # A further key gets the roles that the participant has, whichever the row names.
+            each.payload["roles"] = list(known.roles)
+            if problem := key_problem(participant_view(known)["keys"], each.kid, now_ms):
+                each.problems["key"] = problem
+        elif each.id.partition("/")[0] not in (country.lower(), caller.authority):
+            each.problems["id"] = Message("enrol_list.id_prefix", country=country.lower(), authority=caller.authority)
+        else:
+            mark_new_terminal(each, corridor)
+    return json_response({"rows": [_row(each, records) for each in listed]}, 200, NO_STORE)
 
 
-def _row(listed: ListedParticipant, records: Mapping[str, bytes], caller: Principal, country: str) -> dict[str, Any]:
-    found = dict(listed.problems)
-    raw = records.get(participant_key(listed.id))
-    is_enrolled = not found and raw is not None and decode_participant(raw).key(listed.kid) is not None
-    if not found and not is_enrolled:
-        if raw is not None:
-            found["id"] = Message("enrol_list.other_key")
-        elif key_index_key(listed.kid) in records:
-            found["key"] = Message("enrol_list.key_taken")
-        elif listed.id.partition("/")[0] not in (country.lower(), caller.authority):
-            found["id"] = Message("enrol_list.id_prefix", country=country.lower(), authority=caller.authority)
+def _row(listed: ListedParticipant, records: Mapping[str, bytes]) -> dict[str, Any]:
+    found, is_enrolled = listed.problems, participant_key(listed.id) in records
     return {
         "row": listed.row,
         "id": listed.id,

@@ -1,4 +1,4 @@
-"""Enrolment requests over HTTP: anybody may send one, and the registrars of this gateway's authority can list them.
+"""Enrolment requests over HTTP: anybody may send one, and this authority's registrars list and decline them.
 
 A request enrols nobody. A registrar checks the key with the person, and then signs `registry.enrol`, or
 `registry.rotate` if the participant already has a key.
@@ -9,10 +9,11 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Request
+from fastapi import APIRouter, Path, Request
 from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
+from comity._api.documents.formats.enrolment_list import PRIVILEGED_ROLES
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.models.records import EnrolmentRequests, Hex32
 from comity._api.gateway.routes.callers import OwnRegistrar
@@ -55,6 +56,7 @@ _REQUEST = {
     "description": "A. Omarova, Bakhty",
 }
 _THUMBPRINT: Hex32 = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f8091a3c5e"
+_LISTED = {**_REQUEST, "thumbprint": _THUMBPRINT, "since_ms": 1_795_312_800_123, "enrolled": False, "privileged": True}
 
 
 @router.post(
@@ -109,9 +111,7 @@ async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
     ),
     response_model=EnrolmentRequests,
     responses={
-        200: example(
-            {"asked": [{**_REQUEST, "thumbprint": _THUMBPRINT, "since_ms": 1_795_312_800_123, "enrolled": False}]}
-        ),
+        200: example({"asked": [_LISTED]}),
         **problems(*AUTHENTICATION, "not_found", "overloaded", "storage_unavailable", "validators_unreachable"),
     },
 )
@@ -135,6 +135,26 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> 
                 "description": each.description,
                 "since_ms": int(each.since_s * 1000),
                 "enrolled": f"registry/{each.participant}" in raws,
+                "privileged": not PRIVILEGED_ROLES.isdisjoint(participant.roles if participant else each.roles),
             }
         )
     return json_response({"asked": requested}, 200, NO_STORE)
+
+
+@router.delete(
+    "/v1/enrolments/{thumbprint}",
+    operation_id="declineEnrolmentRequest",
+    summary="Decline an enrolment request",
+    description="For registrars of this gateway's authority. Nothing is recorded, and the sender may ask again.",
+    status_code=204,
+    responses=problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
+)
+async def decline_enrolment_request(
+    thumbprint: Annotated[
+        str, Path(pattern="^[0-9a-f]{64}$", description="The key's thumbprint.", examples=[_THUMBPRINT])
+    ],
+    gateway: GatewayDep,
+    _caller: OwnRegistrar,
+) -> Response:
+    await in_storage_thread(gateway.asking.settle, bytes.fromhex(thumbprint))
+    return Response(status_code=204, headers=NO_STORE)

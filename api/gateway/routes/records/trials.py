@@ -24,6 +24,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.models.records import DescribedRecord, Model, StepObstacle
 from comity._api.gateway.records.summaries import list_row
+from comity._api.gateway.records.terminals import premature_place
 from comity._api.gateway.records.totals import expiring_bytes
 from comity._api.gateway.routes.callers import AnyParticipant
 from comity._api.gateway.routes.common import (
@@ -49,6 +50,7 @@ from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
 from comity._contracts.catalogue import contract_of, kind_parts, read_record
 from comity._contracts.equipment.subjects import ledger_subject
+from comity._contracts.kernel.machine import REGISTRAR
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.expiry_limit import expiry_fault, issuer_of_new_expiry
@@ -170,6 +172,9 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
         status, time_ms = gateway.pool.best_status(), int(gateway.access.now_s * 1000)
         height = 1 + (status.height if status else 0)
         refusals = await _over_expiry_limit(gateway, statements, hidden, status.expiry_limit_bytes if status else 0)
+        for statement in statements if REGISTRAR in caller.roles else ():
+            if fault := await premature_place(gateway, statement):
+                refusals[statement.id] = fault
 
         def run(state: StateView) -> list[Prediction]:
             def trucks(working: WorkingSet, record: Any) -> list[dict[str, Any]]:
@@ -187,7 +192,7 @@ async def try_statements(request: Request, gateway: GatewayDep, caller: AnyParti
             if not await _may_know(gateway, caller, statement, prediction, subjects):
                 break  # the later statements depend on this one
             results.append(_result(caller, statement, prediction))
-            if statement.id in refusals:  # it names nobody's record
+            if statement.id in refusals:  # it names no record that the caller may not see
                 results[-1]["detail"] = prediction.detail
             if statement.kind == "declaration.assign_import" and prediction.before is not None:
                 results[-1] |= assigned_imports(prediction.before, statement.payload)

@@ -15,6 +15,7 @@ from tests.api.gateway.nginx_support import start_nginx
 from tests.api.gateway.storage.load_support import GATE, REGISTRAR, Callers, Listener, Load
 from tests.api.gateway.storage.seaweed_support import configure_sharing
 from tests.support.browser.console import Computers, browsing, go, settled
+from tests.support.contracts import corridor as c
 from tests.support.contracts.samples import wheat
 from tests.support.harnesses.validator_processes import make_network, start_gateway
 from tests.support.ports import free_port
@@ -110,7 +111,7 @@ def lodge_with_a_document(network, callers):
             envelope_keys[authority] = payload["key"]
     for who, role in ((KZ_OFFICER, "customs.officer"), (GATE, "terminal"), (DECLARANT, "declarant")):
         key = callers.keys[who] = PrivateKey.generate(EDDSA)
-        callers.say(REGISTRAR, "registry.enrol", who, {"key": key.public.cose_key, "roles": [role]})
+        callers.say(REGISTRAR, "registry.enrol", who, c.with_steps({"key": key.public.cose_key, "roles": [role]}))
     sealed = seal_document(UCR, INVOICE, envelope_keys)
     callers.insist(DECLARANT, "PUT", f"/v1/attachments/{sealed.sha256.hex()}", sealed.raw, DOCUMENT.media_type)
     content = {**wheat(), "attachments": [sealed.sha256]}

@@ -1,0 +1,116 @@
+"""What a terminal's enrolment must say. A validator's intake and dry runs apply it, but execution does not.
+
+### What a terminal needs
+
+Without steps, two yards could record a crossing that no customs lane has seen. Without a place, a yard could read and
+load its neighbour's trucks. So validators refuse a terminal without steps, and a yard without a place of its own. A
+border post is no such place, because every plan names it. They also refuse a change of roles, steps or post that would
+leave a terminal so.
+
+A terminal that an earlier release enrolled like that keeps working. `comity upgrade plan` and the registrar's screen
+list each one with its remedy. For a yard, keep this order, so that no truck is left at its barrier:
+
+1. Name its place in new plans, for example with [`routine.plan.yards`](docs/reference/routine-steps.md).
+2. Run `comity participant assign-post`. That is refused while an open plan may be the yard's but lacks the place: one
+   for which the yard has signed, or one that is older than the first open plan with the place. Wait for those trips,
+   or have an officer amend their routes. A yard whose keys are suspended gets its place at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from enum import StrEnum
+from typing import Any
+
+from comity._contracts.corridors.in_force import corridor_in_state
+from comity._contracts.governance.changes import contract_version
+from comity._contracts.kernel.corridor import Corridor
+from comity._contracts.kernel.machine import OFFICER, REGISTRAR, TERMINAL
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.schema import PayloadError
+from comity._contracts.kernel.working_set import StateView, WorkingSet
+from comity._contracts.payloads import validate_payload
+from comity._contracts.registry.record import Participant, load_participant
+from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
+from comity._ledger.statement import Statement
+
+REGISTRY_WITH_STEPS = 5
+# The payload of `registry.require_steps`, which a new network signs before its first terminal.
+STEPS_REQUIRED: dict[str, Any] = {"reason": "Every terminal has its steps."}
+_ENROL = "registry.enrol"
+# The field of the participant that each event replaces.
+_FIELD_CHANGED = {"registry.change_roles": "roles", "registry.assign_steps": "steps", "registry.assign_post": "post"}
+
+
+class Gap(StrEnum):
+    """What a terminal lacks."""
+
+    STEPS = "steps"
+    PLACE = "place"
+
+
+# The console translates each clause.
+EXPLANATIONS = {
+    Gap.STEPS: "a terminal needs its steps; a customs lane has offer, accept or control, and any other is a yard",
+    Gap.PLACE: "a yard needs a place of its own, which is no border post; equipment of customs needs the step control",
+}
+_NEW_TERMINAL_BY_ROLE = "a change of roles gives no steps; enrol the terminal under a new id"
+
+
+def terminal_gap(terminal: Mapping[Any, Any], corridor: Corridor) -> Gap | None:
+    """Return what is lacking in a participant's view, or in the payload of its enrolment."""
+    roles: Collection[str] = terminal["roles"]
+    if TERMINAL not in roles or OFFICER in roles:
+        return None
+    if not terminal.get("steps"):
+        return Gap.STEPS
+    post = terminal.get("post")
+    has_own_place = bool(post) and corridor.post(str(post)) is None
+    return Gap.PLACE if CUSTOMS_STEPS.isdisjoint(terminal["steps"]) and not has_own_place else None
+
+
+def gap_of(participant: Participant, corridor: Corridor) -> Gap | None:
+    return terminal_gap(_fields_of(participant), corridor)
+
+
+def _fields_of(participant: Participant) -> dict[str, Any]:
+    return {name: getattr(participant, name) for name in _FIELD_CHANGED.values()}
+
+
+def has_steps(working: WorkingSet) -> bool:
+    """Return whether the registry in force can record a terminal's steps."""
+    return contract_version(working, "registry") >= REGISTRY_WITH_STEPS
+
+
+def new_terminal_gap(working: WorkingSet, state: StateView, statement: Statement) -> tuple[Outcome, str] | None:
+    """Return the refusal of a statement that would leave a terminal without its steps or its place, or None.
+
+    `state` has the parameters. Whatever else is wrong with a statement is left to its execution, which says why.
+    """
+    kind, payload = statement.kind, statement.payload
+    if (kind != _ENROL and kind not in _FIELD_CHANGED) or not has_steps(working):
+        return None
+    signer, record = load_participant(working, statement.iss), load_participant(working, statement.sub)
+    if signer is None or REGISTRAR not in signer.roles or not is_valid_payload(statement):
+        return None
+    corridor = corridor_in_state(state.get)
+    if record is None:
+        gap = terminal_gap(payload, corridor) if kind == _ENROL else None
+        return None if gap is None else (Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap])
+    # A terminal that is incomplete already is repaired one statement at a time.
+    if kind == _ENROL or record.authority != signer.authority or gap_of(record, corridor):
+        return None
+    changed = _FIELD_CHANGED[kind]
+    gap = terminal_gap(_fields_of(record) | {changed: payload.get(changed)}, corridor)
+    if gap is None:
+        return None
+    return Outcome.PAYLOAD_FIELD_MISSING, EXPLANATIONS[gap] if TERMINAL in record.roles else _NEW_TERMINAL_BY_ROLE
+
+
+def is_valid_payload(statement: Statement) -> bool:
+    payload: Any = statement.payload
+    try:
+        validate_payload(statement.kind, payload)
+    except PayloadError:
+        return False
+    return True

@@ -1,0 +1,94 @@
+"""Validators refuse whatever would leave a terminal without steps, or a yard without a place of its own."""
+
+import pytest
+
+from comity._contracts.kernel.outcome import Outcome
+from comity._ledger.chain.chain import Chain
+from comity._nodes.validator.intake.precheck import precheck_payload
+from tests.support.contracts import corridor as c
+from tests.support.contracts.chained_ledger import founding_versions
+from tests.support.harnesses.indexed_post import IndexedPost
+from tests.support.harnesses.memory_post import CN_REGISTRAR, KZ, KZ_REGISTRAR
+
+NAME = "kz/scale/new"
+PLACE, BORDER_POST = "KZ/ELEVATOR-7@46700000,82700000", "KZ/BAKHTY@46672000,82735000"
+STEPLESS = {"roles": ["terminal"]}
+UNPLACED_YARD = STEPLESS | {"steps": ["load", "seal"]}
+YARD = UNPLACED_YARD | {"post": PLACE}
+LANE = STEPLESS | {"steps": ["load", "control"], "post": BORDER_POST}
+
+
+def enrolment(fields):
+    return {"key": c.key_of(NAME).cose_key, **fields}
+
+
+def refusal_of(post, event, payload, signer=KZ_REGISTRAR):
+    """Return what the intake says of a statement. Execution must accept it, because old ledgers have such entries."""
+    before = Chain.open(post.store.view())
+    post.must(f"registry.{event}", signer, NAME, payload)
+    assert precheck_payload(post.chain, post.last_statement) is None  # a repetition still gets its receipt
+    return precheck_payload(before, post.last_statement)
+
+
+@pytest.mark.parametrize(
+    ("fields", "advice"),
+    [
+        (STEPLESS, "needs its steps"),
+        (STEPLESS | {"post": PLACE}, "needs its steps"),
+        ({"roles": ["carrier", "terminal"]}, "needs its steps"),
+        (UNPLACED_YARD, "a place of its own"),
+        (UNPLACED_YARD | {"post": BORDER_POST}, "no border post"),
+        (UNPLACED_YARD | {"post": "KZ/BAKHTY@46000000,82000000"}, "no border post"),
+    ],
+)
+def test_an_incomplete_terminal_is_refused(fields, advice):
+    refusal = refusal_of(IndexedPost(), "enrol", enrolment(fields))
+
+    assert refusal.outcome is Outcome.PAYLOAD_FIELD_MISSING
+    assert advice in refusal.detail
+
+
+@pytest.mark.parametrize("fields", [YARD, LANE, STEPLESS | {"steps": ["offer"]}, {"roles": ["truck"]}])
+def test_a_complete_enrolment_is_proposed(fields):
+    assert refusal_of(IndexedPost(), "enrol", enrolment(fields)) is None
+
+
+@pytest.mark.parametrize(
+    ("fields", "event", "change", "is_refused"),
+    [
+        ({"roles": ["carrier"]}, "change_roles", {"roles": ["terminal"]}, True),
+        ({"roles": ["customs.officer", "terminal"]}, "change_roles", {"roles": ["terminal"]}, True),
+        (LANE, "assign_steps", {"steps": ["load"]}, True),
+        (YARD, "assign_post", {}, True),
+        (YARD, "assign_post", {"post": BORDER_POST}, True),
+        (YARD, "assign_post", {"post": "KZ/MILL@1,2"}, False),
+        (LANE, "assign_post", {}, False),
+        (STEPLESS, "assign_steps", {"steps": ["load"]}, False),
+        (UNPLACED_YARD, "assign_post", {"post": PLACE}, False),
+        (STEPLESS, "change_roles", {"roles": ["carrier"]}, False),
+    ],
+)
+def test_a_change_may_repair_a_terminal_but_makes_none_incomplete(fields, event, change, is_refused):
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(fields))
+
+    refusal = refusal_of(post, event, {"reason": "moved", **change})
+
+    assert (refusal is not None) == is_refused
+
+
+@pytest.mark.parametrize("stranger", [KZ, CN_REGISTRAR])
+def test_a_signer_who_may_not_change_a_terminal_learns_nothing_about_it(stranger):
+    post = IndexedPost()
+    post.must("registry.enrol", KZ_REGISTRAR, NAME, enrolment(YARD))
+
+    outcome = post.send("registry.assign_post", stranger, NAME, {"reason": "a probe"})
+
+    assert not outcome.accepted
+    assert precheck_payload(post.chain, post.last_statement) is None
+
+
+def test_a_registry_that_has_no_steps_asks_for_none():
+    post = IndexedPost(versions=founding_versions(7) | {"registry": 4})
+
+    assert refusal_of(post, "enrol", enrolment(STEPLESS)) is None
