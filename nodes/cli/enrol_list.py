@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import json
-import sys
 import time
-from collections.abc import Mapping
 from pathlib import Path
 from textwrap import wrap
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity._api.client.planning import corridor_in_force
+from comity._nodes.cli import enrol_terminal
 from comity._nodes.cli.connection import open_client
 from comity._nodes.cli.csv_encoding import with_encoding_advice
 from comity._nodes.cli.keys import private_key
@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from comity._api.documents.formats.enrolment_list import ListedParticipant
     from comity._ledger.keys.loader import KeyLocation
 
+_UNCONFIRMED_ROLE = "its role is not confirmed: answer the question at a terminal, or name the role with --role"
+
 
 def enrol_list(
     gateway: str,
@@ -36,21 +38,30 @@ def enrol_list(
     defaults: dict[str, Any],
 ) -> list[dict[str, Any]]:
     """Enrol the rows that are not enrolled yet, and return each row's result. A faulty row stops everything."""
-    from comity._api.documents.formats.enrolment_list import settle_expiries
+    from comity._api.documents.formats.enrolment_list import mark_new_terminal, settle_expiries
 
     listed = _read(path, encoding, roles or ("truck",))
     with open_client(gateway, registrar, key) as client:
-        settle_expiries(listed, _utc_offset_min(client, registrar), time.time_ns() // 1_000_000)
+        corridor, country = corridor_in_force(client), client.participant(registrar)["record"]["country"]
+        settle_expiries(listed, corridor.utc_offset_min(country) or 0, time.time_ns() // 1_000_000)
         _stop_if_faulty(path, listed)
         # Rejections count against the registrar, so a second run must not simply send every row again.
         results = {each.row: _compare(client, each) for each in listed}
-        for each in (each for each in listed if results[each.row]["state"] == "new"):
+        unknown = [each for each in listed if results[each.row]["state"] == "new"]
+        for each in unknown:
+            each.payload = defaults | each.payload
+            mark_new_terminal(each, corridor)
+        _stop_if_faulty(path, listed)
+        for each in unknown:
             is_unasked = each.is_privileged and not set(each.payload["roles"]) <= set(roles)
-            is_declined = is_unasked and not _is_confirmed(each)
-            if is_declined or not confirm_terminal(client, each.id, defaults | each.payload):
+            if is_unasked and not _is_confirmed(each):
+                results[each.row] = {"state": "failed", "detail": _UNCONFIRMED_ROLE}
+            elif not enrol_terminal.confirm(client, each.id, each.payload):
                 results[each.row] = {"state": "failed", "detail": "not confirmed"}
         new = [each for each in listed if results[each.row]["state"] == "new"]
-        statements = [("registry.enrol", participant.id, defaults | participant.payload) for participant in new]
+        if any("terminal" in each.payload["roles"] for each in new):
+            enrol_terminal.require_steps(client, key, registrar)
+        statements = [("registry.enrol", participant.id, participant.payload) for participant in new]
         for participant, result in zip(
             new, sign_and_send(client, private_key(key), registrar, statements), strict=True
         ):
@@ -67,35 +78,16 @@ def enrol_list(
     ]
 
 
-def _utc_offset_min(client: Client, registrar: str) -> int:
-    from comity._contracts.corridors.in_force import corridor_of
-
-    corridor = corridor_of({each["name"]: each["value"] for each in client.parameters()["parameters"]})
-    return corridor.utc_offset_min(client.participant(registrar)["record"]["country"]) or 0
-
-
 def _is_confirmed(listed: ListedParticipant) -> bool:
-    """Warn of a privileged row, and ask about it if somebody is there to answer."""
+    """Show a privileged row, and ask about it. If nobody is there to answer, it is not confirmed."""
     roles = ", ".join(listed.payload["roles"])
     # As the console shows them: the first 80 bits of the thumbprint.
     digits = " ".join(wrap(f"{int.from_bytes(listed.kid[:10]):025}", 5))
-    warning = f"WARNING: row {listed.row} enrols {listed.id} as {roles}, with the key {digits}"
+    warning = f"WARNING: row {listed.row} would enrol {listed.id} as {roles}, with the key {digits}"
     click.secho(warning, err=True, bold=True)
-    return not _is_interactive() or click.confirm("Have you compared these digits with the key's owner?", err=True)
-
-
-def confirm_terminal(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
-    """Show the gateway's warnings about a terminal's enrolment, and ask about them if somebody is there to answer."""
-    if "terminal" not in payload["roles"]:
-        return True
-    warnings = client._trial("registry.enrol", participant, payload).get("warnings", ())
-    for each in warnings:
-        click.secho(printable_line(f"WARNING: {participant}: {each}"), err=True, bold=True)
-    return not warnings or not _is_interactive() or click.confirm("Enrol it under this id?", err=True)
-
-
-def _is_interactive() -> bool:
-    return sys.stdin.isatty() and sys.stderr.isatty()
+    return enrol_terminal.is_interactive() and click.confirm(
+        "Have you compared these digits with the key's owner?", err=True
+    )
 
 
 def _read(path: Path, encoding: str, roles: tuple[str, ...]) -> list[ListedParticipant]:
@@ -122,14 +114,14 @@ def _stop_if_faulty(path: Path, listed: list[ListedParticipant]) -> None:
 
 def _compare(client: Client, listed: ListedParticipant) -> dict[str, Any]:
     from comity._api.client.http import NotFound
+    from comity._api.documents.formats.enrolment_list import key_problem
 
     try:
         keys = client.participant(listed.id)["record"]["keys"]
     except NotFound:
         return {"state": "new"}
-    if any(each["kid"] == listed.kid.hex() for each in keys):
-        return {"state": "unchanged"}
-    return {"state": "failed", "detail": "enrolled already, with another key"}
+    problem = key_problem(keys, listed.kid, time.time_ns() // 1_000_000)
+    return {"state": "unchanged"} if problem is None else {"state": "failed", "detail": str(problem)}
 
 
 def report(results: list[dict[str, Any]], as_json: bool) -> None:

@@ -20,6 +20,7 @@ from comity._ledger.parsing.codes import hash_digits
 from comity._ledger.statement import Statement, parse_statement, parse_statement_sequence
 from comity._ledger.time_format import DAY, time_text
 from comity._nodes.cli import enrol_list as _enrol_list
+from comity._nodes.cli import enrol_terminal
 from comity._nodes.cli.connection import (
     gateway_option,
     open_client,
@@ -129,7 +130,7 @@ def _refuse_unsealed(statement: Statement, heading: str) -> None:
 @click.option(
     "--post",
     metavar="PLACE",
-    help="For a terminal: allow it to sign only for movements through this post. Needs registry 3 or later.",
+    help="For a yard: its own place, which plans must name. For a customs lane: the only post for which it signs.",
 )
 @click.option(
     "--document-kind",
@@ -143,7 +144,7 @@ def _refuse_unsealed(statement: Statement, heading: str) -> None:
     "steps",
     multiple=True,
     metavar="STEP",
-    help="For a terminal: a step that it may sign, such as offer. Repeat for each. Without any, it may sign all.",
+    help="A step that a terminal may sign; repeat for each. Only customs get offer, accept or control.",
 )
 @encoding_option
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
@@ -168,7 +169,9 @@ def enrol(
     """Enrol a participant's key, or a list of participants, and wait until both authorities have made it final.
 
     If a row of a list is faulty, nobody is enrolled. A second run skips the rows that are enrolled already.
-    A row with a role of customs, agency or auditor gets a warning, and at a terminal a question.
+    A row with a role of customs, terminal, agency or auditor is enrolled only if you confirm it, or give its --role.
+
+    A terminal needs --step, and a yard also --post.
     """
     if request is not None and (public_key or list_path):
         stop("--request takes the key from the gateway: leave out --public-key and --list", EXIT_USAGE)
@@ -202,8 +205,9 @@ def enrol(
     statement = signed_statement(private_key(key), "registry.enrol", registrar, participant, payload)
     if "terminal" in roles and not is_dry_run():
         with open_client(gateway, registrar, key) as client:
-            if not _enrol_list.confirm_terminal(client, participant, payload):
+            if not enrol_terminal.confirm(client, participant, payload):
                 stop("nobody was enrolled", EXIT_FAILED)
+            enrol_terminal.require_steps(client, key, registrar)
     with open_client(gateway) as client:
         show_receipt(send_one(client, statement.raw), as_json)
 

@@ -17,7 +17,7 @@ Paths are relative to the file.
 | `listen_host` | where programs listen, if not at their machine's address |
 | `registrar`, `registrar_key` | who signs, with a file or a PKCS #11 URI; by default the founder |
 | `machines` | each machine's name, and the address at which others reach it |
-| `participants.ID` | somebody else to enrol: `roles`, and the file `public_key` |
+| `participants.ID` | somebody else to enrol: `roles`, the file `public_key`, and a terminal's `steps` and `post` |
 
 Each program is a table such as `[lanes.exit]`, with its `machine` and optionally its first `port`:
 
@@ -25,9 +25,12 @@ Each program is a table such as `[lanes.exit]`, with its `machine` and optionall
 | --- | --- | --- |
 | `validators.NAME` | 7000 for peers, 7001 for gateways, 7002 for metrics | |
 | `gateways.NAME` | 8080 for HTTP, 8081 for gRPC, 8082 for metrics | `url`, if clients use another address |
-| `lanes.NAME` | 9470 for metrics | `post`, to which it is bound, as for `comity enrol --post` |
+| `lanes.NAME` | 9470 for metrics | `post`, as for `comity enrol --post`; `customs_lane` |
 | `fleets.NAME` | 9480 for metrics | |
 | `connectors.NAME` | 9464 for metrics | |
+
+A lane that signs neither `offer` nor `accept` is [a yard](docs/reference/terminals.md#what-a-terminal-needs), whose
+`post` must be a place of its own. If it belongs to customs, say `customs_lane = true` instead.
 
 **Every other key goes into the program's own file**, as for a [node](docs/reference/configuration.md), a
 [bridge](docs/reference/bridges.md) or a [connector](docs/reference/connect.md). Addresses, trust files, data folders,
@@ -71,6 +74,14 @@ _is_host = re.compile(r"[\w.-]+|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]+", re.AS
 
 
 @dataclass(frozen=True, slots=True)
+class OtherParticipant:
+    roles: tuple[str, ...]
+    public_key: Path
+    steps: tuple[str, ...]
+    post: str
+
+
+@dataclass(frozen=True, slots=True)
 class Program:
     kind: str
     name: str
@@ -79,6 +90,7 @@ class Program:
     url: str
     post: str
     settings: dict[str, Any]
+    is_customs_lane: bool = False
 
     @property
     def folder(self) -> str:
@@ -121,7 +133,7 @@ class Installation:
     machines: dict[str, str]
     programs: tuple[Program, ...]
     # By id: its roles, and the file of its public key.
-    participants: dict[str, tuple[tuple[str, ...], Path]]
+    participants: dict[str, OtherParticipant]
 
     def of_kind(self, kind: str) -> list[Program]:
         return [each for each in self.programs if each.kind == kind]
@@ -243,13 +255,15 @@ def _program(kind: str, name: str, table: ConfigTable, machines: dict[str, str])
     if kind == "gateways" and "url" in table:
         url = read_url(table, "url", "http://", "https://")
     post = table.text("post") if kind == "lanes" and "post" in table else ""
-    return Program(kind, name, machine, address, url, post, table.rest())
+    is_customs_lane = kind == "lanes" and table.flag("customs_lane", False)
+    return Program(kind, name, machine, address, url, post, table.rest(), is_customs_lane)
 
 
-def _participants(table: ConfigTable) -> dict[str, tuple[tuple[str, ...], Path]]:
+def _participants(table: ConfigTable) -> dict[str, OtherParticipant]:
     found = {}
     for name in table.left():
         each = table.subtable(name)
-        found[name] = each.texts("roles"), each.file("public_key")
+        steps, post = each.texts("steps") if "steps" in each else (), each.text("post") if "post" in each else ""
+        found[name] = OtherParticipant(each.texts("roles"), each.file("public_key"), steps, post)
         each.end()
     return found

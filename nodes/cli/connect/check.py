@@ -32,8 +32,13 @@ from comity._api.protocol.required_versions import refusal_text, versions_in_for
 from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.tables.database import TablesDatabase
 from comity._contracts.catalogue import contract_of, kind_parts
-from comity._contracts.kernel.machine import OFFICER, SYSTEM
+from comity._contracts.escort.base.guards import place_of
+from comity._contracts.escort.lane_steps import LANE_STEPS
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
 from comity._contracts.payloads import SCHEMAS
+from comity._contracts.queries.terminal_gaps import terminal_gap
+from comity._contracts.registry.record import REVOKED
+from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.atomic_files import lock_exclusively
 from comity._ledger.errors import LedgerError
 from comity._nodes.cli.bridges.check import BridgeCheckResult as Result
@@ -148,6 +153,7 @@ def _ledger(config: ConnectorConfig, secrets: Secrets) -> Iterator[Result]:
                 if not session.routine_trouble():
                     yield from _routes(session.ledger.client, config.routine)
                     yield from _routine_names(session.ledger.client, config.routine)
+                    yield from _unnamed_yards(session.ledger.client, config.routine, session.me.authority)
             if config.tables is not None and not session.reads_whole_log:
                 yield Result("tables", "they need the key of customs or an auditor")
     except ClientError as error:
@@ -178,6 +184,23 @@ def _routine_names(client: Client, routine: Routine) -> Iterator[Result]:
                     client.participant(name)
                 except NotFound:
                     yield Result(f"routine.{step}.{key}", f"{name} is not enrolled")
+
+
+def _unnamed_yards(client: Client, routine: Routine, authority: str) -> Iterator[Result]:
+    """A yard signs only for plans that name its place, so its trucks would wait for an officer."""
+    if "plan" not in routine.rules:
+        return
+    corridor = corridor_in_force(client)
+    named = {place_of(place).code for places in routine.rules["plan"].yards.values() for place in places}
+    for terminal in client._participants(TERMINAL):
+        steps, post = terminal.get("steps", ()), terminal["post"]
+        is_placed_yard = bool(steps) and CUSTOMS_STEPS.isdisjoint(steps) and terminal_gap(terminal, corridor) is None
+        if not is_placed_yard or not post or all(key["state"] == REVOKED for key in terminal["keys"]):
+            continue
+        side = "departure" if terminal["authority"] == authority else "destination"
+        if place_of(post).code not in named and any(LANE_STEPS[step].side == side for step in steps):
+            trouble = f"no plan would name the yard {terminal['id']}: list {post} under each firm that uses it"
+            yield Result("routine.plan.yards", trouble)
 
 
 def _opening(session: Session) -> Iterator[Result]:

@@ -23,7 +23,7 @@ from comity._nodes.cli.connection import signed_statement
 from comity._nodes.cli.dry_run import is_dry_run
 from comity._nodes.cli.keys import private_key
 from comity._nodes.cli.next_commands import GROUPS, verbs
-from comity._nodes.cli.offline import canonical_identifier
+from comity._nodes.cli.offline import canonical_identifier, stop
 from comity._nodes.cli.questions.records import statement_at
 from comity._nodes.cli.record_text import awaited_rulings, fact_lines, money_text, retraction_lines
 from comity._nodes.cli.sending import send_one
@@ -33,7 +33,9 @@ from comity._nodes.cli.statements.options import check_complete, is_typeable, op
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from comity._nodes.cli.subject_completion import completer
 from comity._nodes.cli.subjects import NOUNS, mrn_of, subject_of
+from comity._nodes.cli.text import printable_line
 from comity._nodes.cli.truck_hold_review import lift_advice
+from comity._nodes.exit_status import EXIT_FAILED
 
 _PLAN, _REQUEST = "escort.plan", "trip.request"
 # The field that `--entry` fills, and what the entry is.
@@ -122,6 +124,13 @@ def _say_what_is_possible(session: Session, contract: str, subject: str) -> None
         click.echo(f"{subject} is {state}, so `comity {group}` offers you: {', '.join(offered)}", err=True)
 
 
+def _stop_if_trial_rejects(session: Session, kind: str, subject: str, payload: dict[str, Any]) -> None:
+    """Only the gateway's trial compares a yard's new place with the open plans."""
+    trial = session.client._trial(kind, subject, payload)
+    if trial["result"] == "rejected" and trial["detail"]:
+        stop(printable_line(f"{subject}: not signed: {trial['detail']}"), EXIT_FAILED)
+
+
 def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *, is_new: bool = False) -> None:
     """Sign a statement, wait until it is final, and print what follows. `is_new` says that we made its subject."""
     contract = kind.partition(".")[0]
@@ -135,6 +144,8 @@ def decide(session: Session, kind: str, subject: str, payload: dict[str, Any], *
         click.echo(f"the guarantee is {amount}: its amount is given in the currency's smallest unit", err=True)
     if settle_without_ledger(session, kind, subject, payload):
         return
+    if kind == "registry.assign_post":
+        _stop_if_trial_rejects(session, kind, subject, payload)
     key, fields = private_key(session.key), dict[str | int, Any](payload.items())
     statement = signed_statement(key, kind, session.participant, subject, fields, client=session.client)
     try:

@@ -163,21 +163,34 @@ suspend = _key_command("suspend", "Suspend a key, until it is resumed.")
 resume = _key_command("resume", "Make a suspended key valid again.")
 
 
+def _refuse_if_a_key_stays(session: Session, subject: str) -> None:
+    keys = [(each["kid"], key_state(each)) for each in record_of(session, "registry", subject)["keys"]]
+    choices = [
+        f"--replaces {kid:.{KID_DIGITS}} ({state})" for kid, state in keys if state not in ("revoked", "expired")
+    ]
+    if choices:
+        raise click.UsageError(f"say which key of {subject} ends: {', '.join(choices)}; or --add, if none does")
+
+
 @_with_fields("registry.rotate", "valid_from_ms", "valid_until_ms", "overlap_s")
 @click.command()
 @_participant
 @click.option("--public-key", required=True, type=FILE, help="The .pub file of the new key.")
-@click.option(
-    "--replaces", metavar="HEX|FILE", help="The old key's id, or its .pub file. Without it, all keys stay valid."
-)
+@click.option("--replaces", metavar="HEX|FILE", help="The key that ends: its id, or its .pub file.")
+@click.option("--add", is_flag=True, help="Instead of --replaces: every present key stays as it is.")
 @with_decision
-def rotate(session: Session, subject: str, public_key: Path, replaces: str | None, **given: Any) -> None:
-    """Add a key to a participant, or replace one.
+def rotate(session: Session, subject: str, public_key: Path, replaces: str | None, add: bool, **given: Any) -> None:
+    """Replace a participant's key, or add one.
 
+    Say which with --replaces or --add, unless all its keys have expired or been revoked.
     --overlap counts from now, and not from --valid-from.
     """
     kind, subject = "registry.rotate", subject_of(session.client, "registry", subject)
     payload = payload_of(schema_of(kind), given) | {"key": read_public_key(public_key).cose_key}
+    if replaces is not None and add:
+        raise click.UsageError("expected --replaces or --add, got both")
+    if replaces is None and not add:
+        _refuse_if_a_key_stays(session, subject)
     if replaces is not None:
         payload["replaces"] = _kid(session, subject, replaces, "--replaces")
         ends_ms = int((time.time() + payload.get("overlap_s", 0)) * 1000)

@@ -13,8 +13,10 @@ from comity._api.protocol.conditions import Condition
 from comity._api.protocol.required_versions import versions_in_force
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.escort.summary.witnesses import BORDER_STEPS
+from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
+from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS, Gap, terminal_gap
 from comity._contracts.registry.payloads import MAX_OVERLAP_S
 from comity._contracts.registry.record import ACTIVE, REVOKED
 from comity._ledger.algorithms import PublicKey
@@ -24,7 +26,11 @@ from comity._nodes.config.installation import Installation
 from comity._nodes.shell_commands import command
 
 REASON = "as in the installation's file"
-_REGISTRY_WITH_STEPS = 5
+_QUESTIONS = {
+    Gap.STEPS: "a terminal needs its `steps`, or as a lane its `signs`",
+    Gap.PLACE: "is it a yard or a customs lane? Give a yard a place of its own as `post`, which plans must name. "
+    "Give a lane of customs `customs_lane = true`, or under `participants` the step `control`",
+}
 
 
 class Draft(NamedTuple):
@@ -50,11 +56,16 @@ class Enrolment:
         fields = {"key": self.key, "roles": list(self.roles), "post": self.post, "steps": with_steps and self.steps}
         return Draft("registry.enrol", self.id, {name: value for name, value in fields.items() if value})
 
+    def open_question(self, corridor: Corridor) -> str | None:
+        """Return what the file has yet to say about a terminal, or None."""
+        gap = terminal_gap({"roles": self.roles, "steps": self.steps, "post": self.post}, corridor)
+        return None if gap is None else f"{self.id}: {_QUESTIONS[gap]}"
+
     def check(self) -> None:
         try:
             if self.key is not None:
                 PublicKey.from_cose_key(self.key)
-                validate_signable(*self.draft(with_steps=False))
+                validate_signable(*self.draft(with_steps=True))
         except (PayloadError, LedgerError) as error:
             raise ConfigError(
                 f"{self.id} cannot be enrolled with these settings and this .pub file: {error}"
@@ -67,10 +78,10 @@ class LedgerView:
     def __init__(self, registrar: Connection) -> None:
         self.registrar = registrar
         self.contracts = versions_in_force(registrar.client.governance())
-        self.has_steps = self.contracts.get("registry", 0) >= _REGISTRY_WITH_STEPS
+        self.has_steps = self.contracts.get("registry", 0) >= REGISTRY_WITH_STEPS
         self.members = {each["name"]: each for each in registrar.client.membership()["members"]}
         parameters = registrar.client.parameters()["parameters"]
-        self._corridor = corridor_of({parameter["name"]: parameter["value"] for parameter in parameters})
+        self.corridor = corridor_of({parameter["name"]: parameter["value"] for parameter in parameters})
         status = registrar.client.status()
         self.running = {status["gateway"]}
         self.running.update(program["name"] for program in status.get("programs", ()) if program["reachable"])
@@ -105,7 +116,7 @@ class LedgerView:
     def compare(self, wanted: Enrolment) -> Iterator[Draft | str]:
         """Yield what to sign, and a text for each difference that a person must decide."""
         is_border_lane = any(step in BORDER_STEPS for step in wanted.steps)
-        if is_border_lane and wanted.post and self._corridor.post(wanted.post) is None:
+        if is_border_lane and wanted.post and self.corridor.post(wanted.post) is None:
             yield f"{wanted.id} is left as it is, because {wanted.post} is no post of the corridor"
             return
         record = self.record(wanted.id)
@@ -117,13 +128,19 @@ class LedgerView:
         if ACTIVE not in states.values():
             yield f"{wanted.id} has only revoked or suspended keys, and is not enrolled again"
             return
+        if question := wanted.open_question(self.corridor):
+            yield question
         if wanted.key and (state := states.get(wanted.key, "not enrolled")) != ACTIVE:
             yield f"{wanted.id} has another key on the ledger, and the one here is {state}"
         elif wanted.key:
             yield from _replaced_but_active(wanted, record["keys"])
+        # Validators let no complete terminal become incomplete.
+        is_refused = terminal_gap(record | {"steps": wanted.steps}, self.corridor) and not terminal_gap(
+            record, self.corridor
+        )
         if set(record["roles"]) != set(wanted.roles):
             yield f"{wanted.id} has the roles {', '.join(record['roles'])}: see comity participant change-roles"
-        elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps):
+        elif self.has_steps and wanted.steps and set(record.get("steps", ())) != set(wanted.steps) and not is_refused:
             yield Draft("registry.assign_steps", wanted.id, {"steps": wanted.steps, "reason": REASON})
         if (wanted.post or wanted.steps) and (record["post"] or "") != wanted.post:
             yield f"{wanted.id} is bound to {record['post'] or 'no post'}: see comity participant assign-post"

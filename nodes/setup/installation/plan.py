@@ -12,8 +12,8 @@
 
 `apply` never deletes data, and never changes anybody's roles or keys on the ledger. If your file differs from the
 ledger in those, you get a warning. You also get one for a participant or a validator that you have deleted from the
-file, but that is still on the ledger. On a new installation, `apply` signs `registry.require_steps` once, so that
-terminals may sign only their own steps.
+file, but that is still on the ledger. On a new installation, `apply` signs `registry.require_steps` before
+the first terminal.
 
 A machine with a lane or a connector gets this release only once the ledger has
 [the contract versions that they need](docs/guides/upgrade.md#contract-versions). Until then its folder is left as it
@@ -23,9 +23,6 @@ gets a new bundle, because that may be the repair.
 Neither command connects to your machines. `apply` rewrites their folders under `machines`, and you copy each to its
 machine whenever it has changed. A key that you have replaced is kept in `replaced`, and `applied.toml` records what
 your file has said before.
-
-A firm or an officer may have several keys. So if you replace a `public_key` under `participants`, the old key stays
-active without a warning. End it with `comity participant revoke ID --kid KID`.
 
 Every node gets your CA from `authorities/AUTHORITY/ca.pem`. A node's TLS certificate is refused unless a CA in that
 file has issued it. A gateway's certificate for HTTPS is checked against `gateway_ca` in the same way, unless that
@@ -73,6 +70,7 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.protocol.required_versions import missing_versions, refusal_text
 from comity._api.runtime.store_record import RECORDS
 from comity._contracts.catalogue import MANDATORY_CONTRACTS
+from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.release_history import current_release
 from comity._ledger.folders import is_vacant
 from comity._ledger.tlog.entry import Genesis, parse_entry
@@ -159,8 +157,9 @@ class Planner:
             if folder.name not in site.machines:
                 changes.warnings.append(f"{folder} is of no machine in the file: stop its services, and remove it")
         changes.warnings += delivered.leftovers(site)
-        for name, (roles, key) in site.participants.items():
-            self._want(Enrolment(name, roles, key.read_bytes()))
+        for name, other in site.participants.items():
+            self._want(Enrolment(name, other.roles, other.public_key.read_bytes(), other.post, list(other.steps)))
+        self._check_new_terminals()
         for name in sorted(site.peers.keys() - self._peers):
             raise ConfigError(f"{site.path}: peers.{name}: no validator.toml in {site.folder} has such a peer")
         _check_sources(site)
@@ -335,6 +334,7 @@ class Planner:
             self._peers.update(peer["name"] for peer in source.get("peers", ()))
         if signer:
             steps = list(settings.get("signs", ())) if program.kind == "lanes" else []
+            steps += ["control"] if program.is_customs_lane else []
             public = programs.public_key(files, key) if is_used else files.get(f"{key}.pub")
             earlier_keys = delivered.public_keys(site, program, key)
             self._want(Enrolment(participant, (_ROLES[program.kind],), public, program.post, steps, earlier_keys))
@@ -391,11 +391,21 @@ class Planner:
         first.delivered_keys |= enrolment.delivered_keys
         first.steps = list(dict.fromkeys([*first.steps, *enrolment.steps]))
 
+    def _check_new_terminals(self) -> None:
+        """Refuse what validators would. Without a gateway, only a new installation's terminals are known to be new."""
+        ledger = self._ledger
+        if ledger is None and not (self._site.folder / NEW_INSTALLATION).exists():
+            return
+        corridor = corridor_of(_read_genesis(self._site).parameters) if ledger is None else ledger.corridor
+        for each in self._enrolments.values():
+            if (question := each.open_question(corridor)) and (ledger is None or ledger.record(each.id) is None):
+                raise ConfigError(f"{self._site.path}: {question}")
+
     def _plan_contexts(self) -> None:
         site, folder = self._site, ContextFolder(self._site.folder / "contexts")
         signers = {"registrar": (site.registrar, site.registrar_key)}
         if (officer := f"{site.authority}/officer") in site.participants:
-            signers["officer"] = officer, site.participants[officer][1].with_suffix("")
+            signers["officer"] = officer, site.participants[officer].public_key.with_suffix("")
         for role, (participant, key) in signers.items():
             context = Context(site.context(role), tuple(site.urls), participant, str(key), str(site.trust))
             if context.name not in folder.names() or folder.load(context.name) != context:
@@ -423,7 +433,7 @@ class Planner:
                     "Declarants encrypt to your newest key, so publish another if that one is destroyed"
                 )
         if marker.exists() and ledger.has_steps:
-            found.append(Draft("registry.require_steps", founder, {"reason": REASON}))
+            found.insert(0, Draft("registry.require_steps", founder, {"reason": REASON}))
         for each in found:
             if isinstance(each, str):
                 changes.warnings.append(each)

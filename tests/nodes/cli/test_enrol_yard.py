@@ -1,4 +1,4 @@
-"""Whoever enrols a yard under the authority's name learns that certificates can take it for customs."""
+"""`comity enrol` asks whether a terminal is a yard or a customs lane, and warns of a yard named like customs."""
 
 from contextlib import nullcontext
 
@@ -6,7 +6,8 @@ import pytest
 
 from comity._contracts.queries.signing_warnings import YARD_NAMED_LIKE_CUSTOMS
 from comity._ledger.algorithms import PrivateKey
-from comity._nodes.cli import enrol_list, participant
+from comity._ledger.statement import parse_statement
+from comity._nodes.cli import enrol_list, enrol_terminal, participant
 from tests.support.commands import run_command
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import IndexedPost
@@ -14,6 +15,7 @@ from tests.support.harnesses.local_gateway import local_gateway
 from tests.support.harnesses.signed_chain import signing_key
 
 REGISTRAR = "kz-kgd/registrar"
+PLACE = "KZ/ELEVATOR-7@46700000,82700000"
 
 
 @pytest.fixture
@@ -33,18 +35,18 @@ def enrol(gateway, tmp_path, monkeypatch):
     monkeypatch.setattr(participant, "send_one", lambda _, raw: sent.append(raw))
     monkeypatch.setattr(participant, "show_receipt", lambda *_: None)
     monkeypatch.setattr(enrol_list, "sign_and_send", lambda *given: [sent.append(each) or {} for each in given[-1]])
-    monkeypatch.setattr(enrol_list, "_utc_offset_min", lambda *_: 0)
     monkeypatch.setattr("comity._nodes.cli.connection._gateway_status", lambda: None)
     run_command("keys", "new", tmp_path / "key")
 
-    def run(name, step, is_list=False, answer=None):
-        monkeypatch.setattr(enrol_list, "_is_interactive", lambda: answer is not None)
+    def run(name, step, is_list=False, answer=None, post=PLACE):
+        monkeypatch.setattr(enrol_terminal, "is_interactive", lambda: answer is not None)
         (tmp_path / "list.csv").write_text(f"id,key\n{name},{PrivateKey.generate().public.cose_key.hex()}")
         whom = ["--participant", name, "--public-key", tmp_path / "key.pub"]
         if is_list:
             whom = ["--list", tmp_path / "list.csv"]
         signer = ["--gateway=http://127.0.0.1", "--as", REGISTRAR, "--key", tmp_path / "key"]
-        return run_command("enrol", *signer, *whom, "--role=terminal", "--step", step, input=answer), sent
+        options = [f"--{name}={value}" for name, value in (("step", step), ("post", post)) if value]
+        return run_command("enrol", *signer, *whom, "--role=terminal", *options, input=answer), sent
 
     return run
 
@@ -70,10 +72,38 @@ def test_a_person_can_decline_before_the_id_is_on_the_ledger(enrol, is_list):
 
 
 def test_a_terminal_that_becomes_a_yard_is_warned_of_too(gateway):
-    enrolment = {"roles": ["terminal"], "key": {"hex": PrivateKey.generate().public.cose_key.hex()}}
+    enrolment = {
+        "roles": ["terminal"],
+        "steps": ["control"],
+        "post": PLACE,
+        "key": {"hex": PrivateKey.generate().public.cose_key.hex()},
+    }
     payloads = {"registry.enrol": enrolment, "registry.assign_steps": {"steps": ["load"], "reason": "a yard"}}
     statements = [{"kind": kind, "subject": "kz-kgd/yard-9", "payload": payload} for kind, payload in payloads.items()]
 
     results = gateway.ask("trials", REGISTRAR, "POST", json={"statements": statements})["results"]
 
     assert [each["warnings"] for each in results] == [[], [YARD_NAMED_LIKE_CUSTOMS]]
+
+
+@pytest.mark.parametrize("is_list", [False, True])
+@pytest.mark.parametrize(("step", "post"), [("", ""), ("load", ""), ("load", "KZ/BAKHTY@46672000,82735000")])
+def test_a_terminal_without_steps_or_a_yard_without_its_own_place_is_not_signed(enrol, is_list, step, post):
+    result, sent = enrol("kz/yard-9", step, is_list, post=post)
+
+    assert result.exit_code == 2
+    assert "KZ/ELEVATOR-7@" in result.stderr or "a yard or a customs lane?" in result.stderr
+    assert sent == []
+
+
+@pytest.mark.parametrize("is_list", [False, True])
+def test_steps_are_required_before_a_terminal_unless_that_would_stop_another(enrol, gateway, monkeypatch, is_list):
+    signed = []
+    monkeypatch.setattr(enrol_terminal, "send_one", lambda _, raw: signed.append(parse_statement(raw).kind))
+
+    enrol("kz/yard-8", "load", is_list)
+    assert signed == []
+
+    gateway.border.do("registry.assign_steps", REGISTRAR, gateway.terminal, {"steps": ["offer"], "reason": "a lane"})
+    enrol("kz/yard-9", "load", is_list)
+    assert signed == ["registry.require_steps"]

@@ -30,6 +30,9 @@ class Gateway:
     def _trial(self, *_: Any) -> dict[str, Any]:
         return {}
 
+    def _terminal_gaps(self) -> dict[str, Any]:
+        return {"require_steps": None}
+
     def submit(self, raw: bytes, wait: str) -> None:
         self.sent.append(raw)
 
@@ -49,7 +52,7 @@ def test_the_post_of_a_terminal_is_in_what_the_registrar_signs(
     monkeypatch.setattr(participant, "show_receipt", lambda *_: None)
     for name in ("registrar", "gate"):
         assert run_command("keys", "new", tmp_path / name).exit_code == EXIT_OK
-    who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role", "terminal")
+    who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role=terminal", "--step=offer")
     keys = ("--key", tmp_path / "registrar", "--public-key", tmp_path / "gate.pub")
     result = run_command("enrol", "--gateway", "http://gateway.invalid", *who, *keys, *options)
     assert result.exit_code == EXIT_OK, result.output

@@ -3,6 +3,9 @@
 import itertools
 from pathlib import Path
 
+from comity._api.client.http import Client
+from comity._api.protocol.required_versions import versions_in_force
+from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity.client import connect
 from comity.verify import verify
@@ -33,10 +36,13 @@ class PostOnNetwork(TripScript):
         self.keys = {
             f"{side.name}/{role}": side.key(role) for side in network.authorities for role in ("registrar", "system")
         }
+        with Client(url) as client:
+            has_steps = versions_in_force(client.governance())["registry"] >= REGISTRY_WITH_STEPS
         for name, (_, roles) in c.CAST.items():
             if name in self.keys:  # the traffic has enrolled the systems
                 continue
-            self._enrol(name, roles=list(roles))
+            enrolment = {"roles": list(roles)}
+            self._enrol(name, **(c.with_steps(enrolment) if has_steps else enrolment))
         self._enrol(AGENCY, roles=["agency"], document_kinds=["phytosanitary"])
 
     def _enrol(self, name, **enrolment):

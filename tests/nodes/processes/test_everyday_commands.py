@@ -153,6 +153,14 @@ def test_repeating_a_revocation_spares_the_replacement(world):
     assert "1 revoked, 1 active" in run("participant list --role auditor")
 
 
+def test_a_further_key_must_say_whether_the_present_one_ends(world):
+    rotate = "participant rotate kz/declarant/other --public-key further.key.pub -c registrar"
+    run("keys new further.key")
+
+    assert "or --add, if none does" in run(rotate, 2)
+    assert run(f"{rotate} --add").count("active") == 2
+
+
 def started_trip(world, serial):
     """Start a trip with a truck of its own, because other tests leave theirs under way."""
     truck = f"kz/truck/own-{serial}"

@@ -2,6 +2,7 @@
 
 import inspect
 import os
+import re
 import shutil
 import tomllib
 from pathlib import Path
@@ -293,9 +294,10 @@ comity(["install", "machine", "ru-fts/machines/post"])
 
 def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path):
     for site_file in tmp_path.glob("*.toml"):  # that release does not know this setting of the examples
-        site_file.write_bytes(site_file.read_bytes().replace(b"zero_between_trucks = true\n", b""))
+        site_file.write_text(re.sub(r"(zero_between_trucks|customs_lane) = true\n", "", site_file.read_text()))
     script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
     Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
+    edit(FILE, '"seal"]\n', '"seal"]\ncustoms_lane = true\n')
     validator = HOME / "validators/ru-fts-1"
     run_command("certificate", "node", "renewed", "--name", "ru-fts-1", "--ca", "ru-fts/authorities/ru-fts", status=0)
     shutil.copytree("renewed", validator, dirs_exist_ok=True)

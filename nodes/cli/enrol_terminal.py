@@ -1,0 +1,56 @@
+"""What `comity enrol` does before it enrols a terminal."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity._nodes.cli.connection import signed_statement
+from comity._nodes.cli.keys import private_key
+from comity._nodes.cli.offline import stop
+from comity._nodes.cli.sending import send_one
+from comity._nodes.cli.text import printable_line
+from comity._nodes.exit_status import EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity._api.client.http import Client
+    from comity._ledger.keys.loader import KeyLocation
+
+_YARD_OR_LANE = """is it a yard or a customs lane?
+  a yard:          --step weigh_in --step load --step seal --post KZ/ELEVATOR-7@46700000,82700000
+  a lane of exit:  --step reach_border --step offer
+  a lane of entry: --step accept
+A yard's place is a name and a position in millionths of a degree. It cannot be a border post.
+Give any other equipment of customs --step control, besides its own steps."""
+
+
+def confirm(client: Client, participant: str, payload: Mapping[Any, Any]) -> bool:
+    """Exit if a terminal lacks its steps or its place. Show any warning, and ask if somebody is there to answer."""
+    from comity._contracts.queries.terminal_gaps import EXPLANATIONS
+
+    if "terminal" not in payload["roles"]:
+        return True
+    trial = client._trial("registry.enrol", participant, payload)
+    if trial.get("detail") in EXPLANATIONS.values():
+        stop(f"{participant} is not enrolled: {_YARD_OR_LANE}", EXIT_USAGE)
+    warnings = trial.get("warnings", ())
+    for each in warnings:
+        click.secho(printable_line(f"WARNING: {participant}: {each}"), err=True, bold=True)
+    return not warnings or not is_interactive() or click.confirm("Enrol it under this id?", err=True)
+
+
+def is_interactive() -> bool:
+    return sys.stdin.isatty() and sys.stderr.isatty()
+
+
+def require_steps(client: Client, key: KeyLocation, registrar: str) -> None:
+    """Have the contracts require steps of the authority's terminals, unless that is done or would stop one."""
+    from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
+
+    if subject := client._terminal_gaps()["require_steps"]:
+        payload = dict[str | int, Any](STEPS_REQUIRED.items())
+        send_one(client, signed_statement(private_key(key), "registry.require_steps", registrar, subject, payload).raw)
+        click.echo("signed registry.require_steps: a terminal without steps can sign nothing", err=True)
