@@ -99,7 +99,7 @@ def test_a_chinese_truck_is_registered_and_takes_tomatoes_to_kazakhstan_unattend
     corridor.do(trip.declare())
     cast = Participants(corridor.running.running, corridor.running.keys, tmp_path)
     for who, steps in LANES.items():
-        enrol(corridor, who, "terminal", steps=list(steps))
+        enrol(corridor, who, "terminal", steps=[*steps, "control"])
     lanes = [running_lane(cast, who, steps, tmp_path / who.replace("/", "-")) for who, steps in LANES.items()]
     with (
         NodeProcesses(connector_process(cast, f"{side}/system", tmp_path / side) for side in (CN, KZ)) as connectors,

@@ -9,6 +9,7 @@ from comity._ledger.algorithms import PrivateKey
 from tests.browser import scenes
 from tests.browser.scenes import address, record_of, say
 from tests.support.browser.console import give_reason, go, sign
+from tests.support.contracts import corridor as c
 from tests.support.contracts.samples import wheat
 from tests.support.harnesses.demo_network import CN, KZ
 
@@ -98,7 +99,13 @@ def test_a_movement_shows_what_stops_it_and_a_scale_that_is_outvoted_reaches_the
     faulty, sound = (f"kz/terminal/scale-{corridor.serial()}" for _ in range(2))
     for scale in (faulty, sound):
         key = corridor.running.keys[scale] = PrivateKey.generate()
-        say(corridor, f"{KZ}/registrar", "registry.enrol", scale, {"key": key.public.cose_key, "roles": ["terminal"]})
+        say(
+            corridor,
+            f"{KZ}/registrar",
+            "registry.enrol",
+            scale,
+            c.with_steps({"key": key.public.cose_key, "roles": ["terminal"]}),
+        )
     for scale, error_g in ((faulty, 900_000), (sound, 0)) * 3:
         say(corridor, scale, "escort.read", trip.mrn, {"mass_g": trip.mass_g - error_g})
     row = page.locator("#work tr", has_text=faulty)

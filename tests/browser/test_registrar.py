@@ -240,3 +240,112 @@ def test_a_version_that_the_validators_lack_cannot_be_approved(corridor, compute
     page.click("[data-do=reject]")
     page.fill("[name=reason]", "Upgrade first")
     sign(page)
+
+
+def ask_for_enrolment(corridor, monkeypatch, who, role):
+    """Send a request, which the demonstration's own registrar then leaves alone."""
+    say_now = corridor.running.traffic.say
+
+    async def unless_about_it(signer, side, kind, subject, payload):
+        if subject == who and "valid_until_ms" in payload:
+            raise Unreachable("the demonstration's registrar is out")
+        return await say_now(signer, side, kind, subject, payload)
+
+    monkeypatch.setattr(corridor.running.traffic, "say", unless_about_it)
+    request = {"participant": who, "key": PrivateKey.generate(ES256).public.cose_key.hex(), "roles": [role]}
+    httpx.post(f"{corridor.running.running.url(KZ)}/v1/enrolments", json=request).raise_for_status()
+
+
+def enrolled(corridor, role):
+    who, key = f"kz/{role.rpartition('.')[2]}/k-{corridor.serial()}", PrivateKey.generate(ES256).public
+    say(corridor, f"{KZ}/registrar", "registry.enrol", who, {"key": key.cose_key, "roles": [role]})
+    return who, key
+
+
+def participant(corridor, who):
+    return corridor.do(corridor.running.clients[KZ].participant(who))["record"]
+
+
+def test_a_terminal_is_enrolled_only_as_a_yard_with_its_place_or_as_a_customs_lane(corridor, computers):
+    who, place = f"kz/yard/y-{corridor.serial()}", "KZ/ELEVATOR-7@46700000,82700000"
+    page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"})
+    page.fill("[name=id]", who)
+    page.select_option("[name=role]", "terminal")
+    upload(page, "[name=file]", "yard.pub", PrivateKey.generate(ES256).public.cose_key)
+    page.click("button:has-text('Check the key')")
+    expect(page.locator(".error-summary")).to_contain_text("Is it a yard or a customs lane?")
+
+    page.check("[data-name=terminal][value=yard]")
+    page.check("[data-name=yard_steps][value=load]")
+    page.fill("[name=yard_place]", "KZ/BAKHTY@46672000,82735000")
+    page.click("button:has-text('Check the key')")
+    expect(page.locator(".error-summary")).to_contain_text("not a border post")
+
+    page.fill("[name=yard_place]", place)
+    page.click("button:has-text('Check the key')")
+    page.check(f"[data-confirm='{who}']")
+    page.click("[data-review]")
+    page.click("[data-sign]")
+    expect(page.locator(".stat-value").first).to_have_text("1 / 1")
+    assert participant(corridor, who)["steps"] == ["load"]
+    assert participant(corridor, who)["post"] == place
+
+    go(page, f"#/sign/registry.assign_post/{quote(who, safe='')}")
+    page.fill("[name=post]", "KZ/BAKHTY@46672000,82735000")
+    page.fill("[name=reason]", "Moved")
+    page.click("[data-review]")
+    expect(page.locator(".prediction")).to_contain_text("A yard needs a place of its own")
+
+
+def test_a_suspended_officer_gets_a_new_key_only_knowingly_and_the_old_one_ends(corridor, computers, monkeypatch):
+    who, _ = enrolled(corridor, "customs.officer")
+    say(corridor, f"{KZ}/registrar", "registry.suspend_all", who, {"reason": "An inquiry"})
+    ask_for_enrolment(corridor, monkeypatch, who, "carrier")
+    page = computers.enter(corridor, REGISTRAR, link={"to": "keys"})
+
+    page.click(f"[data-enrol='{who}']")
+    expect(page.locator("dialog")).to_contain_text("This key gets special rights: Customs officer")
+    expect(page.locator("dialog")).to_contain_text("It was requested as: Carrier")
+    page.click("[data-review]")
+    expect(page.locator(".error-summary li")).to_have_count(2)
+
+    page.check("[data-name=suspension]")
+    page.locator("[data-name=replaces]").first.check()
+    sign(page)
+    old, new = participant(corridor, who)["keys"]
+    assert old["valid_until_ms"] == new["since_ms"]
+
+
+def test_a_request_for_the_role_of_registrar_is_pointed_out_and_can_be_declined(corridor, computers, monkeypatch):
+    who = f"kz/carrier/c-{corridor.serial()}"
+    ask_for_enrolment(corridor, monkeypatch, who, REGISTRAR)
+    page = computers.enter(corridor, REGISTRAR, link={"to": "keys"})
+
+    page.click(f"[data-enrol='{who}']")
+    expect(page.locator("dialog")).to_contain_text("This key gets special rights: Registrar")
+    page.keyboard.press("Escape")
+    page.click(f"[data-decline='{who}']")
+
+    expect(page.locator(f"[data-enrol='{who}']")).to_have_count(0)
+
+
+def test_a_new_key_file_of_an_enrolled_truck_can_be_added_and_the_old_key_revoked(corridor, computers):
+    who, old = enrolled(corridor, "truck")
+    page = computers.enter(corridor, REGISTRAR, link={"to": "enrol"})
+    page.fill("[name=id]", who)
+    upload(page, "[name=file]", "new.pub", PrivateKey.generate(ES256).public.cose_key)
+    page.click("button:has-text('Check the key')")
+
+    page.click(f"[data-add-key='{who}']")
+    page.check("[data-name=replaces][value=none]")
+    sign(page)
+    assert len(participant(corridor, who)["keys"]) == 2
+
+    go(page, f"#/participant/{quote(who, safe='')}")
+    page.locator("[data-do=revoke]").last.click()
+    page.fill("[name=reason]", "Lost")
+    page.click("dialog [data-review]")
+    expect(page.locator(".prediction")).to_contain_text("After you sign: Key is revoked")
+    page.click("[data-sign]")
+    page.click("[data-close]")
+    assert {each["kid"]: each["state"] for each in participant(corridor, who)["keys"]}[old.kid.hex()] == "revoked"

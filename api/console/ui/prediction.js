@@ -57,6 +57,9 @@ const fieldPaths = (detail = "") => [...detail.matchAll(/\b([a-z][\w.[\]]*): /g)
 export function rejectionText(outcome, detail) {
   // The gateway does not tell a new record's signer whether its reference belongs to somebody else.
   if (outcome.endsWith("_unknown") && fieldPaths(detail).includes("sub")) return t("sign.reference_taken");
+  // A refusal at intake has a fixed text, which may be followed by the records that it is about.
+  const [, explanation = "", subjects = ""] = detail?.match(/^(.*?)( \(.*\))?$/) ?? [];
+  if (explanation.includes("; ") && warningText(explanation)) return warningText(explanation) + subjects;
   if (!outcomeText(outcome)) return errorText({ code: outcome, message: detail || outcome.replaceAll("_", " ") });
   if (/_already_(lodged|planned)$/.test(outcome)) return `${outcomeText(outcome)} ${t("sign.choose_another")}`;
   const path = outcome.startsWith("payload_") && fieldPaths(detail)[0];

@@ -32,10 +32,9 @@ import { hasGoodsLeft } from "../clearance/remainder.js";
 import { newReference } from "../lodging/content.js";
 import { CONTAINER_PATTERN, PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { loadDeclarations } from "../lodging/list.js";
-import { FirmField, PostField, ROLES_OF_FIELD } from "../records/named-fields.js";
+import { FirmField, PLACE_PATTERN, PostField, ROLES_OF_FIELD } from "../records/named-fields.js";
 import { wayOf } from "./trips.js";
 
-const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
 const MRN_VALUES = "0123456789A?BCDEFGHIJK?LMNOPQRSTU?VWXYZ";
 const NEW_ROUTE = "new";
 const DEFAULT_ROUTE = { corridor_m: 500, limit_to_border_s: 7_200, limit_to_destination_s: 7_200 };

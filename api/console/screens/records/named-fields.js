@@ -2,6 +2,7 @@
 
 import { corridor } from "../../core/corridor.js";
 import { useData } from "../../core/data.js";
+import { ownCountry } from "../../core/format.js";
 import { get, getAll, ifRefused, subjectPath } from "../../core/gateway.js";
 import { t } from "../../core/i18n.js";
 import { normaliseIdentifier, PARTICIPANT_ID } from "../../core/parse.js";
@@ -13,6 +14,8 @@ import { kindTitle, useKinds } from "../certificates/kinds.js";
 
 // A longer list is no help in choosing, so the id is typed instead.
 const MAX_CHOICES = 1_000;
+
+export const PLACE_PATTERN = "^[A-Z]{2}([A-Z2-9]{3}|/[A-Z0-9-]+@-?[0-9]+,-?[0-9]+)$";
 
 /** The roles that a field's participant may have, by the field's name. */
 export const ROLES_OF_FIELD = {
@@ -72,6 +75,12 @@ export function PostField({ pattern, ...props }) {
   const chosen = props.form.get(props.name);
   const options = places.map((value) => ({ value, label: postName(value) }));
   return html`<${SelectField} ...${props} hint=${undefined} options=${including(options, chosen, postName(chosen ?? ""))} />`;
+}
+
+/** A terminal's place, which is typed, because that of a yard is none of the corridor's posts. */
+export function PlaceField(props) {
+  const example = `${ownCountry()}/ELEVATOR-7@46700000,82700000`;
+  return html`<${TextField} ...${props} pattern=${PLACE_PATTERN} hint=${t("terminal.place.hint", { example })} />`;
 }
 
 /** The kinds of document that an agency issues and recognises. */

@@ -2,6 +2,7 @@
 // therefore needs no new form.
 
 import { fromHex } from "../../core/bytes.js";
+import { corridor } from "../../core/corridor.js";
 import { countryOptions } from "../../core/countries.js";
 import { asPhoto, asUpload } from "../../core/files.js";
 import { authorities } from "../../core/gateway.js";
@@ -33,7 +34,7 @@ import {
   valueName,
 } from "../../ui/index.js";
 import { useState } from "../../vendor/hooks.js";
-import { FirmField, KindsField, PostField, ROLES_OF_FIELD } from "./named-fields.js";
+import { FirmField, KindsField, PlaceField, PostField, ROLES_OF_FIELD } from "./named-fields.js";
 
 /** A contract's schema states a default only in the description of the field. */
 const hasDefault = ({ description }) => description?.includes("by default");
@@ -123,7 +124,11 @@ function namedControl(field, schema, props) {
   if (schema.title === "vehicle") return html`<${VehicleField} ...${plain} />`;
   if (schema.title === "unit code")
     return html`<${SelectField} ...${plain} options=${unitOptions(props.form.get(props.name))} />`;
-  if (/^(exit_|entry_)?post$/.test(field)) return html`<${PostField} ...${props} pattern=${schema.pattern ?? "^"} />`;
+  if (field === "post") {
+    const suggestions = corridor.value.posts.map(({ place }) => place);
+    return html`<${PlaceField} ...${props} suggestions=${suggestions} />`;
+  }
+  if (/^(exit|entry)_post$/.test(field)) return html`<${PostField} ...${props} pattern=${schema.pattern ?? "^"} />`;
   if (Object.hasOwn(ROLES_OF_FIELD, field) && schema.title === "participant id")
     return html`<${FirmField} ...${plain} roles=${ROLES_OF_FIELD[field]} />`;
   return schema.pattern === "^[A-Z]{2}$" && html`<${SelectField} ...${plain} options=${countryOptions()} />`;

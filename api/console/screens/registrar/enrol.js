@@ -31,7 +31,9 @@ import {
 import { useState } from "../../vendor/hooks.js";
 import { PARTICIPANT_PATTERN } from "../lodging/form.js";
 import { ListDrop, readList, signAll } from "../records/batch.js";
-import { rolesOf } from "./keys.js";
+import { Approval } from "./approval.js";
+import { rolesOf } from "./key-states.js";
+import { requireStepsIfDue, StepsRequirement, TerminalFields, terminalPayload } from "./terminals.js";
 
 const ROLES = ["truck", "eseal", "terminal", "carrier", "declarant", "auditor"];
 const TONES = {
@@ -51,33 +53,53 @@ const COLUMN_NAMES = {
   roles: "keys.roles",
   description: "field.description",
   valid_until: "field.valid_until",
-  post: "nav.post",
+  post: "terminal.place",
+  steps: "field.steps",
 };
-const FIELD_OF_COLUMN = { id: "id", key: "file", roles: "role" };
+const FIELD_OF_COLUMN = { id: "id", key: "file", roles: "role", post: "yard_place" };
 const MAX_KEY_FILE_BYTES = 8_192;
 
 const readParticipants = (body, role, encoding = "") => readList(query("v1/enrolment-lists", { role, encoding }), body);
 const enrolmentOf = ({ id, payload }) => ({ kind: "registry.enrol", subject: id, payload: withBytes(payload) });
+const hasOtherKey = (row) => row.problem_messages?.key?.code === "enrol_list.other_key";
+const isTerminal = ({ payload }) => payload.roles.includes("terminal");
+
+function AddKey({ row: { id, kid, payload, privileged } }) {
+  const [isOpen, setOpen] = useState(false);
+  const request = {
+    participant: id,
+    key: payload.key.hex,
+    thumbprint: kid,
+    roles: payload.roles,
+    enrolled: true,
+    privileged,
+  };
+  return html`
+    <div><${Button} small data-add-key=${id} onClick=${() => setOpen(true)}>${t("registry.do.rotate")}<//></div>
+    ${isOpen && html`<${Approval} request=${request} onClose=${() => setOpen(false)} />`}
+  `;
+}
 
 function OneKey({ onRows }) {
   const form = useForm({ role: "truck" });
-  const read = async ({ id, role, file }) => {
+  const read = async ({ id, role, file, ...others }) => {
     const bytes = new Uint8Array(await file.slice(0, MAX_KEY_FILE_BYTES).arrayBuffer());
     const text = new TextDecoder().decode(bytes);
     // In UTF-16, zero bytes stand between the letters.
     if (text.replaceAll("\0", "").includes("PRIVATE")) throw new FormError(t("enrol.private"), "file");
     // A .pub file is binary; any other form of a key is text.
     const key = /^[\s!-~]+$/.test(text) ? text.replace(/-----[A-Z ]+-----|\s/g, "") : hex(bytes);
+    const terminal = role === "terminal" ? terminalPayload(/** @type {any} */ (others)) : undefined;
     const list = toCsv([
-      ["id", "key"],
-      [id, key],
+      ["id", "key", "steps", "post"],
+      [id, key, terminal?.steps.join(" ") ?? "", terminal?.post ?? ""],
     ]);
     const [row] = await readParticipants(list, role).catch((error) => {
       throw error instanceof GatewayError ? new FormError(errorText(error)) : error;
     });
     // The user has no list to correct, so the form stays open and marks the field.
     const [column] = Object.keys(row.problems);
-    if (column) {
+    if (column && !hasOtherKey(row)) {
       const problem = messageSentence(row.problem_messages?.[column], row.problems[column]);
       throw new FormError(problem, FIELD_OF_COLUMN[column]);
     }
@@ -87,6 +109,7 @@ function OneKey({ onRows }) {
     <${Form} form=${form} onSubmit=${read}>
       <${TextField} form=${form} name="id" label=${t("enrol.id")} pattern=${PARTICIPANT_PATTERN} hint=${t("form.example", { text: exampleId() })} />
       <${SelectField} form=${form} name="role" label=${t("field.role")} options=${ROLES.map((value) => ({ value, label: word("role", value) }))} />
+      ${form.get("role") === "terminal" && html`<${TerminalFields} form=${form} />`}
       <${FileField} form=${form} name="file" label=${t("enrol.key")} hint=${t("enrol.key.hint")} />
       <div><${Button} type="submit">${t("enrol.check")}<//></div>
     <//>
@@ -96,11 +119,13 @@ function OneKey({ onRows }) {
 const exampleId = () => `${ownCountry().toLowerCase()}/truck/t-201`;
 
 function Start({ onRows }) {
-  const headings = ["id", "key", "roles", "description", "valid_until"].map((name) => t(`enrol.heading.${name}`));
+  const headings = ["id", "key", "roles", "description", "valid_until", "steps", "post"].map((name) =>
+    t(`enrol.heading.${name}`),
+  );
   const [id, key, ...optional] = headings;
   const template = () =>
     saveBlob(
-      new Blob([toCsv([headings, [exampleId(), "", "truck", "", ""]])], { type: "text/csv" }),
+      new Blob([toCsv([headings, [exampleId(), "", "truck", "", "", "", ""]])], { type: "text/csv" }),
       "participants.csv",
     );
   return html`
@@ -132,6 +157,7 @@ export function Rows({ rows }) {
   const status = (row) => html`
     <${Badge} tone=${TONES[row.status]}>${t(`enrol.status.${row.status}`)}<//>
     ${faults(row).map(([what, text]) => html`<span class="subline text-danger">${what}</span><span class="subline">${text}</span>`)}
+    ${hasOtherKey(row) && html`<${AddKey} row=${row} />`}
     ${row.failure && html`<span class="subline text-danger">${row.failure}</span>`}
   `;
   const columns = [
@@ -167,6 +193,7 @@ function Privileged({ rows, confirmed, onChange }) {
     <div class="card-section stack">
       <${Facts} columns items=${[
         [t("enrol.row"), row],
+        [t("field.steps"), payload.steps?.map((each) => t(`value.steps.${each}`)).join(", ")],
         [t("keys.who"), html`<strong>${id}</strong><span class="subline">${payload.description}</span>`],
         [t("keys.roles"), html`<${Badge} tone="danger">${rolesOf(payload)}<//>`],
         [t("keys.ends"), zonedDateTime(payload.valid_until_ms) || t("keys.never")],
@@ -196,14 +223,18 @@ function Batch({ rows: listed, onBack }) {
   const [isReviewed, setReviewed] = useState(false);
   const [signed, setSigned] = useState(/** @type {Map<any, any> | null} */ (null));
   const fresh = rows.filter(({ status }) => status === "new");
-  const sign = () => signAll(fresh, enrolmentOf, setSigned);
+  const hasTerminal = fresh.some(isTerminal);
+  const sign = async () => {
+    if (hasTerminal) await requireStepsIfDue();
+    await signAll(fresh, enrolmentOf, setSigned);
+  };
   if (isReviewed && !signed) {
     const byRole = [...Map.groupBy(fresh, ({ payload }) => rolesOf(payload))].map(([role, group]) => [
       role,
       decimal(group.length),
     ]);
     return html`
-      <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} /><${Rows} rows=${fresh} /><//>
+      <${Review} action=${t("enrol.sign", { n: fresh.length })} onSign=${sign} onBack=${() => setReviewed(false)}><${Facts} items=${byRole} />${hasTerminal && html`<${StepsRequirement} />`}<${Rows} rows=${fresh} /><//>
     `;
   }
   const shown = rows.map((row) => ({ ...row, ...signed?.get(row) }));

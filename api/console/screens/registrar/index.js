@@ -3,13 +3,16 @@
 // ## Registrar
 //
 // **Participants and keys** has the requests for a key. The name that you give a participant stays on record for ever,
-// so give an officer the name of the position. **Proposals** shows each [change of the
+// so give an officer the name of the position. A new key of an enrolled participant gets all its roles, so say which
+// old key it replaces. Decline a request that you do not expect. The screen also lists
+// [incomplete terminals](docs/reference/terminals.md#what-a-terminal-needs). **Proposals** shows each [change of the
 // rules](docs/guides/governance.md), but a change of validators is approved by command.
 
+import { outlooks } from "../../ui/index.js";
 import { profiles } from "../records/profiles.js";
 import { Enrol } from "./enrol.js";
 import { Keys, preloadKeys } from "./keys.js";
-import { Participant, ParticipantTask, participantHeadline } from "./participant.js";
+import { Participant, ParticipantTask, participantHeadline, participantOutlook } from "./participant.js";
 import { Proposal, Proposals, Propose, preloadProposals, summaryOf } from "./proposals.js";
 
 export const screens = {
@@ -28,6 +31,7 @@ profiles.set("governance", {
 });
 
 profiles.set("registry", { headline: participantHeadline, QueueAction: ParticipantTask });
+outlooks.set("registry", participantOutlook);
 
 const items = [
   { screen: "proposals", label: "proposals.title", icon: "vote", also: ["proposal", "propose"] },

@@ -1,9 +1,9 @@
 // One participant: its keys, and when and why each of them changed.
 
-import { fromHex } from "../../core/bytes.js";
+import { fromHex, hex } from "../../core/bytes.js";
 import { useData } from "../../core/data.js";
 import { get, query, subjectPath } from "../../core/gateway.js";
-import { t } from "../../core/i18n.js";
+import { t, word } from "../../core/i18n.js";
 import { participantLabel, participantName } from "../../core/names.js";
 import { ledgerText, reasonText } from "../../core/reasons.js";
 import { href } from "../../core/router.js";
@@ -30,7 +30,7 @@ import { useState } from "../../vendor/hooks.js";
 import { kindTitle, useKinds } from "../certificates/kinds.js";
 import { ParticipantNotes, recallButton } from "../recalls/parts.js";
 import { KindsField } from "../records/named-fields.js";
-import { KeyStatus, keyState, rolesOf } from "./keys.js";
+import { KeyStatus, keyState, rolesOf } from "./key-states.js";
 
 const KEY_ACTIONS = {
   active: ["suspend", "revoke"],
@@ -63,6 +63,13 @@ export function participantHeadline({ tasks }) {
   if (task.code === "recall_interrupted") return t("recall.unsigned", { n: task.detail });
   if (task.about) return t("recall.task");
   return t(task.code === "scale_differs" ? "scale.differs" : "scale.outvoted");
+}
+
+/** A participant's state is that of its newest key, so the prediction names the key that the statement is about. */
+export function participantOutlook({ record }, result) {
+  const kid = result.statements.at(-1).payload.kid;
+  const key = kid && record.keys.find((each) => each.kid === hex(kid));
+  return { title: key ? t("trial.state", { state: word("key", keyState(key)) }) : undefined, lines: [] };
 }
 
 function KeyAction({ record: { id, document_kinds: present }, event, kid, onClose }) {
@@ -156,7 +163,7 @@ function ParticipantPage({ view: { record, history, history_next, possible, task
   const others = events.filter(
     (event) =>
       !ELSEWHERE.includes(event) &&
-      (event !== "assign_steps" || record.roles.includes("terminal")) &&
+      (!["assign_steps", "assign_post"].includes(event) || record.roles.includes("terminal")) &&
       (event !== "require_steps" || record.roles.includes("customs.registrar")),
   );
   const hasWithdrawnKey = record.keys.some(({ state }) => state === "revoked" || state === "suspended");
