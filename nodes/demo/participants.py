@@ -10,6 +10,7 @@ from typing import Any, Final, TypeVar
 
 from comity._api.client.http import AsyncClient, NotCopied, NotFound
 from comity._api.client.sdk.connection import AsyncConnection, connect_async
+from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._ledger.algorithms import PrivateKey
 from comity._nodes.demo.checks.archive import CommandResult, run_comity
 from comity._nodes.demo.network import RunningNetwork
@@ -66,6 +67,11 @@ class Participants:
     async def say(self, who: str, kind: str, subject: str, payload: Mapping[str, Any] | None = None) -> str:
         """Sign a statement, wait until it is final, and return its id."""
         return (await self.connection(who).submit(kind, subject, payload)).statement.id_hex
+
+    async def require_steps(self) -> None:
+        """Sign what a new network needs before its first terminal."""
+        registrars = (f"{side.name}/registrar" for side in self.running.network.authorities)
+        await asyncio.gather(*(self.say(each, "registry.require_steps", each, STEPS_REQUIRED) for each in registrars))
 
     async def command(self, who: str, *arguments: str, gateway_option: str = "--gateway") -> CommandResult:
         """Run `comity` as a participant. It must succeed."""

@@ -34,7 +34,9 @@ def routine_steps(
 
     Without a `rule`, any carrier may take goods that name none, and may make any participant liable.
     """
-    rule = rule or RoutineRule(receivers=tuple(scenario.participants), needs_named_carrier=False)
+    places = tuple(each.place for each in scenario.terminals.values() if each.place)
+    yards = dict.fromkeys(scenario.participants, places)
+    rule = rule or RoutineRule(receivers=tuple(scenario.participants), needs_named_carrier=False, yards=yards)
     routine, stopping = Routine(dict.fromkeys(ROUTINE_STEPS, rule), cancels_unused_plans=True), threading.Event()
     with ExitStack() as stack:
         for side in running.network.authorities:

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from typing import Any, Final
 
 from comity._contracts.payloads import validate_payload, validate_subject
+from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.cbor import Value
 from comity._nodes.demo.authoring.scenario import Scenario
@@ -81,6 +82,9 @@ class ScriptPlayer:
         """Have each registrar enrol its authority's participants. Return their number."""
         deliveries = []
         registrars = {authority.registrar for authority in self.scenario.authorities}
+        for name in sorted(registrars) if self.scenario.has_steps else ():
+            registrar = self.device(name)
+            await registrar.until_final(registrar.sign("registry.require_steps", name, STEPS_REQUIRED))
         for participant in self.scenario.participants.values():
             if participant.id in registrars:
                 continue  # named by the genesis record itself

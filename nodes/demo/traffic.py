@@ -428,7 +428,7 @@ class Trip:
 
     def plan_payload(self) -> dict[str, Any]:
         truck = self.truck
-        places = self._places()
+        places, yard = self._places(), self.traffic.scenario.yard(self.leaves.name)
         return {
             "declarations": [self.ucr],
             "truck": truck.id,
@@ -439,7 +439,7 @@ class Trip:
             "containers": [self.container],
             "exit_post": places[0],
             "entry_post": places[-1],
-            "route": places,
+            "route": [yard.place, *places] if yard else places,
             "corridor_m": self.route.corridor_m,
             "limit_to_border_s": self.route.border_leg_min * MINUTE_S,
             "limit_to_destination_s": self.route.arrival_leg_min * MINUTE_S,
@@ -473,7 +473,10 @@ class Trip:
         load = {"containers": [self.container], "mass_g": self.mass_g}
         if self.tare_g:
             load |= {"mass_g": self.mass_g + self.tare_g, "tare_g": self.tare_g}
-        await self.terminal(self.leaves, "weighbridge", "load", load)
+        # A plan that a person has made may name no yard.
+        yard = self.traffic.scenario.yard(self.leaves.name)
+        is_at_yard = yard is not None and yard.place in (await self._record())["route"]
+        await self.terminal(self.leaves, "yard" if is_at_yard else "weighbridge", "load", load)
 
     async def seal(self) -> None:
         seals = [new_seal(self._seal(each, self.container if each == 0 else None)) for each in range(2)]

@@ -31,6 +31,7 @@ from comity._contracts.corridors.in_force import corridor_of, pilot_corridor
 from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._contracts.queries.dwell import post_code
+from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
 from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
@@ -134,7 +135,8 @@ async def demonstration(
     and a mixed fleet, and connectors take the routine steps of the records that this function allows.
     """
     scenario = load_scenario(shipped_scenario())
-    history_days = 0 if (root / "network").exists() else history_days
+    is_new = not (root / "network").exists()
+    history_days = history_days if is_new else 0
     if _routine is not None:
         scenario = replace(scenario, parameters={**scenario.parameters, "corridor": pilot_corridor().text()})
     network = _network(root, scenario, history_days, validators)
@@ -182,7 +184,7 @@ async def demonstration(
             await _until_executed(running, history.size)
             await _upload_envelopes(history, running, keys)
         elif not obstacle:
-            await _enrol(scenario, keys, traffic)
+            await _enrol(scenario, keys, traffic, is_new=is_new)
             await _start_documents(network, traffic)
         unfinished.pop_all()
         genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
@@ -227,7 +229,7 @@ def _require_free_ports(running: RunningNetwork) -> None:
 
 async def _record_history(scenario: Scenario, keys: dict[str, PrivateKey], network: Network) -> RecordedTraffic:
     history = RecordedTraffic(scenario, keys, network)
-    await _enrol(scenario, keys, history)
+    await _enrol(scenario, keys, history, is_new=True)
     await _start_documents(network, history)
     await history.simulate(time.time())
     history.write()
@@ -404,7 +406,7 @@ def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, Private
     return keys
 
 
-async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: TrafficGenerator) -> None:
+async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: TrafficGenerator, *, is_new: bool) -> None:
     """Enrol the scenario's participants, skipping those that an earlier run enrolled."""
 
     async def one(participant: Any) -> None:
@@ -416,6 +418,8 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
             if error.outcome != "participant_already_enrolled":
                 raise
 
+    for side in scenario.authorities if is_new else ():
+        await traffic.say(side.registrar, side.name, "registry.require_steps", side.registrar, STEPS_REQUIRED)
     registrars = {authority.registrar for authority in scenario.authorities}
     await asyncio.gather(*(one(each) for each in scenario.participants.values() if each.id not in registrars))
 

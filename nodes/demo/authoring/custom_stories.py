@@ -28,7 +28,8 @@ steps = [
 - `do` is one of these shorthands, `batch` to sign the track, or an [event](docs/reference/contracts.md). Qualify an
   event of another contract, as in `declaration.suspend_recognition`.
 - `by` is a participant id, `truck`, `declarant` or `seal NUMBER`. It may also be `home` or `partner`, followed by
-  `gate`, `weighbridge`, `officer`, `system` or `registrar`.
+  `gate`, `weighbridge`, `yard`, `officer`, `system` or `registrar`. A post's terminal with `instrument = "yard"` and a
+  `place` is named in every plan from that post, and loads the trucks of standard crossings.
 - `with` sets fields of the step's payload, and an empty text removes one. You need no real hashes or keys: for a
   `sha256`, give any text to hash, and for a `key` or `kid`, any name. In a joint ruling (`rule`), times count from the
   crossing's first statement, and may be negative. Without `happened_ms`, the ruled event is dated when the first
@@ -141,7 +142,7 @@ DEFAULT_REASONS: Final = (
     BY_REGISTRAR := "Said by the registrar",
     BY_BOTH := "Decided by the two sides",
 )
-INSTRUMENTS: Final = ("gate", "weighbridge", "scanner")
+INSTRUMENTS: Final = ("gate", "weighbridge", "scanner", "yard")
 _HEAVIEST_CONTAINER_G: Final = 5_000_000
 # What the dashboard says of a truck after an event.
 _CAPTIONS: Final = {
@@ -492,6 +493,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
         crossing, truck = self._crossing, self.scenario.trucks[self._crossing.truck]
         route = self.scenario.routes[crossing.route]
         departs, arrives = self._posts[self.home.name], self._posts[self.partner.name]
+        yard = self.scenario.yard(departs.name)
         empty = {} if crossing.declarations else {"empty": True, "partner": self.partner.name}
         return {
             **empty,
@@ -503,7 +505,7 @@ class _CrossingStoryBuilder(_CustomStoryBuilder):
             "containers": list(crossing.containers),
             "exit_post": departs.place,
             "entry_post": arrives.place,
-            "route": [departs.place, arrives.place],
+            "route": [*([yard.place] if yard else []), departs.place, arrives.place],
             "corridor_m": route.corridor_m,
             "limit_to_border_s": route.border_leg_min * MINUTE_S,
             "limit_to_destination_s": route.arrival_leg_min * MINUTE_S,

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 from comity._api.protocol.payload_fields import fields_of
 from comity._contracts.escort.lane_steps import LANE_STEPS
+from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS
 
 SHIPPED: Final = ("bakhty-baketu", "everything", "border-day")
 
@@ -70,9 +71,12 @@ class Participant:
 
 @dataclass(frozen=True, slots=True)
 class Terminal:
+    """Equipment of customs at a post, or a trader's yard near it. Only a yard has a `place`."""
+
     id: str
     post: str
     instrument: str
+    place: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -295,6 +299,11 @@ class Scenario:
         return {"escort:1", "escort:2", "escort:3"}.isdisjoint(self.contracts)
 
     @property
+    def has_steps(self) -> bool:
+        """Whether its registry records a terminal's steps."""
+        return all(f"registry:{version}" not in self.contracts for version in range(1, REGISTRY_WITH_STEPS))
+
+    @property
     def declaration_version(self) -> int | None:
         """The version of `declaration` that the scenario asks for; None for the newest."""
         asked = (each.partition(":") for each in self.contracts)
@@ -312,12 +321,14 @@ class Scenario:
         return next(authority for authority in self.authorities if authority.name != name)
 
     def enrolment_of(self, participant: Participant) -> dict[str, Any]:
-        """Return its roles and name, an agency's kinds of document, and the steps of customs' own terminals."""
+        """Return its roles and name, an agency's kinds of document, and a terminal's steps and place."""
         fields: dict[str, Any] = {"roles": list(participant.roles)}
         if participant.description:
             fields["description"] = participant.description
         terminal = self.terminals.get(participant.id)
-        if terminal is not None and all(f"registry:{version}" not in self.contracts for version in range(1, 5)):
+        if terminal is not None and terminal.place:
+            fields |= {"steps": ["weigh_in", "load"], "post": terminal.place}
+        elif terminal is not None and self.has_steps:
             fields["steps"] = ["control"] if terminal.instrument == "scanner" else [*LANE_STEPS]
         if "agency" in participant.roles:
             documents = (document for declared in self.declarations.values() for document in declared.documents)
@@ -331,7 +342,14 @@ class Scenario:
         return 0 if crossing.steps or has_chosen_version else self.trucks[crossing.truck].tare_g
 
     def terminal(self, post: str, instrument: str) -> Terminal:
-        return next(item for item in self.terminals.values() if (item.post, item.instrument) == (post, instrument))
+        for item in self.terminals.values():
+            if (item.post, item.instrument) == (post, instrument):
+                return item
+        raise ValueError(f"post {post!r} has no {instrument}")
+
+    def yard(self, post: str) -> Terminal | None:
+        """Return the yard at which the trucks that leave by a post are loaded, if it has one."""
+        return next((item for item in self.terminals.values() if item.post == post and item.place), None)
 
     def departure(self, crossing: Crossing) -> Post:
         return self.posts[self.routes[crossing.route].departure]

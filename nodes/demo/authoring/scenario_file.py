@@ -18,11 +18,13 @@ from typing import Final
 
 from comity._contracts.governance.payloads import parse_proposal_id
 from comity._contracts.kernel import identifiers
+from comity._contracts.kernel.identifiers import parse_place
 from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import genesis_parameters
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._ledger.errors import Misuse
+from comity._nodes.demo.authoring.custom_stories import INSTRUMENTS
 from comity._nodes.demo.authoring.lots import read_documents
 from comity._nodes.demo.authoring.national_files import read_national_files
 from comity._nodes.demo.authoring.scenario import (
@@ -54,7 +56,6 @@ PASSES_MAX: Final = 2000
 POSITIONS_MAX: Final = 200
 CLOCK_MAX_S: Final = 366 * 86_400
 MASS_MAX_G: Final = 200_000_000
-INSTRUMENTS: Final = ("gate", "weighbridge", "scanner")
 ALGORITHMS: Final = ("EdDSA", "ES256")
 LINKS: Final = ("http", "grpc")
 SEAL_CLASSES: Final = ("I", "S", "H")
@@ -321,6 +322,8 @@ class _Reader:
             self._known(table, "post", "post", self._posts),
             table.choice("instrument", INSTRUMENTS),
         )
+        if terminal.instrument == "yard":
+            terminal = replace(terminal, place=table.checked("place", table.text("place"), parse_place))
         self._once(table, "instrument", "instrument", f"{terminal.instrument} of {terminal.post}")
         algorithm = table.choice("algorithm", ALGORITHMS, "EdDSA")
         post = self._posts.get(terminal.post)

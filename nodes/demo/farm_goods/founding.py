@@ -24,6 +24,7 @@ from comity._nodes.demo.farm_goods.freight import (
     KZ_VETS,
     TARE_G,
     TRUCKS,
+    YARD_PLACES,
     Truck,
     lane_of,
     partner_of,
@@ -73,7 +74,9 @@ async def prepare(corridor: Corridor) -> None:
 def connectors(corridor: Corridor) -> AbstractContextManager[None]:
     """Take both sides' routine steps, with the connector's own code. Its program would need the extra `connect`."""
     run = corridor.run
-    rule = RoutineRule(receivers=CARRIERS, needs_attested_tare=True)
+    rule = RoutineRule(
+        receivers=CARRIERS, yards=dict.fromkeys(CARRIERS, tuple(YARD_PLACES.values())), needs_attested_tare=True
+    )
     return routine_steps(run.places.work, run.scenario, corridor.running, lambda _side, _record: True, rule)
 
 
@@ -99,11 +102,13 @@ def _enrolments() -> Iterator[tuple[str, dict[str, Any]]]:
         yield f"{side}/officer", {"roles": ["customs.officer"]}
         yield f"{side}/second-officer", {"roles": ["customs.officer"]}
         yield f"{side}/system", {"roles": ["customs.system"]}
-        yield yard_of(side), {"roles": ["terminal"], "steps": ["weigh_in", "load", "seal", "arrive", "weigh_out"]}
+        yard_steps = ["weigh_in", "load", "seal", "arrive", "weigh_out"]
+        yield yard_of(side), {"roles": ["terminal"], "steps": yard_steps, "post": YARD_PLACES[side]}
         yield lane_of(side), {"roles": ["terminal"], "steps": ["reach_border", "offer", "accept"]}
 
 
 async def _enrol(corridor: Corridor) -> None:
+    await corridor.require_steps()
     statements = list(document_statements(corridor.running.network))
     for name, enrolment in _enrolments():
         key = corridor.keys.setdefault(name, PrivateKey.generate(EDDSA))
@@ -111,9 +116,6 @@ async def _enrol(corridor: Corridor) -> None:
     await asyncio.gather(
         *(corridor.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
     )
-    for side in (KZ, CN):
-        registrar = f"{side}/registrar"
-        await corridor.say(registrar, "registry.require_steps", registrar, {"reason": "Every lane is named."})
 
 
 async def _attest_tare(corridor: Corridor, truck: Truck) -> None:

@@ -107,6 +107,9 @@ ONWARD_TRUCK: Final = _from_china("TROUSERS", "16530", TROUSERS, 9)
 CHINESE_TRUCKS: Final = (MARKET_TRUCK, *TOMATO_TRUCKS, TYRE_TRUCK, ONWARD_TRUCK)
 
 
+YARD_PLACES: Final = {KZ: "KZ/ELEVATOR-1@46671000,82732000", CN: "CN/MILL-1@46698000,82818000"}
+
+
 def partner_of(side: str) -> str:
     return CN if side == KZ else KZ
 

@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 from comity._api.connect.config import ROUTINE_STEPS
+from comity._nodes.demo.lanes.trucks import CARRIER, YARD_PLACES
 from comity._nodes.demo.participants import Participants
 from comity._nodes.demo.processes import NodeProcess, comity_command
 
@@ -21,7 +22,9 @@ def connector_process(cast: Participants, who: str, folder: Path) -> NodeProcess
         "data": "data",
     }
     lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in settings.items()]
+    lines += [f"[routine.{step}]\n" for step in ROUTINE_STEPS]
+    lines.append(f"[routine.plan.yards]\n{json.dumps(CARRIER)} = {json.dumps([*YARD_PLACES.values()])}\n")
     folder.mkdir()
     file = folder / "connect.toml"
-    file.write_text("".join((*lines, *(f"[routine.{step}]\n" for step in ROUTINE_STEPS))), encoding="utf-8")
+    file.write_text("".join(lines), encoding="utf-8")
     return NodeProcess(folder.name, comity_command("connect", "run", str(file)), folder / "connect.log")

@@ -33,6 +33,8 @@ ROUND_TRIP: Final = {
     BACK_EXIT: SIGNS[EXIT],
     BACK_ENTRY: SIGNS[ENTRY],
 }
+# The traders' yards. Every other terminal belongs to customs.
+YARD_PLACES: Final = {YARD: "KZ/ELEVATOR-1@46671000,82732000", TERMINAL: "CN/MILL-1@46698000,82818000"}
 SHUTTLES: Final = ("kz/truck/s-1", "kz/truck/s-2")
 TARE_KG, GOODS_KG = 17_000, 24_000
 _ROLES: Final = {
@@ -57,14 +59,18 @@ class Truck:
     marks: dict[str, Any]
 
 
+def _terminal(name: str) -> dict[str, Any]:
+    steps = [*ROUND_TRIP[name]]
+    return {"steps": steps, "post": YARD_PLACES[name]} if name in YARD_PLACES else {"steps": [*steps, "control"]}
+
+
 async def enrol(cast: Participants) -> int:
+    await cast.require_steps()
     statements = list(document_statements(cast.running.network))
     for name, role in _ROLES.items():
         key = cast.keys.setdefault(name, PrivateKey.generate(EDDSA))
-        steps = {"steps": [*ROUND_TRIP[name]]} if name in ROUND_TRIP else {}
-        statements.append(
-            (cast.side_of(name), "registry.enrol", name, {"roles": [role], "key": key.public.cose_key, **steps})
-        )
+        enrolment = {"roles": [role], "key": key.public.cose_key, **(_terminal(name) if name in ROUND_TRIP else {})}
+        statements.append((cast.side_of(name), "registry.enrol", name, enrolment))
     await asyncio.gather(
         *(cast.say(f"{side}/registrar", kind, name, fields) for side, kind, name, fields in statements)
     )

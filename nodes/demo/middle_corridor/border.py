@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from comity._contracts.escort.lane_steps import LANE_STEPS
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.identifiers import iso6346_check_digit
 from comity._ledger.algorithms import EDDSA, PrivateKey
@@ -44,9 +45,10 @@ class Border(Participants):
         statements = list(document_statements(self.running.network))
         for name, role in roles.items():
             key = self.keys.setdefault(name, PrivateKey.generate(EDDSA))
-            statements.append(
-                (self.side_of(name), "registry.enrol", name, {"roles": [role], "key": key.public.cose_key})
-            )
+            steps = {"steps": [*LANE_STEPS]} if role == "terminal" else {}
+            enrolment = {"roles": [role], "key": key.public.cose_key, **steps}
+            statements.append((self.side_of(name), "registry.enrol", name, enrolment))
+        await self.require_steps()
         await asyncio.gather(
             *(self.say(f"{side}/registrar", kind, subject, payload) for side, kind, subject, payload in statements)
         )
