@@ -14,7 +14,7 @@ from comity._api.messages import catalogue
 from comity._contracts.catalogue import default_versions
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.browser.scenes import say
-from tests.support.browser.console import go, settled, sign, upload
+from tests.support.browser.console import confirm, go, settled, sign, upload
 from tests.support.harnesses.demo_network import CN, KZ
 from tests.support.waiting import PATIENCE_S
 
@@ -200,6 +200,8 @@ def test_a_registrar_compares_digits_enrols_adds_a_key_and_suspends_all(corridor
         page.click(f"[data-enrol='{who}']")
         digits = f"{int.from_bytes(key.kid[:10]):025}"
         assert page.inner_text(".digits").replace(" ", "") == digits
+        if role == REGISTRAR:
+            page.check("[data-name=replaces][value=none]")
         sign(page)
         page.click("[data-close]")
         expect(page.locator("#requests tr", has_text=who)).to_have_count(0)
@@ -338,7 +340,8 @@ def test_a_new_key_file_of_an_enrolled_truck_can_be_added_and_the_old_key_revoke
 
     page.click(f"[data-add-key='{who}']")
     page.check("[data-name=replaces][value=none]")
-    sign(page)
+    page.click("dialog [data-review]")
+    confirm(page)
     assert len(participant(corridor, who)["keys"]) == 2
 
     go(page, f"#/participant/{quote(who, safe='')}")
