@@ -19,7 +19,7 @@ FOLDER_VARIABLE = "COMITY_CONTEXTS"
 NAME_VARIABLE = "COMITY_CONTEXT"
 _CURRENT = "current"
 _MAX_FILE_BYTES = 64 * 1024
-_KEYS = ("gateways", "as", "key", "policy")
+_KEYS = ("gateways", "as", "key", "policy", "gateway_ca")
 _is_name = re.compile(r"\w[\w.-]{0,63}").fullmatch
 
 
@@ -37,6 +37,7 @@ class Context(NamedTuple):
     participant: str = ""
     key: str = ""
     policy: str = ""
+    gateway_ca: str = ""
 
     def settings(self) -> dict[str, object]:
         return {name: value for name, value in zip(_KEYS, self[1:], strict=True) if value}
@@ -79,7 +80,7 @@ class ContextFolder:
         for key, text in values.items():
             if key not in _KEYS or not isinstance(text, str):
                 raise click.UsageError(f"{file}: {key:.40}: expected a text under one of the keys {', '.join(_KEYS)}")
-        places = (self._place(values.get(each, "")) for each in ("key", "policy"))
+        places = (self._place(values.get(each, "")) for each in ("key", "policy", "gateway_ca"))
         return Context(name, tuple(gateways), values.get("as", ""), *places)
 
     def save(self, context: Context) -> None:

@@ -47,9 +47,20 @@ def context() -> None:
     type=click.Path(path_type=Path, dir_okay=False),
     help="Your trust file. With it, nothing is signed for another ledger.",
 )
+@click.option(
+    "--gateway-ca",
+    type=click.Path(path_type=Path, dir_okay=False, exists=True),
+    help="The private CA of the gateways' HTTPS.",
+)
 @click.option("--replace", is_flag=True, help="Replace a context that has this name.")
 def add(
-    name: str, gateways: tuple[str, ...], participant: str, key: KeyLocation | None, policy: Path | None, replace: bool
+    name: str,
+    gateways: tuple[str, ...],
+    participant: str,
+    key: KeyLocation | None,
+    policy: Path | None,
+    gateway_ca: Path | None,
+    replace: bool,
 ) -> None:
     """Save a context. The first one becomes the current one."""
     from comity._contracts.kernel.identifiers import parse_participant_id
@@ -71,7 +82,7 @@ def add(
     if policy is not None and not is_trust_file(read_policy(policy)):
         stop(f"{policy}: expected a trust file, because a plain policy names no ledger: see `comity trust`", EXIT_USAGE)
     participant = participant and canonical_identifier(parse_participant_id, participant, "--as")
-    places = (str(each.absolute() if isinstance(each, Path) else each or "") for each in (key, policy))
+    places = (str(each.absolute() if isinstance(each, Path) else each or "") for each in (key, policy, gateway_ca))
     folder.save(Context(name, gateways, participant, *places))
     if not names:
         folder.use(name)

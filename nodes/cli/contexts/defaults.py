@@ -7,8 +7,8 @@ complete without it: such a line may be for another ledger, or for offline work.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from typing import Any
 
 import click
@@ -20,6 +20,7 @@ _GATEWAY, _POLICY = ("--gateway",), ("--policy",)
 _ONLINE = ("--gateway", "--as", "--key")
 _ALL = (*_ONLINE, *_POLICY)
 _PROBE_S = 3.0
+_CA_VARIABLE = "SSL_CERT_FILE"
 # What the command line has, by option, or by the name of an argument.
 _Typed = Mapping[str, Any]
 
@@ -94,6 +95,8 @@ def resolve(
     # A key belongs to its participant, and is never offered for another.
     is_own = {**found, **typed}.get("--as", context.participant) == context.participant
     values = {"--as": context.participant, "--key": context.key if is_own else "", "--policy": context.policy}
+    if connects and context.gateway_ca and {**found, **typed}.get("--gateway", "") in ("", *context.gateways):
+        ctx.with_resource(_trusting(context.gateway_ca))
     if "--gateway" in missing:
         values["--gateway"] = first_ready(context.gateways)
     if connects and name:
@@ -101,6 +104,19 @@ def resolve(
         if context.policy and "--policy" not in {**found, **typed}:
             found["--ledger"] = context.policy
     return found | {flag: values[flag] for flag in missing if values[flag]}
+
+
+@contextmanager
+def _trusting(ca: str) -> Iterator[None]:
+    """Let all clients of this command trust a CA, unless the environment names one."""
+    if _CA_VARIABLE in os.environ:
+        yield
+        return
+    os.environ[_CA_VARIABLE] = ca
+    try:
+        yield
+    finally:
+        del os.environ[_CA_VARIABLE]
 
 
 def first_ready(gateways: tuple[str, ...]) -> str:
