@@ -5,6 +5,7 @@ Every size limit is checked before the input is parsed.
 
 from __future__ import annotations
 
+import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -13,6 +14,7 @@ from urllib.parse import urlsplit
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
 from comity._api.gateway.shared_storage import SharedStorage
+from comity._api.runtime.proxies import is_loopback, tls_context
 from comity._api.runtime.settings import MAX_ATTACHMENT_LIMIT, MAX_GATEWAY_LIMIT, Key, LogLevel, Matches, Range
 from comity._api.runtime.tracing import TracingTarget
 from comity._ledger.algorithms import PrivateKey
@@ -117,6 +119,21 @@ class CopySource(NamedTuple):
     ca_certificate: Path | None = None
     #: Whether to also send it the files that it lacks, because it cannot dial this gateway.
     push: bool = False
+    #: That authority's own CA, which is trusted in addition.
+    authority_ca: Path | None = None
+
+    def tls_context(self) -> ssl.SSLContext:
+        """Return the context that verifies the other gateway. Raises OSError."""
+        if self.url.startswith("http://"):
+            return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # never used, so no certificates are loaded
+        path = self.ca_certificate
+        try:
+            context = tls_context(path)
+            if (path := self.authority_ca) is not None:
+                context.load_verify_locations(path)
+        except OSError as error:
+            raise OSError(f"{path}: cannot be read as a CA certificate: {error}") from error
+        return context
 
 
 @dataclass(frozen=True, slots=True)
@@ -198,6 +215,8 @@ class GatewayConfig:
     metrics_port: int | None = None
     tls: TlsPaths | None = None
     public_tls: PublicTlsPaths | None = None
+    #: Whether it is meant to serve other machines without `[public_tls]`, as behind a proxy on a protected network.
+    plaintext: bool = field(default=False, kw_only=True)
     limits: RequestLimits = field(default_factory=RequestLimits)
     attachments: AttachmentLimits | None = None
     reference: ReferenceFiles | None = None
@@ -236,3 +255,9 @@ class GatewayConfig:
     watched: tuple[WatchedProgram, ...] = field(default=(), kw_only=True)
     # By post: an earlier median time at the border in ms, and its source.
     baselines: Mapping[str, tuple[int, str]] = field(default_factory=dict, kw_only=True)
+
+    @property
+    def lacks_tls(self) -> bool:
+        """Whether other machines reach it without TLS, although its file does not say that they should."""
+        hosts = (f"[{host}]" if ":" in host else host for host in (self.http_host, self.grpc_host))
+        return self.public_tls is None and not self.plaintext and not all(map(is_loopback, hosts))

@@ -168,6 +168,8 @@ class GatewayHealth:
             yield Observation(
                 "unbound_tokens", name, "it accepts read tokens that the other side's gateway could reuse"
             )
+        if self._config.lacks_tls:
+            yield Observation("tls_off", name, "it serves other machines without TLS, so tokens travel readably")
         if self._config.metrics_port is None:
             yield Observation("metrics_off", name, "it serves no metrics, so no alert covers it")
         if fault := self._store_fault:

@@ -149,14 +149,14 @@ def _gateway_expiries(name: str, seen: MetricHistory) -> Iterator[ExpiryTime]:
 
 def observe_metrics(programs: Mapping[str, MetricHistory], *, expects_backups: bool) -> Iterator[Observation]:
     """Yield what is wrong at each program, and what shows only between the gateways."""
-    is_shared = any(each.samples("gateway_storage_up") for each in programs.values())
+    gateways = [each for each in programs.values() if each.samples("gateway_storage_up") or each.samples(_FREE_BYTES)]
     for name, seen in programs.items():
         yield from (Observation(code, name, rule.cause) for code, rule in RULES.items() if rule.applies(seen))
         if seen.highest("lane_offline"):
             yield Observation("lane_offline", name, "it runs, but reaches no gateway")
         yield from expiry_observations(_gateway_expiries(name, seen), int(seen.now_s * 1000))
-        if is_shared and seen.samples(_FREE_BYTES, storage="folder"):
-            yield Observation("storage_not_shared", name, "it uses its own folder, while others share their storage")
+        if len(gateways) > 1 and seen.samples(_FREE_BYTES, storage="folder"):
+            yield Observation("storage_not_shared", name, "it uses its own folder, so it ignores the others' holds")
     connected = [each for each in programs.values() if each.highest("gateway_storage_up", part="database")]
     if len({each.highest("gateway_database_id") for each in connected}) > 1:
         yield Observation("databases_differ", "", "the gateways use different databases")

@@ -68,7 +68,6 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._api.runtime.backoff import Backoff
-from comity._api.runtime.proxies import tls_context
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import Malformed
 from comity._ledger.statement import parse_statement
@@ -172,7 +171,7 @@ class AttachmentCopier:
         self._request_enrolment = request_enrolment
         self._settings = settings
         self._store = store
-        self._tls = [_tls_context(each) for each in settings.sources]  # an unreadable CA file stops the start
+        self._tls = [each.tls_context() for each in settings.sources]  # an unreadable CA file stops the start
         self._queue = CopyQueue(store.shared or directory / "copying.sqlite")
         self._partial = (
             PartialFiles(directory / "copying") if store.shared is None else SharedPartialFiles(store.shared)
@@ -525,15 +524,6 @@ def _storage_problems() -> Iterator[None]:
         raise disk_problem(error) from error
     except OSError as error:
         raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
-
-
-def _tls_context(source: CopySource) -> ssl.SSLContext:
-    if source.url.startswith("http://"):
-        return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # never used, so no certificates are loaded
-    try:
-        return tls_context(source.ca_certificate)
-    except OSError as error:
-        raise OSError(f"{source.ca_certificate}: cannot be read as a CA certificate: {error}") from error
 
 
 def _now_ms() -> int:

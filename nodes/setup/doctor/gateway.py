@@ -152,7 +152,7 @@ async def _check_source(source: CopySource) -> list[Finding]:
     """Check a gateway from which attachments are copied, and compare clocks, to the second, by its `Date` header."""
     subject = f"gateway of {source.authority}"
     try:
-        trust = source.ca_certificate or True
+        trust = source.tls_context()
         async with remote_client(httpx.AsyncClient, source.url, verify=trust, timeout=link.CALL_TIMEOUT_S) as client:
             response = (await client.get(f"{source.url.rstrip('/')}/healthz")).raise_for_status()
     except (httpx.HTTPError, OSError) as error:

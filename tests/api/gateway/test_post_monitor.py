@@ -83,6 +83,7 @@ def test_gateways_are_compared_with_each_other():
     a, b = (showing('gateway_storage_up{part="database"} 1', f"gateway_database_id {each}") for each in (1, 2))
     alone = showing('gateway_attachments_free_bytes{storage="folder"} 9')
     assert codes(a=a, b=a) == codes(a=alone) == []
+    assert codes(a=alone, b=alone) == ["storage_not_shared"] * 2
     assert codes(a=a, b=b, c=alone) == ["storage_not_shared", "databases_differ"]
 
 
