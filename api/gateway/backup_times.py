@@ -44,6 +44,22 @@ def last_backup_s(place: Path | Database, what: str) -> int:
         return 0
 
 
+def record_device(folder: Path, what: str, backup: Path) -> None:
+    """Record whether the latest backup would be lost with the device of the attachments folder. Raises OSError."""
+    if backup.stat().st_dev == folder.stat().st_dev:
+        replace_file(_same_device_marker(folder, what), b"")
+    else:
+        _same_device_marker(folder, what).unlink(missing_ok=True)
+
+
+def is_on_same_device(folder: Path, what: str) -> bool:
+    return _same_device_marker(folder, what).exists()
+
+
+def _same_device_marker(folder: Path, what: str) -> Path:
+    return folder / _stamp(f"{what}-on-this-device")
+
+
 def export_backup_times(place: Path | Database | None, registry: CollectorRegistry) -> Callable[[], None]:
     """Add the gauge, and return the blocking call that updates it from a database. Without a place it has no series."""
     gauge = Gauge(

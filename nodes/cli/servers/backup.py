@@ -5,6 +5,9 @@
 The gateway remembers each folder that has had a backup. If that folder is empty later, as when its disk is not mounted,
 the run exits with 3 and writes nothing. To start a new backup there on purpose, pass `--new`.
 
+`comity doctor` fails if the latest backup is on the same device as the gateway's own attachments folder. It cannot tell
+that two partitions are on one disk.
+
 **The archive** is verified as it grows, and each run checks a slice of its old files again. The first run of a month
 also saves [the state for auditors](docs/reference/audit.md#audit-one-period), by executing the month before. To read
 the log, the backup uses the id and key in the gateway's `[attachments.copy]`. If there are none, give `--as` and
@@ -128,8 +131,10 @@ def _opened(config_path: Path) -> Iterator[tuple[GatewayConfig, Path | SharedSta
 
 
 def _record_success(place: Path | SharedState, what: str, directory: Path, began_s: int) -> None:
-    from comity._api.gateway.backup_times import backup_at, record_backup
+    from comity._api.gateway.backup_times import backup_at, record_backup, record_device
 
+    if isinstance(place, Path):
+        record_device(place, what, directory)
     for name in (backup_at(what, directory), what):
         record_backup(place if isinstance(place, Path) else place.database, name, began_s)
 

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
-from comity._api.gateway.backup_times import last_backup_s
+from comity._api.gateway.backup_times import is_on_same_device, last_backup_s
 from comity._api.gateway.files.journals import describe_pause
 from comity._api.gateway.files.storage import losses
 from comity._api.gateway.files.storage.interfaces import Database
@@ -64,6 +64,9 @@ def check_damaged(tables: StateTables, quarantined: Callable[[], Iterable[bytes]
 def check_backup(place: Path | Database, what: str) -> Finding:
     try:
         last_s = last_backup_s(place, what)
+        if isinstance(place, Path) and is_on_same_device(place, what):
+            advice = "Mount another disk for the backups, and make a new one there with --new."
+            return failed("backup", what, f"it is on the same device as {place}, and would be lost with it", advice)
     except OSError as error:
         return failed("backup", what, str(error.strerror), "Check the database, and run this again.")
     age_s = time.time() - last_s
