@@ -51,9 +51,9 @@ def exit_on_error() -> Iterator[None]:
 def gateway_move_in(folders: tuple[Path, ...], config_path: Path, skip_erased: bool, as_json: bool) -> None:
     """Merge the attachments FOLDERS of stopped gateways into shared storage.
 
-    It copies files, holds, erasures, openings, waiting vehicles and enrolment requests, verifies every hash, and
-    deletes nothing in the folders. Name all of the authority's folders in one run, the main gateway's first: its key
-    for cursors and derived UCRs is kept. After an interruption, run the same command again.
+    It copies files, legal holds, erasures, openings, holds on trucks, waiting vehicles and enrolment requests, verifies
+    every hash, and deletes nothing in the folders. Name all of the authority's folders in one run, the main gateway's
+    first: its key for cursors and derived UCRs is kept. After an interruption, run the same command again.
 
     Exit status: 0 success, 1 files are damaged or missing, 2 usage error, 3 a folder or a server is unavailable.
     """
@@ -88,7 +88,7 @@ def print_move_report(report: MoveReport, as_json: bool) -> None:
         click.echo(
             f"added {report.copied} files ({report.copied_bytes} bytes), {report.deletions} deletions, "
             f"{report.holds} holds and lifts, {report.erasures} erasure requests and responses, "
-            f"{report.openings} openings, {report.notices} waiting vehicles and enrolment requests"
+            f"{report.openings} openings, {report.notices} holds on trucks, waiting vehicles and other notices"
         )
         if report.skipped_erased:
             click.echo(f"skipped {report.skipped_erased} erased or expired files, which stay deleted")

@@ -18,6 +18,7 @@ stored; `--json` lists them.
 The gateways that you merge may disagree about legal holds and erasures. These rules then apply:
 
 - A lift ends only the legal holds that it names. Another gateway's legal hold on the same subject stands.
+- A hold on a truck stands, unless that very hold has been lifted at any of them.
 - An erasure request that is open at one gateway is open.
 - If one gateway has erased a file that another still has, the erasure wins, unless a legal hold covers the file. So
   while any legal hold is in force, the command stores such files. The gateways delete those that no hold covers at
@@ -34,8 +35,8 @@ Then give every gateway the same storage settings, quotas and retention times, a
 disagree, a rule expires objects, or the bucket keeps a version of an erased file.
 
 A gateway whose folder has not been moved in treats the storage as unavailable, because it would ignore that folder's
-legal holds and erasures. A gateway without the storage settings goes on with its folder, and only the alert
-`ComityStorageNotShared` shows that.
+holds and erasures. A gateway without the storage settings goes on with its folder. The gateways that watch it then
+report `storage_not_shared`.
 """
 
 from __future__ import annotations
@@ -100,6 +101,7 @@ def move_in(
     """
     for folder in folders:
         records.check_signed(folder, authority)
+    records.check_room_for_truck_holds(folders, shared)
     shared.blobs.check()
     shared.journals.sync()
     if not skip_erased:
@@ -254,6 +256,8 @@ class _FileMerger:
 
 def is_moved_in(folder: SourceFolder, shared: SharedState) -> bool:
     """Return whether `shared` has a folder's holds and erasures, and the files that a run comes to last."""
+    if not records.has_truck_holds(folder, shared):
+        return False
     for table in (HOLDS, ERASURES):
         if {row.id for row in folder.signed(table)} - {row.id for row in shared.signed(table)}:
             return False

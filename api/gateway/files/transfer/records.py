@@ -20,8 +20,10 @@ from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._api.gateway.files.transfer.tables import OPENINGS, StateTables
+from comity._api.protocol import lanes
 from comity._ledger.errors import LedgerError, Misuse
 
+_HELD, _LIFTED, _ = LASTING_KINDS
 _CURSOR_KEY_MOVED = "cursor_key_moved"
 _OPENINGS_PER_TRANSACTION = 1_000
 
@@ -99,7 +101,10 @@ def _storable(value: object) -> object:
 
 
 def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: float) -> int:
-    """Add waiting vehicles and enrolment requests, and return their number. Of two with one name, the newer wins."""
+    """Add holds on trucks, their lifts, waiting vehicles and enrolment requests, and return their number.
+
+    Of two with one name, the newer wins.
+    """
     upsert = """
         INSERT INTO notices VALUES (?, ?, ?, ?, ?) ON CONFLICT (kind, name) DO UPDATE
         SET sender = excluded.sender, at_s = excluded.at_s, content = excluded.content
@@ -107,9 +112,7 @@ def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: f
     """
     added = set()
     for folder in folders:
-        rows = folder.select("notices", "kind, name, sender, at_s, content", "ORDER BY kind, name")
-        # A second run must not bring back what an officer has dealt with since the first.
-        marker = f"notices_moved {hashlib.sha256(repr(rows).encode()).hexdigest()}"
+        rows, marker = _notices(folder)
         with shared.database.transaction("notices") as db:
             if rows and shared.setting(marker) is None:
                 current = [row for row in rows if row[0] in LASTING_KINDS or abs(now_s - row[3]) < LONGEST_TTL_S]
@@ -117,6 +120,36 @@ def merge_notices(folders: Sequence[SourceFolder], shared: SharedState, now_s: f
                 truck_hold_backup.drop_lifted(db)
                 shared.set_setting(marker, "yes")
     return len(added)
+
+
+def _notices(folder: SourceFolder) -> tuple[list[truck_hold_backup.Row], str]:
+    """Return a folder's notices, and the name of the setting which records that they have been merged.
+
+    A second run must not bring back what an officer has dealt with since the first.
+    """
+    rows = folder.select("notices", truck_hold_backup.COLUMNS, "ORDER BY kind, name")
+    return rows, f"notices_moved {hashlib.sha256(repr(rows).encode()).hexdigest()}"
+
+
+def _notice_names(tables: StateTables, kind: str) -> set[str]:
+    return {name for (name,) in tables.select("notices", "name", "WHERE kind = ?", (kind,))}
+
+
+def has_truck_holds(folder: SourceFolder, shared: SharedState) -> bool:
+    """Return whether each of a folder's holds on trucks stands in `shared`, or has been lifted there."""
+    lacking = _notice_names(folder, _HELD) - _notice_names(shared, _HELD) - _notice_names(shared, _LIFTED)
+    return not lacking or shared.setting(_notices(folder)[1]) is not None  # a lift is kept only for a year
+
+
+def check_room_for_truck_holds(folders: Sequence[SourceFolder], shared: SharedState) -> None:
+    """Raise Misuse if more holds on trucks would stand than a lane can confirm."""
+    held: set[str] = set()
+    lifted: set[str] = set()
+    for tables in (shared, *folders):
+        held |= _notice_names(tables, _HELD)
+        lifted |= _notice_names(tables, _LIFTED)
+    if (count := len(held - lifted)) > lanes.MAX_HOLDS:
+        raise Misuse(f"{count} holds on trucks would stand, and a side has room for {lanes.MAX_HOLDS}: lift some first")
 
 
 def adopt_cursor_key(folders: Sequence[SourceFolder], shared: SharedState) -> bool:

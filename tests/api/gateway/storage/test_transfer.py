@@ -122,7 +122,8 @@ def test_the_commands_of_the_manual():
     operator = Operator(Path.cwd(), [])
     operator.run(f"CONFIG={CONFIG}")
     operator.follow(section("guides/gateways.md", "Shared storage"))
-    operator.run(f"comity gateway move-in {first} {second} --config $CONFIG")
+    shutil.copytree(second, "second-attachments")
+    operator.follow(section("guides/gateways.md", "Join two gateways"))
     # The doctor also dials the validator, which does not run.
     findings = json.loads(operator.attempt("comity doctor --config $CONFIG --json").stdout)["findings"]
     verdicts = {each["check"]: each["verdict"] for each in findings}
@@ -868,3 +869,49 @@ def test_a_hold_on_a_truck_returns_unless_its_lifting_has_survived(is_lost):
     assert ("KZ/778ABC18: held by officer" in comity("backup", "restore", "saved", "--yes")) == is_lost
     with gateway() as one:
         assert len(TruckHolds(one.notices, time.time).all()) == is_lost
+
+
+def truck_holds(stores):
+    return TruckHolds(stores.notices, time.time)
+
+
+@quick
+def test_joined_gateways_keep_every_file_and_every_hold_of_both():
+    with gateway("one") as one, gateway("two") as two:
+        one.put(A)
+        two.put(B)
+        one.hold("KZ26/000412")
+        two.hold("KZ26/000413")
+        truck_holds(one).place("first", ["KZ/778ABC18"], "officer")
+        truck_holds(two).place("second", ["KZ/779ABC18"], "officer")
+
+    report = moved("one", "two")
+
+    assert report["copied"] == 2
+    assert report["holds"] == 2
+    with gateway() as joined:
+        assert [hold.id for hold in truck_holds(joined).all()] == ["first", "second"]
+
+
+@quick
+def test_a_folder_counts_as_moved_in_only_with_its_holds_on_trucks():
+    with gateway(CONFIG.with_name("attachments")) as own:
+        truck_holds(own).place("h", ["KZ/778ABC18"], "officer")
+    assert "move-in" in faults()
+
+    moved(CONFIG.with_name("attachments"))
+    with gateway() as joined:
+        truck_holds(joined).lift(["h"], "officer")
+    assert "move-in" not in faults()
+
+
+@quick
+def test_more_holds_on_trucks_than_a_lane_confirms_are_not_moved_in(monkeypatch):
+    for name in ("one", "two"):
+        with gateway(name) as own:
+            truck_holds(own).place(name, ["KZ/778ABC18"], "officer")
+    monkeypatch.setattr("comity._api.protocol.lanes.MAX_HOLDS", 1)
+
+    assert "lift some first" in comity("gateway", "move-in", "one", "two", status=2)
+    with gateway() as joined:
+        assert truck_holds(joined).all() == []
