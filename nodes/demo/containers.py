@@ -52,6 +52,7 @@ def create_trial(directory: Path, owner: int) -> None:
                 authorities=[(each.name, each.country) for each in scenario.authorities],
                 parameters=with_recommended_values(chosen, contracts_of(scenario.contracts)),
                 host="{name}",
+                plaintext=True,  # compose.yaml publishes the gateways only on loopback
                 base_port=7000,
                 documents=True,
             )

@@ -91,7 +91,7 @@ def measure_start(config_path: Path, files: int) -> dict[str, float]:
 
 
 def measure(setup: str, sizes: tuple[int, int], starts: int, directory: Path) -> dict[str, object]:
-    network = make_network(directory / setup, validators_per_authority=1, gateways_per_authority=2).network
+    network = make_network(directory / setup, validators_per_authority=1).network
     configs = dict(zip(sizes, (each.config for each in network.gateways), strict=False))
     for config, port in zip(configs.values(), free_ports(None, "127.0.0.1"), strict=False):
         config.write_text(config.read_text().replace("[listen]\n", f'[listen]\nmetrics = "127.0.0.1:{port}"\n'))

@@ -20,7 +20,7 @@ from comity._nodes.demo.participants import Participants, eventually
 from tests.support.commands import run_command
 from tests.support.harnesses.validator_processes import Signer, ValidatorProcesses, start_gateway, wait_ready
 from tests.support.load.started_trucks import GROSS_KG, plan_truck, started_truck
-from tests.support.ports import free_base_port
+from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.releases.networks import network_made_by
 from tests.support.waiting import PATIENCE_S, until
 
@@ -65,16 +65,15 @@ class Site:
 
     async def start(self):
         folder = self._folder
-        network = network_made_by(None, folder / "net", default_versions())
-        for config in (each.config for each in network.validators if each.authority == KZ):
-            config.write_text(config.read_text().replace("gateways = [", 'gateways = ["second", '))
+        network = with_second_gateway(network_made_by(None, folder / "net", default_versions()), KZ)
         processes = ValidatorProcesses(network)
         self._stack.callback(lambda: processes.kill(*processes.running))
         processes.start()
         await wait_ready(network, processes.running)
         key = folder / "officer.key"
-        firsts = {each.authority: GatewayProcess(each.config, each.http_address, key) for each in network.gateways}
-        self.gateways = [firsts[KZ], self._add_gateway(firsts[KZ], key)]
+        *founded, second = (GatewayProcess(each.config, each.http_address, key) for each in network.gateways)
+        firsts = dict(zip((each.name for each in network.authorities), founded, strict=True))
+        self.gateways = [firsts[KZ], second]
         for gateway in (*firsts.values(), self.gateways[1]):
             self._stack.callback(gateway.kill)
         await asyncio.gather(*(gateway.start() for gateway in (*firsts.values(), self.gateways[1])))
@@ -87,14 +86,6 @@ class Site:
         await enrol(self.casts[0])
         key.touch(0o600)
         key.write_bytes(keys[OFFICER].to_pem())
-
-    def _add_gateway(self, like, key):
-        folder = self._folder / "second"
-        port = free_base_port()
-        options = ("--like", like.config, "--ca", self._folder / "net/authorities" / KZ)
-        made = run_command("gateway", "init", folder, "--name", "second", *options, "--base-port", port)
-        assert made.exit_code == 0, made.output
-        return GatewayProcess(folder / "gateway.toml", f"127.0.0.1:{port}", key)
 
     def lane(self, who, name, gateways=None, **more):
         urls = [gateway.url for gateway in gateways or self.gateways]

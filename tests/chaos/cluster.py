@@ -154,7 +154,7 @@ class Cluster:
     def _init_network(self) -> None:
         command = comity_command("network", "init", str(self.directory / "network"), *self.shape.init_arguments())
         if self.isolated:
-            command += ["--host", "{name}", "--base-port", str(BASE_PORT)]
+            command += ["--host", "{name}", "--plaintext", "--base-port", str(BASE_PORT)]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             raise ClusterFailed(f"network init: status {done.returncode}: {done.stderr.strip()}")

@@ -45,6 +45,7 @@ def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
         origin="comity.example/bakhty-baketu",
         authorities=[("kz-kgd", "KZ"), ("cn-gacc", "CN")],
         host="{name}",
+        plaintext=True,
         base_port=7000,
     )
 

@@ -65,6 +65,9 @@ _CONTRACT = click.option(
     help="An additional contract, such as the example phytosanitary, or another version of a default one; repeat "
     "for each.",
 )
+_PLAINTEXT = click.option(
+    "--plaintext", is_flag=True, help="Let gateways serve plain HTTP beyond loopback, on a protected network."
+)
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
@@ -93,7 +96,13 @@ def network() -> None:
 @click.option(
     "--validators", default=2, show_default=True, type=click.IntRange(1, 9), help="Validators of each authority."
 )
-@click.option("--gateways", default=1, show_default=True, type=click.IntRange(0, 9), help="Gateways of each authority.")
+@click.option(
+    "--gateways",
+    default=1,
+    show_default=True,
+    type=click.IntRange(0, 9),
+    help="Gateways of each authority. A second needs shared storage, so add it later with `comity gateway init`.",
+)
 @click.option(
     "--host",
     default="127.0.0.1",
@@ -102,6 +111,7 @@ def network() -> None:
     "container network.",
 )
 @click.option("--listen-host", help="Address at which the nodes listen, if it is not --host.")
+@_PLAINTEXT
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First port; free ports if not given.")
 @click.option("--witness", metavar="PARTY", help="A neutral party with one validator, which votes but does not cosign.")
 @click.option(
@@ -123,6 +133,7 @@ def network_init(
     gateways: int,
     host: str,
     listen_host: str | None,
+    plaintext: bool,
     base_port: int | None,
     witness: str | None,
     majority: bool,
@@ -153,6 +164,7 @@ def network_init(
             gateways_per_authority=gateways,
             host=host,
             listen_host=listen_host,
+            plaintext=plaintext,
             base_port=base_port,
             witness=witness,
             majority=majority,
@@ -256,7 +268,7 @@ def _show_network(made: Network) -> None:
         click.echo(f"  {command('validator', 'run', '--config', validator_node.config)}")
     for gateway_node in made.gateways:
         run = command("gateway", "run", "--config", gateway_node.config)
-        click.echo(f"  {run}    # http://{gateway_node.http_address}")
+        click.echo(f"  {run}    # {made.url(gateway_node)}")
     for gateway_node in made.gateways:
         if gateway_node.config.with_name(COPIER_KEY).exists():
             click.echo(enrolment_advice(gateway_node.config, gateway_node.authority, gateway_node.name))
@@ -326,11 +338,12 @@ def _parameters(texts: tuple[str, ...], corridor: Corridor | None, contracts: tu
     "gateways",
     multiple=True,
     metavar="HOST:PORT",
-    help="Address at which one of your gateways serves HTTP; repeat for each. It serves gRPC at the next port.",
+    help="Address at which your gateway serves HTTPS, also to the other side. It serves gRPC at the next port.",
 )
 @click.option(
     "--listen-host", help="Address at which your nodes listen, if not at the addresses above; 0.0.0.0 for all."
 )
+@_PLAINTEXT
 @token_option
 @_JSON
 def network_part(
@@ -339,13 +352,14 @@ def network_part(
     validators: tuple[str, ...],
     gateways: tuple[str, ...],
     listen_host: str | None,
+    plaintext: bool,
     new_key: Callable[[str], PrivateKey] | None,
     as_json: bool,
 ) -> None:
     """Create the keys of your authority, and the part that you send to the other side.
 
     Send the other side only DIRECTORY/NAME.part. It contains no secret: only public keys, the CA certificate, and the
-    addresses of the validators. Keep everything else in DIRECTORY private.
+    addresses of your nodes. Keep everything else in DIRECTORY private.
     """
     from comity._nodes.config import ConfigError, parse_address
     from comity._nodes.setup.provisioning.founding import make_part
@@ -360,6 +374,7 @@ def network_part(
             validators=[parse_address(text, ConfigError) for text in validators],
             gateways=[parse_address(text, ConfigError) for text in gateways],
             listen_host=listen_host,
+            plaintext=plaintext,
             new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
@@ -438,11 +453,18 @@ def network_terms(
     "--copy-from",
     multiple=True,
     metavar="AUTHORITY=URL",
-    help="A gateway of the other side, from which yours copy documents and other attachments; repeat for each.",
+    help="A gateway of the other side, from which yours copy documents and other attachments; repeat for each. "
+    "Default: those in its part.",
 )
+@click.option("--no-copy", is_flag=True, help="Let your gateway copy none of the other side's attachments.")
 @click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
 def network_agree(
-    directory: Path, files: tuple[Path, ...], heard: tuple[str, ...], as_json: bool, copy_from: tuple[str, ...] = ()
+    directory: Path,
+    files: tuple[Path, ...],
+    heard: tuple[str, ...],
+    as_json: bool,
+    copy_from: tuple[str, ...],
+    no_copy: bool,
 ) -> None:
     """Show the planned network, and create it once both sides have compared their fingerprints.
 
@@ -459,9 +481,13 @@ def network_agree(
     from comity._nodes.setup.provisioning.document_exchange import parse_sources
     from comity._nodes.setup.provisioning.founding import FoundingCeremony
 
+    if no_copy and copy_from:
+        _usage_error("expected --copy-from or --no-copy, got both")
+    if no_copy and (directory / NEW_INSTALLATION).exists():
+        _usage_error("--no-copy: set copy_from = [] in the installation's file instead")
     made = None
     try:
-        sources = parse_sources(copy_from)
+        sources = parse_sources(copy_from) if copy_from or no_copy else None
         ceremony = FoundingCeremony.load(directory)
         terms, parts = _read_exchanged_files(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
@@ -487,7 +513,8 @@ def network_agree(
         _show_network(made)
     else:
         _show_agreement(agreement, own)
-        repeated = command("network", "agree", directory, *files, *(f"--copy-from={each}" for each in copy_from))
+        options = ["--no-copy"] if no_copy else [f"--copy-from={each}" for each in copy_from]
+        repeated = command("network", "agree", directory, *files, *options)
         click.echo(f"\nread to the other side:  {agreement.codes[own]}")
         click.echo(f"and with what they read to you:\n  {repeated} --fingerprint DIGITS")
 
@@ -544,6 +571,8 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
         rows += [(each.name, each.cosigner_key, each.address) for each in part.validators]
         for what, key, more in rows:
             click.echo(f"  {what:<18} {_short(key)}  {more}".rstrip())
+        for url in part.gateways:
+            click.echo(f"  {'gateway':<18} {url}")
 
 
 def _agreement_json(agreement: Agreement) -> dict[str, Any]:
@@ -566,6 +595,7 @@ def _agreement_json(agreement: Agreement) -> dict[str, Any]:
                     {"name": each.name, "address": each.address, "cosigner_key": each.cosigner_key.hex()}
                     for each in part.validators
                 ],
+                "gateways": part.gateways,
             }
             for part in agreement.parts
         ],

@@ -285,6 +285,9 @@ def gateway_init(
 ) -> None:
     """Create DIRECTORY for another gateway of a running network.
 
+    The other gateway must use shared storage. Beyond loopback the new one serves HTTPS, unless the other's file says
+    `plaintext = true`.
+
     Then add its name to `gateways` in the validator.toml of each validator of the authority, and restart them.
     """
     from comity._nodes.config import Address, ConfigError, load_gateway_config
@@ -312,11 +315,12 @@ def gateway_init(
     click.echo(
         f"add {json.dumps(name)} to `gateways` in validator.toml of {validators}; restart them one after the other"
     )
-    if other.public_tls is not None:
+    has_tls = load_gateway_config(made).public_tls is not None
+    if has_tls:
         click.echo(f"[public_tls] names the new gateway's own certificate for {host}; replace it if you use another CA")
     if other.metrics_port is not None:
         click.echo("listen.metrics was not copied; give the new gateway an address of its own")
-    scheme = "http" if other.public_tls is None else "https"
+    scheme = "https" if has_tls else "http"
     click.echo(f"  {command('gateway', 'run', '--config', made)}    # {scheme}://{http}")
 
 

@@ -15,6 +15,7 @@ from comity._api.gateway.config import GatewayConfig
 from comity._nodes.config import Address, ConfigError
 from comity._nodes.config.baselines import baseline_tables
 from comity._nodes.config.declared import as_table
+from comity._nodes.config.gateway_rules import OWN_CERTIFICATE, check_shared_storage, default_tls
 from comity._nodes.config.map import place_tables
 from comity._nodes.config.shared_storage import shared_storage_tables
 from comity._nodes.setup import certificate_evidence
@@ -65,7 +66,9 @@ def make_gateway(
     if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(trusted):
         raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} trusts")
     config, copies = directory / "gateway.toml", CopiedFiles(directory)
-    chosen = {"": _copied_settings(like, copies), "attachments": _copied_attachment_settings(like, name, copies)}
+    tls = default_tls(Address(listen, http.port), plaintext=like.plaintext)
+    chosen = {"": _copied_settings(like, copies) | tls, "attachments": _copied_attachment_settings(like, name, copies)}
+    check_shared_storage({like.name: chosen, name: chosen})
     files = (
         gateway_keys(directory, name, ca, http.host)
         | copies.files
@@ -128,7 +131,7 @@ def _copied_settings(like: GatewayConfig, copies: CopiedFiles) -> dict[str, Any]
     if like.public_tls is not None:
         # The existing certificate names another host. The new gateway's own is valid for the new host, so it never
         # serves plain HTTP where the existing gateway does not.
-        converted["public_tls"] = {"certificate": "certificate.pem", "certificate_key": "certificate.key"}
+        converted["public_tls"] = dict(OWN_CERTIFICATE)
     if like.reference is not None:
         unlisted = "refuse" if like.reference.refuse else "report"
         converted["reference"] = as_table(

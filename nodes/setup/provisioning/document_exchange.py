@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey
@@ -14,6 +14,7 @@ from comity._nodes.setup.provisioning.node_folders import FileContents, toml_tex
 
 COPIER_KEY = "copier.key"
 ENVELOPE_KEY = "envelope.key"
+GATEWAY_URL = r"https?://[^\s/?#@]+(?:/[^\s?#]*)?"
 
 
 def copier_id(authority: str, gateway: str) -> str:
@@ -34,11 +35,26 @@ def parse_sources(texts: Iterable[str]) -> list[dict[str, str]]:
     """Parse `AUTHORITY=URL` arguments into `[[attachments.copy.sources]]` tables. Raises ConfigError."""
     sources = []
     for text in dict.fromkeys(texts):
-        match = re.fullmatch(r"([a-z0-9][a-z0-9-]*)=(https?://[^\s/?#@]+(?:/[^\s?#]*)?)", text)
+        match = re.fullmatch(f"([a-z0-9][a-z0-9-]*)=({GATEWAY_URL})", text)
         if match is None:
             raise ConfigError(f"expected AUTHORITY=URL, such as cn-gacc=https://gateway.example, got {text!r}")
         sources.append({"authority": match[1], "url": match[2]})
     return sources
+
+
+def partner_ca_file(authority: str) -> str:
+    """Return the name of another authority's CA in a node's folder."""
+    return f"ca/{authority}.pem"
+
+
+def with_partner_cas(sources: Iterable[Mapping[str, str]], authorities: Collection[str]) -> list[dict[str, str]]:
+    """Return `sources`, of which those with HTTPS also trust their authority's CA, if it is one of `authorities`."""
+    return [
+        {**source, "authority_ca": partner_ca_file(source["authority"])}
+        if source["url"].startswith("https:") and source["authority"] in authorities
+        else dict(source)
+        for source in sources
+    ]
 
 
 def with_copying(
@@ -46,15 +62,21 @@ def with_copying(
     config: Path,
     participant: str,
     sources: Sequence[Mapping[str, str]],
-    rate_bytes_per_s: int | None = None,
+    cas: Mapping[str, bytes],
 ) -> FileContents:
-    """Return `files` with a new key for a gateway's copier, and with its settings appended to `files[config]`."""
-    rate = {} if rate_bytes_per_s is None else {"rate_bytes_per_s": rate_bytes_per_s}
+    """Return `files` with a new key for a gateway's copier, and with its settings appended to `files[config]`.
+
+    `cas` has the authorities' CAs, by name.
+    """
+    sources = with_partner_cas(sources, cas)
+    files = files | {
+        config.parent / each["authority_ca"]: cas[each["authority"]] for each in sources if "authority_ca" in each
+    }
     parts = [
         str(files[config]),
         "\n# The gateway copies attachments once the registrar has enrolled this key, with the role auditor alone.\n",
         "[attachments.copy]\n",
-        toml_text({"participant": participant, "key": COPIER_KEY, **rate}),
+        toml_text({"participant": participant, "key": COPIER_KEY}),
         *(f"\n[[attachments.copy.sources]]\n{toml_text(source)}" for source in sources),
     ]
     return files | {config: "".join(parts)} | new_copier_key(config)
@@ -83,7 +105,7 @@ def enable_copying(config: Path, sources: Sequence[Mapping[str, str]]) -> str:
     if gateway.copying is not None:
         raise ConfigError(f"{config}: copies already; to change its sources, edit [[attachments.copy.sources]]")
     participant = copier_id(gateway.authority, gateway.name)
-    files = with_copying({config: _text_of(config)}, config, participant, sources)
+    files = with_copying({config: _text_of(config)}, config, participant, sources, {})
     text = str(files.pop(config))
     write_files(files, durable=True)
     try:

@@ -29,6 +29,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from comity._api.runtime.proxies import is_loopback
 from comity._ledger.errors import LedgerError, Untrue
 from comity._ledger.folders import is_vacant
 from comity._ledger.keys.loader import private_key
@@ -41,6 +42,7 @@ from comity._nodes.setup.provisioning.founding_documents import (
     AuthorityPart,
     NetworkTerms,
     parse_part,
+    parse_part_text,
     sign_part,
 )
 from comity._nodes.setup.provisioning.new_validator import WILDCARD_HOSTS
@@ -51,6 +53,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import (
     KeyFactory,
     Network,
     check_authority,
+    check_single_gateways,
     generate_software_key,
     key_files,
     load_network,
@@ -63,6 +66,7 @@ from comity._nodes.setup.provisioning.rehearsal_network import (
 from comity._nodes.validator.transport import certificates
 
 PART_SUFFIX = ".part"
+_OTHER_PARTS = "parts"
 # The same tolerance that a validator gives a peer's clock.
 CLOCK_TOLERANCE_MS = 5000
 
@@ -74,7 +78,9 @@ def make_part(
     country: str,
     validators: Sequence[Address],
     gateways: Sequence[Address],
+    gateway_urls: Sequence[str] = (),
     listen_host: str | None = None,
+    plaintext: bool = False,
     new_key: KeyFactory = generate_software_key,
 ) -> Path:
     """Create an authority's folder, which must be empty or absent, and return the path of its part file.
@@ -83,7 +89,7 @@ def make_part(
 
     `validators` are the addresses at which the other side reaches each validator; the next port is for its gateways,
     and the one after for monitoring. `gateways` are their HTTP addresses; the next port is for gRPC. `new_key` creates
-    each signing key, possibly in hardware.
+    each signing key, possibly in hardware. The part also names `gateway_urls`, of gateways that are set up later.
     """
     root = directory.resolve()
     if not is_vacant(root):
@@ -106,8 +112,10 @@ def make_part(
             for number, address in enumerate(gateways, start=1)
         ),
         listen_host,
+        plaintext,
     )
     _check_addresses(network)
+    check_single_gateways(network)
     keys = AuthorityKeys.generate(name, country, len(validators), new_key)
     members = [
         Member(each.name, name, Role.OBSERVER, str(each.peer_address), keys.cosigner_keys[each.name].public_key)
@@ -115,7 +123,8 @@ def make_part(
     ]
     registrar = keys.role_keys["registrar"]
     ca = certificates.certificate_der(keys.ca.certificate_pem)
-    part = AuthorityPart(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members))
+    urls = _reachable([*map(network.url, network.gateways), *gateway_urls], members)
+    part = AuthorityPart(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members), urls)
     try:
         signed = sign_part(
             part, [keys.log_key.sign, registrar.sign, *(each.sign for each in keys.cosigner_keys.values())]
@@ -125,6 +134,33 @@ def make_part(
     path = root / f"{name}{PART_SUFFIX}"
     write_files(key_files(network, keys) | {root / "network.toml": network_toml(network), path: signed}, durable=True)
     return path
+
+
+def _reachable(urls: Iterable[str], validators: Sequence[Member]) -> tuple[str, ...]:
+    """Leave out loopback addresses, at which the other side would find its own machine, except in a rehearsal."""
+    is_rehearsal = all(is_loopback(each.address) for each in validators)
+    return tuple(url for url in urls if is_rehearsal or not is_loopback(url))
+
+
+def has_other_gateways(directory: Path, urls: Sequence[str]) -> bool:
+    """Return whether the part in an authority's folder names gateways, and not those at `urls`. Raises ConfigError."""
+    part = FoundingCeremony.load(directory).part
+    return part.gateways not in ((), _reachable(urls, part.validators))
+
+
+def partner_sources(directory: Path) -> list[dict[str, str]]:
+    """Return the gateways that the other authorities named at the founding, as sources. Raises ConfigError."""
+    parts = []
+    for path in sorted((directory / _OTHER_PARTS).glob(f"*{PART_SUFFIX}")):
+        try:
+            parts.append(parse_part_text(path.read_text(encoding="utf-8")))
+        except (LedgerError, UnicodeError) as error:
+            raise ConfigError(f"{path}: {error}") from error
+    return _sources_of(parts)
+
+
+def _sources_of(parts: Iterable[AuthorityPart]) -> list[dict[str, str]]:
+    return [{"authority": part.name, "url": url} for part in parts for url in part.gateways]
 
 
 def _consecutive_ports(first: Address, count: int) -> list[Address]:
@@ -208,12 +244,12 @@ class FoundingCeremony:
         return Agreement.of(terms, [self.part, *parts])
 
     def conclude(
-        self, agreement: Agreement, heard: Sequence[str], copy_from: Sequence[Mapping[str, str]] = ()
+        self, agreement: Agreement, heard: Sequence[str], copy_from: Sequence[Mapping[str, str]] | None = None
     ) -> Network:
         """Write the nodes' files, if `heard` has the fingerprints that the other authorities have read out.
 
-        `copy_from` lists the gateways from which this authority's gateways copy attachments. On Untrue, Malformed or
-        ConfigError, nothing has been written.
+        `copy_from` lists the gateways from which this authority's gateways copy attachments; by default, those in the
+        others' parts. On Untrue, Malformed or ConfigError, nothing has been written.
         """
         agreement.check_heard(self.part.name, heard)
         if self.network.genesis.exists():
@@ -231,11 +267,21 @@ class FoundingCeremony:
         files = setting_files(
             network, agreement.genesis, parties, peers, majority=agreement.terms.majority, metrics_ports=ports
         )
+        others = [part for part in agreement.parts if part.name != self.part.name]
+        files |= {network.directory / _OTHER_PARTS / f"{part.name}{PART_SUFFIX}": part.text() for part in others}
+        if copy_from is None:
+            copy_from = _sources_of(others)
+            if network.gateways and not copy_from:
+                raise ConfigError(
+                    "the other side's part names no gateway, so your officers could not open its documents: "
+                    "name one with --copy-from, or add --no-copy"
+                )
         for source in copy_from:
             if source["authority"] not in (part.name for part in agreement.parts):
                 raise ConfigError(f"--copy-from: {source['authority']} is not an authority of this network")
+        cas = {party.name: party.ca_certificate for party in parties}
         for gateway in network.gateways if copy_from else ():
-            files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), copy_from)
+            files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), copy_from, cas)
         # Write the genesis record last, so that its presence means that the folder is complete.
         files[network.genesis] = files.pop(network.genesis)
         left = [str(path) for path in files if path.exists()]

@@ -1,8 +1,8 @@
 """The documents that two authorities exchange to set up a network: a part from each, common terms, and fingerprints.
 
-A *part* describes one authority: its CA, its keys, its validators and their addresses. It is a C2SP signed note, signed
-by every key in it and by the CA, so nobody can include a key that is not theirs. The *terms* are the settings that both
-share. Neither file proves who sent it: people verify that by telephone.
+A *part* describes one authority: its CA, its keys, its validators, and its nodes' addresses. It is a C2SP signed note,
+signed by every key in it and by the CA, so nobody can include a key that is not theirs. The *terms* are the settings
+that both share. Neither file proves who sent it: people verify that by telephone.
 
 From the same terms and parts, in any order, everyone computes the same genesis record and the same `Agreement.text`.
 Each authority has its own fingerprint of that text. Hearing the right fingerprint shows that the other side has the
@@ -44,6 +44,7 @@ from comity._ledger.tlog.note import (
     parse_note,
     parse_vkey,
 )
+from comity._nodes.setup.provisioning.document_exchange import GATEWAY_URL
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
 from comity._nodes.setup.provisioning.rehearsal_network import MAX_NODES_PER_AUTHORITY
 from comity._nodes.validator.transport.certificates import check_ca
@@ -102,6 +103,7 @@ class AuthorityPart:
     log_key: bytes  # Ed25519, like all keys here
     registrar_key: bytes
     validators: tuple[Member, ...]
+    gateways: tuple[str, ...] = ()  # the URLs from which the others copy attachments
 
     @property
     def keys(self) -> tuple[VerifierKey, ...]:
@@ -124,6 +126,7 @@ class AuthorityPart:
             f"log {format_vkey(log)}",
             f"registrar {format_vkey(registrar)}",
             *(f"validator {each.name} {each.address} {each.credential}" for each in self.validators),
+            *(f"gateway {url}" for url in self.gateways),
         ]
         return "\n".join(lines) + "\n"
 
@@ -162,7 +165,7 @@ def parse_part(data: bytes) -> AuthorityPart:
     if not data.startswith(f"{PART_HEADER}\n".encode()):
         raise _bad_part(f"is not a network part: expected the first line {PART_HEADER!r}, got {data[:40]!r}")
     note = parse_note(data)
-    part = _parse_part_text(note.text)
+    part = parse_part_text(note.text)
     expected = [(key.name, key.key_id) for key in part.keys]
     if [(line.name, line.key_id) for line in note.signatures] != expected:
         raise Untrue(
@@ -190,8 +193,14 @@ def _names(lines: Iterable[tuple[str, bytes]]) -> str:
     return ", ".join(f"{name[:80]} ({id_.hex()})" for name, id_ in lines)
 
 
-def _parse_part_text(text: str) -> AuthorityPart:
+def parse_part_text(text: str) -> AuthorityPart:
+    """Parse a part without its signatures. Raises Malformed."""
     lines = text.removesuffix("\n").split("\n")
+    gateways = tuple(line.removeprefix("gateway ") for line in lines if line.startswith("gateway "))
+    lines = lines[: len(lines) - len(gateways)]
+    for url in gateways:
+        if not (url.isprintable() and re.fullmatch(GATEWAY_URL, url)):
+            raise _bad_part(f"expected a gateway's URL, such as https://host:port, got {url[:80]!r}")
     if not 6 <= len(lines) <= 5 + MAX_NODES_PER_AUTHORITY:
         raise _bad_part(f"expected 1 to {MAX_NODES_PER_AUTHORITY} validators, got {max(len(lines) - 5, 0)}")
     authority = _match_authority(lines[1])
@@ -215,7 +224,7 @@ def _parse_part_text(text: str) -> AuthorityPart:
         if member is None or not member.cosigner_key:
             raise _bad_part(f"expected the cosigner key of {items[0]}, got {items[2][:80]!r}")
         validators.append(member)
-    part = AuthorityPart(name, country, ca, log.public_key, registrar.public_key, tuple(validators))
+    part = AuthorityPart(name, country, ca, log.public_key, registrar.public_key, tuple(validators), gateways)
     # This checks the names and types of the keys, and everything not checked above.
     if part.text() != text:
         raise _bad_part(f"part of {name} is not in its canonical form")

@@ -10,6 +10,7 @@ only their owner can read.
 
 ```text
 network.toml                the nodes' names and addresses
+parts/<authority>.part      the text of the other side's part, after `network agree`
 genesis.cbor                the first entry of the ledger, the same for every node
 policy/<authority>.trust    the trust file for that authority's verifiers
 policy/<authority>.policy   the same as a plain C2SP policy, valid until keys change
@@ -50,6 +51,7 @@ from comity._ledger.tlog.membership import MembershipRegister, Role
 from comity._ledger.tlog.note import NoteSigner
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.config import Address, ConfigError, parse_address
+from comity._nodes.config.gateway_rules import check_shared_storage, default_tls
 from comity._nodes.config.production import METRICS_HOST, with_production_values
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
@@ -124,10 +126,21 @@ class Network:
     gateways: tuple[NetworkGateway, ...]
     # The host on which all nodes listen. With None, each listens on the host of its own addresses.
     listen_host: str | None = None
+    # Whether the gateways are set up without TLS even beyond loopback.
+    plaintext: bool = False
 
     def listening(self, address: Address) -> Address:
         """Return the address on which a node listens, given the address at which others reach it."""
         return Address(self.listen_host or address.host, address.port)
+
+    def tls_settings(self, gateway: NetworkGateway) -> dict[str, Any]:
+        """Return the settings that decide whether a new gateway serves HTTPS."""
+        tls = default_tls(self.listening(gateway.http_address), plaintext=self.plaintext)
+        return {"plaintext": True} if self.plaintext else tls
+
+    def url(self, gateway: NetworkGateway) -> str:
+        """Return the URL with which a new gateway is set up."""
+        return f"{'https' if 'public_tls' in self.tls_settings(gateway) else 'http'}://{gateway.http_address}"
 
 
 # Creates an Ed25519 key, given a label for its owner and purpose.
@@ -194,6 +207,7 @@ def init_network(
     time_ms: int | None = None,
     witness: str | None = None,
     majority: bool = False,
+    plaintext: bool = False,
     documents: bool = False,
     production: bool = False,
 ) -> Network:
@@ -205,6 +219,7 @@ def init_network(
     - `base_port`: the first of consecutive ports. By default, free ports are chosen.
     - `witness`: a neutral party that gets one validator, which votes but does not cosign.
     - `majority`: the policies require cosignatures from more than half of each authority's validators.
+    - `plaintext`: the gateways serve plain HTTP even beyond loopback.
     - `documents`: the gateways copy each other's attachments, and have their authority's envelope key. The registrars
       then
       send `document_statements`.
@@ -258,7 +273,9 @@ def init_network(
         tuple(validators),
         tuple(gateways),
         listen,
+        plaintext,
     )
+    check_single_gateways(network)
     files: FileContents = {}
     for authority in made:
         files |= key_files(network, authority)
@@ -271,21 +288,27 @@ def init_network(
     metrics_ports = {each.name: next(ports) for each in gateways} if production else None
     files |= setting_files(network, genesis, parties, peers, majority=majority, metrics_ports=metrics_ports)
     if documents:
-        files = _with_documents(files, network)
+        files = _with_documents(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
     return network
 
 
-def _with_documents(files: FileContents, network: Network) -> FileContents:
+def check_single_gateways(network: Network) -> None:
+    """Raise ConfigError if an authority has several gateways, because a founding sets up no shared storage."""
+    for authority in network.authorities:
+        check_shared_storage({each.name: {} for each in network.gateways if each.authority == authority.name})
+
+
+def _with_documents(files: FileContents, network: Network, cas: Mapping[str, bytes]) -> FileContents:
     keys = {each.name: EnvelopePrivateKey.generate() for each in network.authorities}
     for authority in network.authorities:
         key, path = keys[authority.name], authority.key("envelope")
         files = files | {path: key.to_pem(), path.with_name(f"{path.name}.pub"): key.public_pem()}
     for gateway in network.gateways:
         others = [each for each in network.gateways if each is not gateway]
-        sources = [{"authority": each.authority, "url": f"http://{each.http_address}"} for each in others]
+        sources = [{"authority": each.authority, "url": network.url(each)} for each in others]
         files = with_envelope_keys(files, gateway.config, [keys[gateway.authority]])
-        files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), sources)
+        files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), sources, cas)
     return files
 
 
@@ -393,7 +416,7 @@ def setting_files(
                 (each.name, each.service_address) for each in network.validators if each.authority == gateway.authority
             ],
             policy=policies[gateway.authority],
-            chosen={"": chosen},
+            chosen={"": chosen | network.tls_settings(gateway)},
             metrics=Address(METRICS_HOST, metrics_ports[gateway.name]) if metrics_ports else None,
         )
     return files
@@ -498,7 +521,7 @@ def check_node_name(name: str) -> None:
 
 
 def network_toml(network: Network) -> str:
-    head = {"origin": network.origin, "listen_host": network.listen_host}
+    head = {"origin": network.origin, "listen_host": network.listen_host, "plaintext": network.plaintext}
     parts = ["# The contents of this folder.\n", toml_text({key: value for key, value in head.items() if value})]
     for authority in network.authorities:
         parts += ["\n[[authorities]]\n", toml_text({"name": authority.name, "country": authority.country})]
@@ -557,6 +580,7 @@ def load_network(directory: str | Path) -> Network:
             tuple(validators),
             tuple(gateways),
             values.get("listen_host"),
+            values.get("plaintext", False),
         )
     except OSError as error:
         raise ConfigError(f"{root}: is not a network folder: {error.strerror or error}") from error

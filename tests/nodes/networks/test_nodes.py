@@ -25,6 +25,7 @@ def found(folder, *own_addresses):
         origin="comity.example/x",
         authorities=authorities,
         host="{name}.test",
+        plaintext=True,
         validators_per_authority=1,
     )
 

@@ -36,6 +36,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import Statement, sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkValidator, init_network
 from tests.support import waiting
+from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.plugins import contained_errors
 from tests.support.waiting import PATIENCE_S
 
@@ -142,8 +143,9 @@ class ValidatorProcesses:
         return found
 
 
-def make_network(directory: Path, **options: Any) -> ValidatorProcesses:
-    return ValidatorProcesses(init_network(directory, origin=ORIGIN, authorities=AUTHORITIES, **options))
+def make_network(directory: Path, *, second_gateway_of: str = "", **options: Any) -> ValidatorProcesses:
+    network = init_network(directory, origin=ORIGIN, authorities=AUTHORITIES, **options)
+    return ValidatorProcesses(with_second_gateway(network, second_gateway_of) if second_gateway_of else network)
 
 
 class ValidatorClient:

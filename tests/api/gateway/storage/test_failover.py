@@ -83,7 +83,7 @@ class GatewayProcess:
 @pytest.fixture
 def border(tmp_path, shared):
     """The network's description, the two gateways, and the load balancer's URL."""
-    processes = make_network(tmp_path / "border", validators_per_authority=1, gateways_per_authority=2, documents=True)
+    processes = make_network(tmp_path / "border", validators_per_authority=1, second_gateway_of=KZ, documents=True)
     with ExitStack() as stack:
         stack.callback(lambda: processes.kill(*processes.running))
         gateways = []

@@ -7,12 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from comity._api.gateway.enrolments import EnrolmentQueue
-from comity._api.gateway.files.notices import NoticeStore
-from comity._ledger.algorithms import ES256, PrivateKey
 from comity._nodes.config import load_gateway_config
 from comity._nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity._nodes.validator.transport.certificates import PeerDirectory
+from tests.nodes.setup.provisioning.node_folders_support import share_storage
 from tests.support.commands import run_command
 from tests.support.manual.operator_guides import Operator
 
@@ -25,6 +23,7 @@ def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_the_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
+    share_storage(border / "gateways/kz-kgd-gateway-1/gateway.toml")
     operator = Operator(border.parent, [])
     line = (
         "comity gateway init border/gateways/kz-kgd-gateway-2 --name kz-kgd-gateway-2 "
@@ -40,22 +39,12 @@ def test_the_command_creates_a_gateway_that_validators_accept(border: Path) -> N
     directory = PeerDirectory({second.name: "kz-kgd"}, {"kz-kgd": ca})
     assert second.tls is not None
     assert directory.identify_certificate(second.tls.certificate.read_bytes()) == second.name
-    # With a link, the second one shows who has asked the first.
-    assert first.attachments is not None
-    assert second.attachments is not None
-    (second.attachments.directory / "shared").symlink_to("../../kz-kgd-gateway-1/attachments/shared")
-    person = PrivateKey.generate(ES256).public
-    EnrolmentQueue(notices=NoticeStore(first.attachments.directory, "kz-kgd")).ask(
-        "kz-kgd/officer", person, ("auditor",), None, ""
-    )
-    (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
-    assert asked.key == person
     # Once more, nothing is written over it.
     assert operator.attempt(line).exit_code == EXIT_USAGE
 
 
 def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:
-    like = border / "gateways/kz-kgd-gateway-1/gateway.toml"
+    like = share_storage(border / "gateways/kz-kgd-gateway-1/gateway.toml")
     for folder in ("old", "new"):
         (border / folder).mkdir()
         (border / folder / "KZ.csv").write_text(folder)

@@ -35,6 +35,7 @@ log_level = "debug"
 unbound_tokens = false
 certificate_evidence = true
 console = false
+plaintext = true
 code_tables = "../tables"
 policy = "network.policy"
 trusted_proxies = []
@@ -84,7 +85,12 @@ plaintext = true
 participant = "kz-kgd/gateway-1"
 key = "../../authorities/kz-kgd/system.key"
 rate_bytes_per_s = 2048
-sources = [{{ authority = "cn-gacc", url = "https://gateway.example", ca_certificate = "../source.pem", push = true }}]
+[[attachments.copy.sources]]
+authority = "cn-gacc"
+url = "https://gateway.example"
+ca_certificate = "../source.pem"
+authority_ca = "ca.pem"
+push = true
 """
 OF_ONE_MACHINE = {
     "certificate_evidence",

@@ -7,6 +7,7 @@ import pytest
 from comity._nodes.config import Address, ConfigError, load_gateway_config
 from comity._nodes.setup.provisioning.additional_gateway import make_gateway
 from comity._nodes.setup.provisioning.rehearsal_network import document_statements, init_network
+from tests.nodes.setup.provisioning.node_folders_support import share_storage
 from tests.support.commands import run_command
 
 SOURCE = "cn-gacc=https://gateway.example:8443"
@@ -30,14 +31,16 @@ def test_by_default_a_gateway_has_no_envelope_key_and_copies_nothing(tmp_path):
 
 
 def test_each_gateway_gets_its_own_authoritys_key_and_copies_from_all_others(tmp_path):
-    made = network(tmp_path, documents=True, gateways_per_authority=2)
+    made = network(tmp_path, documents=True)
     payloads = {subject: payload for _, _, subject, payload in document_statements(made)}
     for gateway in made.gateways:
         config = load_gateway_config(gateway.config)
         assert [key.public for key in config.envelope_keys] == [payloads[f"{gateway.authority}/registrar"]["key"]]
         assert payloads[config.copying.participant] == {"key": config.copying.key.public.cose_key, "roles": ["auditor"]}
         others = {
-            (each.authority, f"http://{each.http_address}", None, False) for each in made.gateways if each != gateway
+            (each.authority, f"http://{each.http_address}", None, False, None)
+            for each in made.gateways
+            if each != gateway
         }
         assert set(config.copying.sources) == others
         for name in ("envelope.key", "copier.key"):
@@ -47,7 +50,7 @@ def test_each_gateway_gets_its_own_authoritys_key_and_copies_from_all_others(tmp
 
 def test_an_additional_gateway_opens_and_copies_like_the_first_under_its_own_key(tmp_path):
     made = network(tmp_path, documents=True)
-    like, place = load_gateway_config(made.gateways[0].config), Address("127.0.0.1", 7100)
+    like, place = load_gateway_config(share_storage(made.gateways[0].config)), Address("127.0.0.1", 7100)
     folder = made.authorities[0].directory
     path = make_gateway(
         tmp_path / "second",
@@ -68,7 +71,7 @@ def test_one_command_makes_an_existing_gateway_copy(tmp_path):
     path = network(tmp_path).gateways[0].config
     done = run_command("attachment", "copy-from", SOURCE, "--config", path)
     copying = load_gateway_config(path).copying
-    assert copying.sources == (("cn-gacc", "https://gateway.example:8443", None, False),)
+    assert copying.sources == (("cn-gacc", "https://gateway.example:8443", None, False, None),)
     assert (done.exit_code, copying.key.public.kid.hex() in done.output) == (0, True)
     before = files_in(path.parent)
     again = run_command("attachment", "copy-from", SOURCE, "--config", path)
