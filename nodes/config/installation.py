@@ -9,10 +9,10 @@ Paths are relative to the file.
 | `authority`, `country` | the authority's name, and its ISO 3166 code |
 | `folder` | its [folder](docs/reference/nodes.md#folders) with the keys; by default named like the authority |
 | `bundle` | the file from `make bundle`; without it, machines keep the program that is in `/opt/comity` |
-| `copy_from` | the other side's gateways, as `["cn-gacc=https://gateway.example"]` |
+| `copy_from` | the other side's gateways, as `["cn-gacc=https://gateway.example"]`, if not its part's; `[]` for none |
 | `peers` | the other side's validators that have moved, as `{ cn-gacc-1 = "198.51.100.7:7000" }` |
 | `gateway_ca` | the private CA of your gateways' HTTPS; your own, if one without `url` serves its `certificate.pem` |
-| `backup` | the gateway whose machine makes hourly backups in `/var/backups/comity` |
+| `backup` | the gateway whose machine makes hourly backups in `/var/backups/comity`, if not the first; or `false` |
 | `monitoring` | the machine that gets `/etc/comity/prometheus.yaml`, with all targets and the alerts |
 | `listen_host` | where programs listen, if not at their machine's address |
 | `registrar`, `registrar_key` | who signs, with a file or a PKCS #11 URI; by default the founder |
@@ -32,6 +32,10 @@ Each program is a table such as `[lanes.exit]`, with its `machine` and optionall
 A lane that signs neither `offer` nor `accept` is [a yard](docs/reference/terminals.md#what-a-terminal-needs), whose
 `post` must be a place of its own. If it belongs to customs, say `customs_lane = true` instead.
 
+A gateway that listens beyond loopback serves HTTPS with its `certificate.pem`, unless it has `public_tls` or
+`plaintext = true`. One that has served plain HTTP must have either, because its clients would otherwise be cut off.
+Several gateways need the same [shared storage](docs/guides/gateways.md#shared-storage).
+
 **Every other key goes into the program's own file**, as for a [node](docs/reference/configuration.md), a
 [bridge](docs/reference/bridges.md) or a [connector](docs/reference/connect.md). Addresses, trust files, data folders,
 participant ids and keys are filled in, unless you set them. Put any other file that a program needs into its folder,
@@ -49,6 +53,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from comity._ledger.keys.loader import KeyLocation
+from comity._nodes.config.gateway_rules import default_tls
 from comity._nodes.config.table import MAX_PORT, Address, ConfigTable, parse_address, read_config
 from comity._nodes.config.url import read_url
 
@@ -91,6 +96,8 @@ class Program:
     post: str
     settings: dict[str, Any]
     is_customs_lane: bool = False
+    # Whether `public_tls` is among a gateway's settings although the file does not name it.
+    has_default_tls: bool = False
 
     @property
     def folder(self) -> str:
@@ -122,7 +129,8 @@ class Installation:
     country: str
     folder: Path
     bundle: Path | None
-    copy_from: tuple[str, ...]
+    # None stands for the gateways that the other side's part names.
+    copy_from: tuple[str, ...] | None
     peers: dict[str, Address]
     gateway_ca: Path | None
     backup: str
@@ -137,6 +145,10 @@ class Installation:
 
     def of_kind(self, kind: str) -> list[Program]:
         return [each for each in self.programs if each.kind == kind]
+
+    @property
+    def is_founded(self) -> bool:
+        return (self.folder / "genesis.cbor").exists()
 
     @property
     def keys(self) -> Path:
@@ -164,7 +176,8 @@ def load_installation(path: Path) -> Installation:
     authority = table.text("authority")
     folder = table.file("folder") if "folder" in table else path.parent / authority
     machines = _machines(table.subtable("machines"))
-    programs = _programs(table, machines)
+    listen_host = _host(table, "listen_host") if "listen_host" in table else ""
+    programs = _programs(table, machines, listen_host)
     gateways = tuple(each.name for each in programs if each.kind == "gateways")
     founder_key = folder / "authorities" / authority / "registrar.key"
     own_ca = founder_key.with_name("ca.pem") if any(program.serves_own_certificate for program in programs) else None
@@ -174,12 +187,12 @@ def load_installation(path: Path) -> Installation:
         country=table.text("country"),
         folder=folder,
         bundle=table.file("bundle") if "bundle" in table else None,
-        copy_from=table.texts("copy_from") if "copy_from" in table else (),
+        copy_from=table.texts("copy_from") if "copy_from" in table else None,
         peers=_peers(table.subtable("peers")) if "peers" in table else {},
         gateway_ca=table.file("gateway_ca") if "gateway_ca" in table else own_ca,
-        backup=table.choice("backup", gateways) if "backup" in table else "",
+        backup=_backup(table, gateways),
         monitoring=table.choice("monitoring", tuple(machines)) if "monitoring" in table else "",
-        listen_host=_host(table, "listen_host") if "listen_host" in table else "",
+        listen_host=listen_host,
         registrar=table.text("registrar", f"{authority}/registrar"),
         registrar_key=table.signing_key("registrar_key") if "registrar_key" in table else founder_key,
         machines=machines,
@@ -188,6 +201,13 @@ def load_installation(path: Path) -> Installation:
     )
     table.end()
     return installation
+
+
+def _backup(table: ConfigTable, gateways: tuple[str, ...]) -> str:
+    """Return the gateway that makes the backups, or an empty string."""
+    if not table.is_flag("backup"):
+        return table.choice("backup", gateways, gateways[0])
+    return gateways[0] if table.flag("backup") else ""
 
 
 def _names(table: ConfigTable) -> tuple[str, ...]:
@@ -216,7 +236,7 @@ def _peers(table: ConfigTable) -> dict[str, Address]:
     return {name: table.address(name) for name in _names(table)}
 
 
-def _programs(table: ConfigTable, machines: dict[str, str]) -> tuple[Program, ...]:
+def _programs(table: ConfigTable, machines: dict[str, str], listen_host: str) -> tuple[Program, ...]:
     programs: dict[str, Program] = {}
     ports: dict[Address, str] = {}
     for kind in KINDS:
@@ -229,7 +249,7 @@ def _programs(table: ConfigTable, machines: dict[str, str]) -> tuple[Program, ..
         for name in _names(group):
             if name in programs:
                 raise group.fault(name, f"is also the name of one of the {programs[name].kind}")
-            program = programs[name] = _program(kind, name, group.subtable(name), machines)
+            program = programs[name] = _program(kind, name, group.subtable(name), machines, listen_host)
             for address in (*map(program.port, range(KINDS[kind].ports)), *_listeners(program, group, machines)):
                 if ports.setdefault(address, name) != name:
                     raise group.fault(name, f"{ports[address]} uses {address} too: give one of them another `port`")
@@ -248,15 +268,25 @@ def _listeners(program: Program, group: ConfigTable, machines: dict[str, str]) -
                 yield Address(own_host, address.port)
 
 
-def _program(kind: str, name: str, table: ConfigTable, machines: dict[str, str]) -> Program:
+def _program(kind: str, name: str, table: ConfigTable, machines: dict[str, str], listen_host: str) -> Program:
     machine = table.choice("machine", tuple(machines))
     address = Address(machines[machine], table.number("port", 1024, MAX_PORT - 2, KINDS[kind].first_port))
-    url = f"{'https' if 'public_tls' in table else 'http'}://{address}"
-    if kind == "gateways" and "url" in table:
-        url = read_url(table, "url", "http://", "https://")
+    url = read_url(table, "url", "http://", "https://") if kind == "gateways" and "url" in table else ""
     post = table.text("post") if kind == "lanes" and "post" in table else ""
     is_customs_lane = kind == "lanes" and table.flag("customs_lane", False)
-    return Program(kind, name, machine, address, url, post, table.rest(), is_customs_lane)
+    settings = table.rest()
+    tls = _default_tls(settings, Address(listen_host or address.host, address.port)) if kind == "gateways" else {}
+    settings |= tls
+    url = url or f"{'https' if 'public_tls' in settings else 'http'}://{address}"
+    return Program(kind, name, machine, address, url, post, settings, is_customs_lane, has_default_tls=bool(tls))
+
+
+def _default_tls(gateway: dict[str, Any], listening: Address) -> dict[str, Any]:
+    if "public_tls" in gateway:
+        return {}
+    listen = gateway["listen"] if isinstance(gateway.get("listen"), dict) else {}
+    addresses = (listen.get(key, listening) for key in ("http", "grpc"))
+    return default_tls(*addresses, plaintext=gateway.get("plaintext") is True)
 
 
 def _participants(table: ConfigTable) -> dict[str, OtherParticipant]:

@@ -77,6 +77,9 @@ class ConfigTable(TomlTable):
     def is_table(self, key: str) -> bool:
         return isinstance(self._left.get(key), dict)
 
+    def is_flag(self, key: str) -> bool:
+        return isinstance(self._left.get(key), bool)
+
     def digest(self, key: str) -> bytes:
         value = self.text(key)
         if not _match_digest(value):

@@ -42,7 +42,8 @@ def _small_example(side):
         del settings["lanes"]["yard"]
         settings["connectors"]["system"]["machine"] = "post"
     else:
-        del settings["lanes"], settings["connectors"], settings["backup"]
+        del settings["lanes"], settings["connectors"]
+        settings["backup"] = False
     return tomlkit.dumps(settings)
 
 

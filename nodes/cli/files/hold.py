@@ -64,8 +64,7 @@ def hold(
     on a participant covers the files that it uploaded, and those about the declarations that it lodged and the
     movements that it drove. Files that were already deleted are not restored.
 
-    The gateway keeps a record of each hold and lift, signed with your key. Run the command at each gateway of
-    your authority, or once if they share their storage, and ask the other authority to do the same.
+    The gateway keeps a record of each hold and lift, signed with your key. Ask the other authority to do the same.
 
     Exit status: 0 success, 1 refused or a listed record is not validly signed, 3 the gateway cannot be reached.
     """

@@ -91,10 +91,10 @@ def _planned(file: Path) -> Iterator[Changes]:
     from comity._nodes.cli.keys import private_key
     from comity._nodes.config.installation import load_installation
     from comity._nodes.setup.installation.enrolments import LedgerView
-    from comity._nodes.setup.installation.plan import Planner, is_founded, plan_founding
+    from comity._nodes.setup.installation.plan import Planner, plan_founding
 
     site = load_installation(file)
-    if not is_founded(site):
+    if not site.is_founded:
         for url in site.urls:
             # The CA is lost with the folder. Nothing secret is sent, and the answer can only stop this run.
             if _status(url, verify=False).get("authority") == site.authority:

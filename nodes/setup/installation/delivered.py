@@ -98,7 +98,8 @@ def leftovers(site: Installation) -> Iterator[str]:
     for folder in sorted({*(site.folder / "gateways").glob("*")} - known):
         yield (
             f"{folder} is not in the file. Without shared storage, no other gateway has its files and legal holds: "
-            "restore its backup at its successor (docs/guides/repair.md), and then remove the folder"
+            "restore its backup at its successor (docs/guides/repair.md) or move it in (docs/guides/gateways.md), "
+            "and then remove the folder"
         )
     for program in site.programs:
         for machine, folder in _copies(site, program).items():

@@ -15,6 +15,8 @@ from comity._nodes.setup.installation.settings import values_of
 HISTORY = "applied.toml"
 # Exists from the founding until `registry.require_steps` is signed, which could stop an adopted post's terminals.
 NEW_INSTALLATION = "new-installation"
+# In the folder of a program whose key `comity install` did not make.
+ADOPTED = ".adopted"
 
 
 @dataclass(slots=True)
@@ -25,6 +27,8 @@ class History:
     addresses: dict[str, str] = field(default_factory=dict)
     # By machine: a digest of each folder that was written for it, oldest first.
     revisions: dict[str, list[str]] = field(default_factory=dict)
+    # The gateways that were last set up to serve the certificate in their folder.
+    own_certificates: list[str] = field(default_factory=list)
 
     @classmethod
     def load(cls, folder: Path) -> History:

@@ -43,7 +43,7 @@ from before its first start.
 If you have set up a post by hand, `comity install` can take it over:
 
 1. Describe what runs in the installation's file, with its present names and ports. Give each lane and connector its
-   `participant`.
+   `participant`, and each gateway its `public_tls` or `plaintext`, and its shared storage.
 2. Point `folder` at the folder from the network's founding. The nodes' folders need not be there.
 3. Stop each lane and connector. On its machine, move its folder to `/var/lib/comity/lanes/NAME` with `lane.toml`, or to
    `connectors/NAME` with `connect.toml`.
@@ -76,12 +76,13 @@ from comity._ledger.folders import is_vacant
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
+from comity._nodes.config.gateway_rules import OWN_CERTIFICATE
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program
 from comity._nodes.setup import certificate_evidence
-from comity._nodes.setup.installation import certificate_trust, delivered, machine_folders, programs
+from comity._nodes.setup.installation import certificate_trust, delivered, gateways, machine_folders, programs
 from comity._nodes.setup.installation.changes import Changes, files_in
 from comity._nodes.setup.installation.enrolments import REASON, Draft, Enrolment, LedgerView
-from comity._nodes.setup.installation.history import HISTORY, NEW_INSTALLATION, History
+from comity._nodes.setup.installation.history import ADOPTED, HISTORY, NEW_INSTALLATION, History
 from comity._nodes.setup.installation.machine_folders import BUNDLE, FIRST_START, HOME, MANIFEST
 from comity._nodes.setup.installation.settings import (
     changed_settings,
@@ -92,21 +93,22 @@ from comity._nodes.setup.installation.settings import (
     with_defaults,
 )
 from comity._nodes.setup.provisioning.document_exchange import parse_sources
-from comity._nodes.setup.provisioning.founding import make_part
+from comity._nodes.setup.provisioning.founding import has_other_gateways, make_part
 from comity._nodes.setup.provisioning.rehearsal_network import check_authority, load_network
 from comity._nodes.shell_commands import command
 
 _ROLES = {"gateways": "auditor", "lanes": "terminal", "connectors": "customs.system"}
-_ADOPTED = ".adopted"
 _NOT_CARRIED = ("data", "attachments", RECORDS)
 
 
-def is_founded(site: Installation) -> bool:
-    return (site.folder / "genesis.cbor").exists()
+def _check_gateways(site: Installation) -> None:
+    if faults := [f"{site.path}: {fault}" for fault in gateways.unsafe_settings(site)]:
+        raise ConfigError("\n".join(faults))
 
 
 def plan_founding(site: Installation) -> Changes:
     check_authority(site.authority, site.country)
+    _check_gateways(site)
     changes, part = Changes(site.folder.parent), site.folder / f"{site.authority}.part"
     validators = sorted(site.of_kind("validators"), key=lambda each: each.name)
     names = [f"{site.authority}-{number + 1}" for number in range(len(validators))]
@@ -115,13 +117,21 @@ def plan_founding(site: Installation) -> Changes:
     addresses = [each.address for each in validators]
     if is_vacant(site.folder):
         create = partial(
-            make_part, site.folder, name=site.authority, country=site.country, validators=addresses, gateways=()
+            make_part,
+            site.folder,
+            name=site.authority,
+            country=site.country,
+            validators=addresses,
+            gateways=(),
+            gateway_urls=site.urls,
         )
         changes.add("create", part, create)
     elif [each.peer_address for each in load_network(site.folder).validators] != addresses:
         raise ConfigError(f"{part} has other validators than the file: move its folder away, and send the new part")
     elif site.country not in [each.country for each in load_network(site.folder).authorities]:
         raise ConfigError(f"{part} has another country than the file: move its folder away, and send the new part")
+    elif has_other_gateways(site.folder, site.urls):
+        raise ConfigError(f"{part} has other gateways than the file: move its folder away, and send the new part")
     changes.write(site.folder / NEW_INSTALLATION, b"")
     agree = command("network", "agree", os.path.relpath(site.folder), "TERMS", "PART")
     changes.next = (
@@ -151,6 +161,7 @@ class Planner:
 
     def plan(self) -> Changes:
         site, changes = self._site, self._changes
+        _check_gateways(site)
         bundle_sha256 = _checked_bundle(site.bundle) if site.bundle else ""
         changed = [name for name in site.machines if self._plan_machine(name, bundle_sha256)]
         for folder in sorted((site.folder / "machines").glob("*")):
@@ -197,6 +208,9 @@ class Planner:
                 if key := {"validators": "peers", "gateways": "copy_from"}.get(program.kind):
                     changes.warnings.append(f"tell the other side the new address of {program.name}, for their `{key}`")
             history.addresses[program.name] = address
+        history.own_certificates = [
+            each.name for each in self._site.of_kind("gateways") if each.settings.get("public_tls") == OWN_CERTIFICATE
+        ]
         history.participants = sorted({*history.participants, *self._enrolments})
         changes.write(self._site.folder / HISTORY, history.encode())
         if self._ledger is not None:
@@ -303,7 +317,7 @@ class Planner:
                 self._changes.warnings.append(
                     f"{home / key} is missing: {program.name} starts only where it has that key"
                 )
-            elif is_used and (home / _ADOPTED).exists():
+            elif is_used and (home / ADOPTED).exists():
                 # The machine's own file may name another key, which would leave the new one unused.
                 is_adopted = True
                 merge(managed, programs.key_setting(program), {})
@@ -322,6 +336,8 @@ class Planner:
             files[programs.TRUST_FILE] = site.trust.read_bytes()
             if site.gateway_ca:
                 files[programs.GATEWAY_CA] = site.gateway_ca.read_bytes()
+        if program.kind == "gateways":
+            files |= gateways.partner_ca_files(site, settings)
         if program.kind == "gateways" and config in files:
             files |= self._first_gateway_start(program)
             programs.check_certificate(program, files)
@@ -342,7 +358,7 @@ class Planner:
 
     def _is_adopted(self, participant: str, home: Path) -> bool:
         """Whether a program has its key elsewhere. The answer is kept, for plans during an outage."""
-        marker = home / _ADOPTED
+        marker = home / ADOPTED
         if self._ledger is None:
             return marker.exists()
         if is_enrolled := self._ledger.record(participant) is not None:
@@ -407,7 +423,8 @@ class Planner:
         if (officer := f"{site.authority}/officer") in site.participants:
             signers["officer"] = officer, site.participants[officer].public_key.with_suffix("")
         for role, (participant, key) in signers.items():
-            context = Context(site.context(role), tuple(site.urls), participant, str(key), str(site.trust))
+            places = str(key), str(site.trust), str(site.gateway_ca or "")
+            context = Context(site.context(role), tuple(site.urls), participant, *places)
             if context.name not in folder.names() or folder.load(context.name) != context:
                 self._changes.add("save", f"context {context.name}", partial(folder.save, context))
             if role == "registrar" and not folder.current():
@@ -456,7 +473,7 @@ def _read_genesis(site: Installation) -> Genesis:
 
 def _check_sources(site: Installation) -> None:
     genesis = _read_genesis(site)
-    for source in parse_sources(site.copy_from):
+    for source in parse_sources(site.copy_from or ()):
         if source["authority"] not in [authority.name for authority in genesis.authorities]:
             raise ConfigError(f"{site.path}: copy_from: {source['authority']} is no authority of this network")
 

@@ -18,8 +18,9 @@ from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import Installation, Program
 from comity._nodes.setup import certificate_evidence
+from comity._nodes.setup.installation.gateways import copy_sources
 from comity._nodes.setup.installation.settings import merge
-from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, parse_sources
+from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id
 from comity._nodes.setup.provisioning.node_folders import FileContents, gateway_keys, gateway_settings
 from comity._nodes.validator.transport import certificates
 
@@ -124,8 +125,8 @@ def _gateway_settings(site: Installation, gateway: Program) -> dict[str, Any]:
         "validators": [{"name": each.name, "address": str(each.port(1))} for each in site.of_kind("validators")],
         "watched": [{"name": each.name, "metrics": str(each.metrics)} for each in others],
     }
-    if site.copy_from:
-        settings["attachments"] = {"copy": {"sources": parse_sources(site.copy_from)}}
+    if sources := copy_sources(site, gateway):
+        settings["attachments"] = {"copy": {"sources": sources}}
     return settings
 
 

@@ -67,6 +67,10 @@ class Side:
     def append(self, table):
         self.edit("[participants]", f"{table}\n[participants]")
 
+    def renew_certificate(self, node):
+        self.comity(f"certificate node renewed --name {node.name} --ca {self.site.keys} --address {node.address.host}")
+        shell(f"mv renewed/* {self.site.folder / node.folder}", cwd=self.desk)
+
     def install(self, name):
         machine = self.machines[name]
         # Only the first machine unpacks the wheels, which takes most of the time.

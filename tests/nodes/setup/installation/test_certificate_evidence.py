@@ -8,6 +8,7 @@ import pytest
 
 from comity._nodes.config import load_gateway_config
 from tests.nodes.setup.installation.desk_support import MACHINES, apply, founded_desk
+from tests.nodes.setup.provisioning.node_folders_support import storage_tables
 from tests.support.commands import run_command
 
 SOURCE = Path("ru-fts/gateways/ru-fts-gateway-1")
@@ -34,7 +35,8 @@ def test_a_network_in_one_place_has_it_and_says_so(tmp_path):
 
 def test_a_gateway_that_is_added_later_needs_the_operators_word(desk):
     assert settings() == [True]
-    assert "off at ru-fts-gateway-2" in apply("[lanes.yard]", f"{SECOND}[lanes.yard]")
+    storage = "".join(storage_tables(f"gateways.ru-fts-gateway-{number}.") for number in (1, 2))
+    assert "off at ru-fts-gateway-2" in apply("[lanes.yard]", f"{SECOND}{storage}[lanes.yard]")
     assert settings() == [True, False]
     assert "off at" not in apply(SECOND, f"{SECOND}certificate_evidence = true\n")
     assert settings() == [True, True]

@@ -23,6 +23,7 @@ from tests.nodes.setup.installation.desk_support import (
     install,
     name_ca,
 )
+from tests.nodes.setup.provisioning.node_folders_support import storage_tables
 from tests.support.commands import run_command
 
 KEYS = Path("ru-fts/authorities/ru-fts")
@@ -70,7 +71,8 @@ def test_a_ca_is_replaced_under_https_by_changing_one_file(new_ca):
     shutil.move("ca.key", KEYS / "ca.key")
     for node in (GATEWAY, *Path("ru-fts/validators").iterdir()):
         renew(node, KEYS)
-    assert " CA " not in apply("[lanes.yard]", '[gateways.second]\nmachine = "region"\n[lanes.yard]')
+    storage = storage_tables("gateways.ru-fts-gateway-1.") + storage_tables("gateways.second.")
+    assert " CA " not in apply("[lanes.yard]", f'[gateways.second]\nmachine = "region"\n{storage}[lanes.yard]')
     assert Path("ru-fts/gateways/second/ca.pem").read_bytes() == CA.read_bytes()
     CA.write_bytes(new_ca)
     assert apply().count("will not start without the former CA of ru-fts") == 3
@@ -124,7 +126,7 @@ def test_a_certificate_for_https_must_be_from_the_ca_that_the_lanes_get(new_ca):
     with (GATEWAY / "public.pem").open("ab") as chain:
         chain.write(new_ca)  # which has not issued it
     assert "lanes, connectors and backups would refuse" in apply(
-        "backup =", 'gateway_ca = "ca.pem"\nbackup =', status=2
+        "[machines]", 'gateway_ca = "ca.pem"\n[machines]', status=2
     )
     renew(GATEWAY, ".", stem="public")
     apply()

@@ -23,8 +23,8 @@ def back_up(machine):
 
 def decide(side, decision):
     site = side.site
-    officer = f"--as ru-fts/officer --key {site.keys}/officer.key --gateway {site.urls[0]} --ledger {site.trust}"
-    side.comity(f"movement {decision} RU/{PLATE} {officer}")
+    os.environ["COMITY_CONTEXTS"] = str(site.folder / "contexts")
+    side.comity(f"movement {decision} RU/{PLATE} -c ru-officer")
 
 
 def lose_the_post(russia, folder):
@@ -62,6 +62,7 @@ def restore_a_site(folder):
         russia.edit(OLD_ADDRESS + ending, NEW_ADDRESS + ending)
     # A lane logs why it stays shut once its patience has run out.
     russia.edit("[lanes.yard]\n", "[lanes.yard]\npatience_s = 10\n")
+    russia.renew_certificate(russia.site.of_kind("gateways")[0])
     russia.apply()
     with pytest.raises(AssertionError, match="has run before"):
         russia.install("post")

@@ -83,7 +83,7 @@ def test_a_machine_gets_only_its_own_secrets_also_after_a_program_has_moved():
         ('"firm.key.pub"', '"firm.key"', "cannot be enrolled"),
         ('country = "RU"', 'country = "KZ"', "is not the folder of"),
         ('"127.0.10.3"', '"127.0.10.256"', "not a valid IP address"),
-        ("cn-gacc=", "cn-gac=", "cn-gac is no authority"),
+        ("[machines]", 'copy_from = ["cn-gac=https://a.example"]\n[machines]', "cn-gac is no authority"),
         ("# bundle =", 'bundle = "terms" #', "not a whole bundle"),
     ],
 )
@@ -295,6 +295,7 @@ comity(["install", "machine", "ru-fts/machines/post"])
 def test_an_installation_of_0_7_0_keeps_what_was_changed_on_its_machine(tmp_path):
     for site_file in tmp_path.glob("*.toml"):  # that release does not know this setting of the examples
         site_file.write_text(re.sub(r"(zero_between_trucks|customs_lane) = true\n", "", site_file.read_text()))
+    FILE.write_text(f'copy_from = ["cn-gacc=http://127.0.20.1:8080"]\nbackup = "ru-fts-gateway-1"\n{FILE.read_text()}')
     script = EARLIER_INSTALLATION.format(host=inspect.getsource(RecordingHost))
     Checkout(RELEASES["0.7.0"], tmp_path / "earlier").python("-c", script)
     edit(FILE, '"seal"]\n', '"seal"]\ncustoms_lane = true\n')

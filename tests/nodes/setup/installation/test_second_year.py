@@ -56,10 +56,10 @@ class InstalledPost:
             list(pool.map(side.install, names))
         wait_until(lambda: side.get("/v1/status")["ready"], retry_on=httpx.HTTPError)
 
-    def troubles(self, gateway=0):
+    def troubles(self):
         return {
             (condition["code"], condition["subject"])
-            for condition in self.russia.get("/v1/status", gateway)["conditions"]
+            for condition in self.russia.get("/v1/status")["conditions"]
             if condition["severity"] == "error" or condition["code"] == "peer_unreachable"
         }
 
@@ -106,23 +106,10 @@ def renew_certificates(post):
     assert installed.read_bytes() != before
 
 
-def turn_on_https_at_two_gateways(post):
-    post.russia.append(*blocks("gateways", "A second gateway"))
-    own, other = blocks("gateways", "HTTPS")
-    for table in (f"[gateways.{GATEWAY}]\n", "[gateways.ru-fts-gateway-2]\n"):
-        post.russia.edit(table, table + own)
-    post.roll_out()
-    post.follow(*blocks("gateways", "HTTPS", "sh"))
-    shutil.copy(post.russia.site.gateway_ca, post.china.site.folder / "gateways/cn-gacc-gateway-1/ru-ca.pem")
-    post.china.append(other)
-    post.roll_out(post.china)
-    post.russia.comity("install apply ru-fts.toml")
-
-
 def roll_out_the_ca_file(post):
     """China replaces its copies of Russia's CA, and both sides roll out."""
     folder = post.china.site.folder
-    for copy in (*folder.glob("validators/*/ca/ru-fts.pem"), folder / "gateways/cn-gacc-gateway-1/ru-ca.pem"):
+    for copy in folder.glob("validators/*/ca/ru-fts.pem"):
         shutil.copy(post.russia.site.keys / "ca.pem", copy)
     post.roll_out()
     post.roll_out(post.china)
@@ -146,9 +133,7 @@ def renew_certificates_from_the_new_ca(post):
         post.road.cross()
     post.follow(f"mv new-ca/ca.key {site.keys}")
     for node in (*site.of_kind("validators"), *site.of_kind("gateways")):
-        host = node.address.host
-        post.russia.comity(f"certificate node renewed --name {node.name} --ca {site.keys} --address {host}")
-        post.follow(f"mv renewed/* {site.folder / node.folder}")
+        post.russia.renew_certificate(node)
     post.follow(*blocks("change", "Update a trust file", "sh"))
     post.roll_out()
 
@@ -176,15 +161,11 @@ def move_a_machine(post):
     post.roll_out(post.china)
 
 
-def lose_the_first_gateway_and_the_desk(post):
+def lose_the_gateway_and_the_desk(post):
     russia = post.russia
     old = russia.machines["post"]
     post.follow("comity hold ru-fts/officer --reason 'order 7'")
     old.run(f"systemctl start comity-backup-attachments@{GATEWAY}.service")
-    old.run(f"systemctl disable --now comity-gateway@{GATEWAY}.service")
-    post.road.cross()
-    old.run(f"systemctl start comity-backup-archive@{GATEWAY}.service")
-    wait_until(lambda: ("program_unreachable", GATEWAY) in post.troubles(gateway=1))
 
     lost = russia.desk.rename(russia.desk.with_name("lost-desk"))
     russia.desk.mkdir()
@@ -192,18 +173,20 @@ def lose_the_first_gateway_and_the_desk(post):
     assert "is already founded" in post.plan().output
     restore_listed_files(lost, russia.desk)
     shutil.copy(lost / "firm.key", russia.desk)  # the carrier's own
+    old.run(f"systemctl disable --now comity-gateway@{GATEWAY}.service")
 
     new = post.new_machine("spare", "10.0.10.5")
     new.run(f"mv {old.disk}/var/backups /var")
     russia.edit("[machines]\n", '[machines]\nspare = "10.0.10.5"\n')
     russia.edit('machine = "post"\n\n[lanes.yard]', 'machine = "spare"\n\n[lanes.yard]')
     assert "is not valid for 10.0.10.5" in post.plan().output
-    post.follow(f"comity certificate node renewed --name {GATEWAY} --ca {russia.site.keys} --address 10.0.10.5")
-    post.follow(f"mv renewed/* ru-fts/gateways/{GATEWAY}")
+    russia.renew_certificate(russia.site.of_kind("gateways")[0])
     with pytest.raises(AssertionError, match="has run before"):
         post.roll_out()
     new.run("PATH=/opt/comity/bin:$PATH\n" + blocks("repair", "When a gateway is lost", "text")[0])
     russia.install("spare")
+    post.china.edit("[machines]\n", 'copy_from = ["ru-fts=https://10.0.10.5:8080"]\n[machines]\n')
+    post.roll_out(post.china)
     russia.wait_until_ready()
     assert "order 7" in post.desk.run("comity hold --list")
     new.run("PATH=/opt/comity/bin:$PATH\n" + blocks("repair", "When a gateway is lost", "text")[1])
@@ -246,7 +229,6 @@ def live_through(folder, bundle, changes):
 def year_with_a_new_ca(folder, bundle):
     changes = (
         renew_certificates,
-        turn_on_https_at_two_gateways,
         introduce_a_new_ca,
         renew_certificates_from_the_new_ca,
         remove_the_old_ca,
@@ -258,9 +240,8 @@ def year_with_new_machines(folder, bundle):
     changes = (
         add_a_lane,
         rotate_its_key,
-        turn_on_https_at_two_gateways,
         move_a_machine,
-        lose_the_first_gateway_and_the_desk,
+        lose_the_gateway_and_the_desk,
         replace_a_validator,
         remove_an_officer,
     )

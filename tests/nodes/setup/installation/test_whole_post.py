@@ -77,6 +77,9 @@ def adopt_and_upgrade(folder, bundle, earlier):
     for side in sides:
         for _ in side.site.of_kind("lanes"):
             side.edit("zero_between_trucks = true\n", "")  # the earlier release would refuse it
+        side.edit("-gateway-1]\n", "-gateway-1]\nplaintext = true\n")
+    for side, other in zip(sides, reversed(sides), strict=True):
+        side.edit("[machines]", f'copy_from = ["{other.name}={other.site.urls[0]}"]\n[machines]')
     install_earlier_release(sides, earlier)
     keys = {path: path.read_bytes() for path in folder.glob("*/var/lib/**/*.key")}
     for side in sides:
