@@ -37,9 +37,8 @@ def found(name: str, port: int, other_side: Path, *options: str) -> None:
     assert run_command(*part[1:]).exit_code == EXIT_OK
     assert run_command(*terms[1:]).exit_code == EXIT_OK
     other_side.mkdir()
-    made = run_command(
-        "network", "part", f"{other_side}/cn-gacc", "--authority", "cn-gacc:CN", "--validator", "198.51.100.11:7000"
-    )
+    theirs = ("--validator", "198.51.100.11:7000", "--gateway", "198.51.100.20:8080")
+    made = run_command("network", "part", f"{other_side}/cn-gacc", "--authority", "cn-gacc:CN", *theirs)
     assert made.exit_code == EXIT_OK, made.output
     shutil.copy(other_side / "cn-gacc" / "cn-gacc.part", "cn-gacc.part")
     seen = run_command("network", "agree", f"{other_side}/cn-gacc", terms[3], f"{part[3]}/kz-kgd.part")

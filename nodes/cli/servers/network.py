@@ -483,8 +483,8 @@ def network_agree(
 
     if no_copy and copy_from:
         _usage_error("expected --copy-from or --no-copy, got both")
-    if no_copy and (directory / NEW_INSTALLATION).exists():
-        _usage_error("--no-copy: set copy_from = [] in the installation's file instead")
+    if (no_copy or copy_from) and (directory / NEW_INSTALLATION).exists():
+        _usage_error("--copy-from and --no-copy do not apply here: set copy_from in the installation's file instead")
     made = None
     try:
         sources = parse_sources(copy_from) if copy_from or no_copy else None

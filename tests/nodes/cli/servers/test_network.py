@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
@@ -75,11 +76,30 @@ def test_the_gateways_are_set_up_to_copy_from_the_other_side(exchanged: Path) ->
     assert_refused(unknown, "not an authority of this network", status=2)
     made = agree(exchanged, "kz-kgd", *heard, "--copy-from", "cn-gacc=https://gateway.example")
     config = load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml")
-    assert (config.copying.sources, config.envelope_keys) == (
-        (("cn-gacc", "https://gateway.example", None, False),),
-        (),
-    )
+    assert [source.url for source in config.copying.sources] == ["https://gateway.example"]
+    assert config.envelope_keys == ()
     assert config.copying.key.public.kid.hex() in made.output
+
+
+def test_a_gateway_serves_https_and_copies_from_the_one_in_the_other_sides_part(exchanged: Path) -> None:
+    agree(exchanged, "kz-kgd", "--fingerprint", read_out(exchanged, "cn-gacc"))
+    config = load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml")
+    (source,) = config.copying.sources
+    assert config.public_tls is not None
+    assert source.url == "https://198.51.100.11:7010"
+    assert source.authority_ca.read_bytes() == (exchanged / "cn-gacc/authorities/cn-gacc/ca.pem").read_bytes()
+
+
+def test_a_gateway_copies_nothing_only_on_request(exchanged: Path) -> None:
+    shutil.rmtree(exchanged / "cn-gacc")
+    # The other side could not reach this gateway, so the part does not name it.
+    nodes = ("--validator", "198.51.100.11:7000", "--gateway", "127.0.0.1:7010")
+    run_command("network", "part", exchanged / "cn-gacc", "--authority", "cn-gacc:CN", *nodes, status=0)
+    shutil.copy(exchanged / "cn-gacc/cn-gacc.part", exchanged)
+    heard = ("--fingerprint", read_out(exchanged, "cn-gacc"))
+    assert_refused(agree(exchanged, "kz-kgd", *heard), "or add --no-copy", status=2)
+    agree(exchanged, "kz-kgd", *heard, "--no-copy")
+    assert load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml").copying is None
 
 
 def test_a_wrong_fingerprint_exits_with_1_and_a_malformed_one_with_2(exchanged: Path) -> None:
