@@ -19,9 +19,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import combinations, pairwise
 
+from comity._contracts.corridors.distances import distance_m
 from comity._contracts.kernel.corridor import Corridor, Country, Point, Route, format_offset
 from comity._contracts.kernel.identifiers import MAX_LATITUDE_UDEG
-from comity._contracts.queries.route_deviation import distance_m
 
 _DAY_MIN = 24 * 60
 # Western China's official time is about three hours ahead of the sun.

@@ -28,7 +28,7 @@ from comity._api.bridge.report import (
     place_of,
     speed_of,
 )
-from comity._contracts.queries.route_deviation import distance_m
+from comity._contracts.corridors.distances import distance_m
 
 POSITION: Final = 0x0200
 POSITIONS: Final = 0x0704

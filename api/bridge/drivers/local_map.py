@@ -12,7 +12,7 @@ import math
 from dataclasses import dataclass
 
 from comity._api.bridge.report import Place, place_of
-from comity._contracts.queries.route_deviation import EARTH_RADIUS_M
+from comity._contracts.corridors.distances import EARTH_RADIUS_M
 
 # The allowed relative difference between the points' distances on the map and on the ground.
 TOLERANCE = 0.05

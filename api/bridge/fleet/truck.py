@@ -50,8 +50,8 @@ from comity._api.bridge.fleet.intervals import (
 )
 from comity._api.bridge.report import Incident, Report
 from comity._api.runtime.settings import Range
+from comity._contracts.corridors.distances import Position, distance_m
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
-from comity._contracts.queries.route_deviation import Position, distance_m
 
 LEFT_CORRIDOR = "03"
 # After this long without a report, the truck's earlier condition is no longer assumed to last.

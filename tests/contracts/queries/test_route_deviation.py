@@ -9,8 +9,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from comity._contracts.corridors.distances import EARTH_RADIUS_M, Position, distance_m
 from comity._contracts.escort.telemetry import Fix
-from comity._contracts.queries.route_deviation import EARTH_RADIUS_M, Position, deviation, distance_m, positions_of
+from comity._contracts.queries.route_deviation import deviation, positions_of
 from comity._ledger.errors import Misuse
 
 BAKHTY = (46_660_000, 82_750_000)
