@@ -44,6 +44,7 @@ from comity._api.gateway.files.opening import SealedDataOpener
 from comity._api.gateway.files.service import AttachmentService
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.health import GatewayHealth
+from comity._api.gateway.holds.follower import LedgerHolds
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
@@ -51,7 +52,6 @@ from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.trucks.gate_alerts import GateAlerts
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.ledger_holds import LedgerHolds
 from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier

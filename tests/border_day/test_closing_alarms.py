@@ -13,9 +13,9 @@ from comity._api.bridge.lane.shell import state_file
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unavailable, Unreachable
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
-from comity._api.gateway.routes.records import alarm_holds
-from comity._api.gateway.trucks import truck_holds
-from comity._api.gateway.trucks.truck_holds import TruckHolds
+from comity._api.gateway.holds import alarms as alarm_holds
+from comity._api.gateway.holds import store
+from comity._api.gateway.holds.store import TruckHolds
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_hold_id
 from comity._api.protocol.problems import Problem
 from tests.border_day.gateway_site import GATEWAY, gateway_site
@@ -510,7 +510,7 @@ def test_the_other_side_closes_no_alarm(site):
 def test_an_alarm_stays_open_if_the_gateway_cannot_store_all_its_holds(site, monkeypatch):
     trip(site.ledger, "started")
     order = {"terminal": site.first.who, "lane": "1", "visit": raise_alarm(site)[1], "order": "close_alarm"}
-    monkeypatch.setattr(truck_holds, "_HELD", truck_holds._HELD._replace(max_notices=2))
+    monkeypatch.setattr(store, "_HELD", store._HELD._replace(max_notices=2))
     assert site.gateway.request("POST", "lanes/orders", json=order | {"truck": PLATE}).is_error
     site.wait()
     assert (site.open_alarms(), site.held_names()) == ([order["visit"]], set())

@@ -9,8 +9,8 @@ import pytest
 from comity._api.bridge.lane.core.events import SideHolds
 from comity._api.bridge.lane.core.state import Hold
 from comity._api.documents.assessment_text import remark_text
-from comity._api.gateway.routes.records import alarm_holds
-from comity._api.gateway.routes.records.truck_hold_list import TripFinder
+from comity._api.gateway.holds import alarms as alarm_holds
+from comity._api.gateway.holds.listing import TripFinder
 from comity._api.gateway.server import maintenance
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS, MAX_REASON_CHARS

@@ -11,9 +11,9 @@ from comity._api.bridge.lane.core.state import Hold
 from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unreachable
 from comity._api.gateway.files.notices import NoticeStore
+from comity._api.gateway.holds.follower import LedgerHolds
 from comity._api.gateway.models.lanes import LaneStatus
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.ledger_holds import LedgerHolds
 from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import BEHIND, PLATE, empty

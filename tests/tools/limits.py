@@ -73,7 +73,7 @@ SUBJECTS: dict[str, str] = {
     "EPCIS or WCO export of one subject": "api.documents.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.enrolments api.gateway.routes.network.enrolments",
     "live lanes": "api.protocol.lanes api.gateway.trucks.lane_board api.gateway.routes.records.live_lanes",
-    "holds of one side": "api.gateway.trucks.truck_holds",
+    "holds of one side": "api.gateway.holds.store",
     "declared weather": "contracts.weather.record",
     "a lane's report of a stop": "contracts.escort.lane_steps",
     "reports of gates": "api.gateway.trucks.gate_alerts api.gateway.routes.records.gates",

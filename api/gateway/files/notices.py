@@ -40,7 +40,7 @@ DIRECTORY_MODE = 0o700
 RETRY_AFTER_MS = 60_000
 _OUTAGE_RETRY_MS = 2_000
 LONGEST_TTL_S = 3_600.0
-# Those of `api.gateway.trucks.truck_holds`, which outlive that time.
+# Those of `api.gateway.holds.store`, which outlive that time.
 LASTING_KINDS = ("truck_hold", "lifted_hold", "unrecorded_lift")
 LIFT_KEPT_S = 366 * 86_400.0
 KEY_BYTES = 32

@@ -13,7 +13,7 @@ from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.leases import run_with_lease
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.files.store import AttachmentStore
-from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
+from comity._api.gateway.holds.listing import remember_freed_trips
 from comity._api.protocol.problems import Problem
 
 _RETRY_S = 1.0

@@ -31,9 +31,10 @@ from typing import Any, Final
 import structlog
 
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
+from comity._api.gateway.holds.delivery import LaneHolds, TruckHoldOverview
+from comity._api.gateway.holds.hold import TruckHold, holds_naming
+from comity._api.gateway.holds.store import TruckHolds
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
-from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import TruckHold, TruckHolds, holds_naming
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
 from comity._api.protocol.problems import Problem

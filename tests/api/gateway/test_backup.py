@@ -13,7 +13,7 @@ from comity._api.gateway.config import AttachmentLimits
 from comity._api.gateway.files.backup import back_up, missing_files, plan_restore, restore
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.store import AttachmentDeleted, AttachmentStore
-from comity._api.gateway.trucks.truck_holds import TruckHolds
+from comity._api.gateway.holds.store import TruckHolds
 from comity._ledger.errors import Misuse
 
 PHOTOS = {hashlib.sha256(data).digest(): data for data in (b"\xff\xd8\xff" + bytes([n]) * 99 for n in range(4))}

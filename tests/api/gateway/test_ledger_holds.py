@@ -5,7 +5,7 @@ from unittest import mock
 import pytest
 
 from comity._api.gateway.files.notices import Notice
-from comity._api.gateway.trucks import ledger_holds, truck_holds
+from comity._api.gateway.holds import follower, store
 from comity._contracts.kernel.recall_notes import opening_note
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.indexed_post import IndexedPost
@@ -61,7 +61,7 @@ def test_the_other_sides_hold_is_not_taken_over(post):
 
 
 def test_a_gateway_that_was_off_misses_no_hold_whose_trip_has_ended_since(post, monkeypatch):
-    monkeypatch.setattr(ledger_holds, "PAGE_MAX_ENTRIES", 3)
+    monkeypatch.setattr(follower, "PAGE_MAX_ENTRIES", 3)
     mrn = trip(post.border, "started")
     post.border.do("incident", KZ, mrn, HOLD)
     post.border.do("end", KZ, mrn, {"result": "aborted", **WHY})
@@ -122,13 +122,13 @@ def test_a_lane_with_a_truck_gets_the_holds_of_a_confirmation_that_was_signed_el
 def test_an_unreadable_trip_costs_only_its_own_plates(post, monkeypatch):
     mrn = trip(post.border, "started")
     post.border.do("incident", KZ, mrn, HOLD)
-    monkeypatch.setattr(ledger_holds, "decode_movement", mock.Mock(side_effect=PlantedError))
+    monkeypatch.setattr(follower, "decode_movement", mock.Mock(side_effect=PlantedError))
     assert held_names(post) == {mrn}
 
 
 def test_a_full_gateway_says_so_and_places_the_signed_hold_once_there_is_room(post, monkeypatch):
-    monkeypatch.setattr(truck_holds, "_HELD", truck_holds._HELD._replace(max_notices=1))
-    monkeypatch.setattr("comity._api.gateway.trucks.hold_delivery.MAX_ORDINARY_HOLDS", 1)
+    monkeypatch.setattr(store, "_HELD", store._HELD._replace(max_notices=1))
+    monkeypatch.setattr("comity._api.gateway.holds.delivery.MAX_ORDINARY_HOLDS", 1)
     other = trip(post.border, "started", vehicle=BEHIND, trailer=SPARE_TRAILER)
     post.set_hold(other, True)
     mrn = trip(post.border, "started")
@@ -217,7 +217,7 @@ def test_a_recalls_hold_names_its_signer_and_reason_also_once_it_is_lifted(post)
 def test_a_recalls_hold_that_an_earlier_release_has_stored_outlasts_a_resumption(post):
     mrn = trip(post.border, "started")
     content = {"names": [mrn, PLATE], "entry": 0, "reason": f"recall {'5c' * 32}"}
-    post.gateway.notices.put(truck_holds._HELD, Notice("0011223344556677", KZ, post.border.now_ms / 1000, content))
+    post.gateway.notices.put(store._HELD, Notice("0011223344556677", KZ, post.border.now_ms / 1000, content))
     post.submit(post.sign("incident", mrn, **HOLD))
     post.submit(post.sign("resume", mrn, **WHY))
     assert {(hold.kind, hold.recall, hold.reason) for hold in holds_of(post)} == {("recall", "5c" * 32, "")}
@@ -284,6 +284,6 @@ def test_an_error_in_one_held_trip_keeps_no_other_from_being_taken_over():
         for mrn in mrns:
             post.border.do("incident", KZ, mrn, HOLD)
         errors = [PlantedError, mock.DEFAULT]
-        with mock.patch.object(ledger_holds, "standing_stops", wraps=ledger_holds.standing_stops, side_effect=errors):
+        with mock.patch.object(follower, "standing_stops", wraps=follower.standing_stops, side_effect=errors):
             post.restart()
         assert len(held_names(post).intersection(mrns)) == 1

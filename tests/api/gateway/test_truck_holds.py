@@ -11,8 +11,8 @@ from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
+from comity._api.gateway.holds.store import TruckHolds
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.truck_holds import TruckHolds
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem

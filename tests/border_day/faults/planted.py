@@ -11,8 +11,9 @@ from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.shell import status
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.gateway.holds.hold import holds_lifted_by
+from comity._api.gateway.holds.store import TruckHolds
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.truck_holds import TruckHolds, holds_lifted_by
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),

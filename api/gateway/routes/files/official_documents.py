@@ -17,6 +17,7 @@ from comity._api.documents.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.opening import PROBLEMS
+from comity._api.gateway.holds.answers import HELD_HERE, hold_on
 from comity._api.gateway.models.examples import EXAMPLE_UCR
 from comity._api.gateway.models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
 from comity._api.gateway.records.trips import movements_naming
@@ -34,7 +35,6 @@ from comity._api.gateway.routes.common import (
 from comity._api.gateway.routes.downloads import Download, download_headers
 from comity._api.gateway.routes.files.attachments import Sha256, attachment_hash
 from comity._api.gateway.routes.files.documents import served_media_type
-from comity._api.gateway.routes.held_trucks import HELD_HERE, hold_on
 from comity._api.gateway.routes.proofs.proofs import STATUS_PROOF_RESPONSES, status_proof_response
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.subjects import MrnInPath, UcrInPath

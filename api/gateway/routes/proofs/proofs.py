@@ -11,9 +11,9 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity._api.gateway.core import STATUS_PROOF_TYPE
+from comity._api.gateway.holds.answers import refuse_pass_if_held
 from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import AUTHENTICATION, COSE, NO_STORE, GatewayDep, problems
-from comity._api.gateway.routes.held_trucks import refuse_pass_if_held
 from comity._api.gateway.routes.log.statements import StatementId, statement_id_of
 from comity._api.gateway.routes.records.records import get_participant
 from comity._api.gateway.routes.subjects import (

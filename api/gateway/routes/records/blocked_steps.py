@@ -8,8 +8,8 @@ from typing import Any
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
+from comity._api.gateway.holds.answers import hold_on, truck_hold_fields, truck_holds_seen_by
 from comity._api.gateway.records.summaries import Found
-from comity._api.gateway.routes.held_trucks import hold_on, truck_hold_fields, truck_holds_seen_by
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.protocol.lanes import CUSTOMS_HOLD
 from comity._contracts.declaration.record import Declaration

@@ -17,6 +17,10 @@ from comity._api.documents.attachments.kinds import PHOTO, check_photo
 from comity._api.gateway.access.audiences import OWN_OFFICERS
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.holds.alarms import close_alarm, take_over_holds
+from comity._api.gateway.holds.answers import holds_on
+from comity._api.gateway.holds.hold import TruckHold, identifiers_of, recall_in
+from comity._api.gateway.holds.listing import remember_freed_trips
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
 from comity._api.gateway.records.recalls import find_recall
@@ -32,15 +36,11 @@ from comity._api.gateway.routes.common import (
     read_model,
     validate_identifier,
 )
-from comity._api.gateway.routes.held_trucks import holds_on
-from comity._api.gateway.routes.records.alarm_holds import close_alarm, take_over_holds
 from comity._api.gateway.routes.records.gates import Told, at_post
-from comity._api.gateway.routes.records.truck_hold_list import remember_freed_trips
 from comity._api.gateway.routes.records.yard_reports import take_yard_report
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath
-from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, recall_in
 from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route

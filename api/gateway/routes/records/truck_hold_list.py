@@ -1,21 +1,14 @@
-"""Lists this side's holds by truck, their lifts, and the lifts that the ledger does not have yet."""
+"""This side's list of holds over HTTP."""
 
 from __future__ import annotations
 
-import asyncio
-from collections import defaultdict
-from collections.abc import Iterable, Sequence
-from contextlib import suppress
-from typing import Annotated, Any, Final
+from typing import Annotated
 
-import structlog
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
-from comity._api.gateway.core import Gateway
-from comity._api.gateway.files.storage.threads import in_storage_thread, read_for_lanes
+from comity._api.gateway.holds.listing import list_holds
 from comity._api.gateway.models.truck_holds import TruckHoldList
-from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.routes.callers import OwnOfficer
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -25,223 +18,8 @@ from comity._api.gateway.routes.common import (
     json_response,
     problems,
 )
-from comity._api.gateway.routes.held_trucks import holds_on, open_alarm_findings
-from comity._api.gateway.trucks.hold_delivery import LaneHolds, TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import LiftRecord, TruckHold, holds_naming, identifiers_of, names_since
-from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import is_alarm_hold
-from comity._api.protocol.problems import Problem
-from comity._contracts.escort.alarms import alarm_source, alarm_state
-from comity._contracts.escort.changeover import timeline_of
-from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.escort.timeline import CLOSED, HELD
-from comity._contracts.kernel.machine import OFFICER
-from comity._contracts.kernel.note_roles import lifter_in
-from comity._contracts.queries.search import fold
 
-# Officers must see the holds even if the validators give no answer.
-_LEDGER_TIMEOUT_S: Final = 5.0
-_NAMES_AT_ONCE: Final = 8
-# How far the ledger's clock may be behind the gateway's before a note must be signed again.
-_CLOCK_SKEW_S: Final = 60.0
-
-log = structlog.get_logger("comity.api.gateway.truck_hold_list")
 router = APIRouter(tags=["gates"])
-
-
-class TripFinder:
-    """Finds the trips that holds may concern, and asks for each name once. `load` raises Problem."""
-
-    def __init__(self, gateway: Gateway) -> None:
-        self._gateway = gateway
-        self._source = CurrentMovementSource(gateway.pool)
-        self._found: dict[str, list[Movement]] = {}
-        self.is_complete = True
-
-    async def trips_of(self, holds: Sequence[TruckHold]) -> list[Movement]:
-        mrns = {hold.movement for hold in holds}
-        names = {name for hold in holds for name in hold.shown_names}
-        missing = sorted(names - self._found.keys())
-        for start in range(0, len(missing), _NAMES_AT_ONCE):
-            batch = missing[start : start + _NAMES_AT_ONCE]
-            await asyncio.gather(*(self._look_up(name, is_mrn=name in mrns) for name in batch))
-        return self.found_for(holds)
-
-    def found_for(self, holds: Sequence[TruckHold]) -> list[Movement]:
-        """Return the trips that have been found so far."""
-        names = sorted({name for hold in holds for name in hold.shown_names})
-        return [*{trip.plan.mrn: trip for name in names for trip in self._found.get(name, ())}.values()]
-
-    async def _look_up(self, name: str, *, is_mrn: bool) -> None:
-        try:
-            self._found[name] = await (self.load([name]) if is_mrn else self._using(name))
-        except Exception as error:  # one unreadable record must not hide the other trucks
-            self.is_complete = False
-            if not isinstance(error, Problem | OSError):
-                log.exception("held_trip_not_read")
-
-    async def load(self, mrns: Iterable[str]) -> list[Movement]:
-        return await self._decode([movement_key(mrn) for mrn in mrns])
-
-    async def _using(self, name: str) -> list[Movement]:
-        spellings = {name}
-        keys: set[str] = set()
-        try:
-            if name.startswith("CN/") and name.isascii():
-                spellings.update(await plates_meant(self._gateway, name.removeprefix("CN/")))
-            for spelling in spellings:
-                matches = await self._source.find("vehicle" if "/" in name else "container", spelling, b"", 0)
-                keys.update(match.key for match in matches.found)
-        except Problem as problem:
-            if problem.code not in ("not_found", "bad_request", "bad_identifier"):  # a camera may read anything
-                raise
-        return await self._decode(sorted(key for key in keys if key.startswith(movement_key(""))))
-
-    async def _decode(self, keys: list[str]) -> list[Movement]:
-        stored = await self._gateway.pool.records(keys) if keys else {}
-        trips = self._gateway.unreadable.map(stored, decode_movement)
-        self.is_complete &= len(trips) == len(stored)
-        return [*trips.values()]
-
-
-def _alarm_states(trip: Movement) -> set[str]:
-    findings = timeline_of(trip).findings
-    return {alarm_state(finding.verdict) for finding in findings if alarm_source(finding.kind, finding.seen)}
-
-
-def _worst_alarm(trip: Movement) -> str | None:
-    states = _alarm_states(trip)
-    return next((state for state in ("confirmed", "open", "dismissed") if state in states), None)
-
-
-def _truck_row(
-    authority: str, overview: TruckHoldOverview, holds: Sequence[TruckHold], trip: Movement | None
-) -> dict[str, Any]:
-    mrn = trip.plan.mrn if trip else holds[0].movement
-    names = [*(identifiers_of(trip) if trip else ()), *(name for hold in holds for name in hold.shown_names)]
-    return {
-        "movement": mrn,
-        "names": [name for name in dict.fromkeys(names) if name != mrn],
-        "holds": [hold.row() for hold in holds],
-        "alarm": _worst_alarm(trip) if trip else None,
-        "open_alarms": open_alarm_findings(trip, authority) if trip else [],
-        "on_ledger": trip is not None and HELD in timeline_of(trip).flags,
-        **overview.describe(holds),
-    }
-
-
-def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[Movement]) -> list[dict[str, Any]]:
-    """Return a row for each held trip, and one for each other name. Alarms come first, and then the oldest."""
-    authority = gateway.config.authority
-    rows = []
-    listed: set[str] = set()
-    for trip in trips:
-        with gateway.unreadable.skipping(movement_key(trip.plan.mrn)):
-            if holds := holds_on(overview.holds, trip):
-                rows.append(_truck_row(authority, overview, holds, trip))
-                listed.update(hold.lift_id for hold in holds)
-    without_trip = defaultdict(list)
-    for hold in overview.holds:
-        if hold.lift_id not in listed:
-            without_trip[tuple(hold.names)].append(hold)
-    rows += [_truck_row(authority, overview, holds, None) for holds in without_trip.values()]
-    return sorted(rows, key=lambda row: (not any(hold["alarm"] for hold in row["holds"]), row["holds"][0]["since_ms"]))
-
-
-def _lift_row(lifts: Sequence[LiftRecord]) -> dict[str, Any]:
-    last = lifts[-1]
-    holds = [lift.hold.row() for lift in lifts if lift.hold]
-    return {"by": last.by, "lifted_ms": int(last.at_s * 1000), "reason": last.reason, "lane": last.lane, "holds": holds}
-
-
-def _alarm_holds_on_trips(lifts: Iterable[LiftRecord]) -> list[TruckHold]:
-    return [hold for lift in lifts if (hold := lift.hold) and hold.movement and is_alarm_hold(hold.id)]
-
-
-def _common_alarm(trips: Iterable[Movement]) -> str | None:
-    """A hold does not name its finding, so its answer is known only if all alarms have the same."""
-    states = {state for trip in trips for state in _alarm_states(trip)}
-    return states.pop() if len(states) == 1 else None
-
-
-async def _lift_rows(gateway: Gateway, lifts: Sequence[LiftRecord]) -> list[dict[str, Any]]:
-    """Return one row for the holds that were lifted together."""
-    together = defaultdict(list)
-    for lift in lifts:
-        together[lift.at_s, lift.by, lift.reason, lift.lane].append(lift)
-    finder = TripFinder(gateway)
-    with suppress(Problem, OSError):  # the lifts are listed even without their alarms' answers
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            await finder.trips_of(_alarm_holds_on_trips(lifts))
-    rows = []
-    for key in sorted(together, reverse=True):
-        trips = finder.found_for(_alarm_holds_on_trips(together[key]))
-        rows.append(_lift_row(together[key]) | {"alarm": _common_alarm(trips)})
-    return rows
-
-
-def _was_freed(trip: Movement, hold: TruckHold, lift: LiftRecord) -> bool:
-    if trip.plan.mrn in hold.names:
-        return True
-    had_ended = timeline_of(trip).phase == CLOSED and trip.since_ms <= hold.at_s * 1000
-    was_planned = trip.plan.planned_ms <= lift.at_s * 1000
-    # A lane's lift has the time of its report, which may come long after the truck has left.
-    earliest_s = hold.at_s if lift.lane else lift.at_s
-    names = names_since(trip, int(earliest_s * 1000))
-    return was_planned and not had_ended and bool(holds_naming([hold], names))
-
-
-async def _has_note(gateway: Gateway, trip: Movement, lift: LiftRecord, hold: TruckHold) -> bool:
-    """The note of an earlier alarm does not count, nor a program's, nor one that names somebody else."""
-    earliest_s = max(min(hold.at_s, lift.at_s), lift.at_s - _CLOCK_SKEW_S)
-    for note in timeline_of(trip).notes:
-        is_own_and_new = note.authority == gateway.config.authority and note.recorded_ms >= earliest_s * 1000
-        names_lifter = lifter_in(note._asdict()) == lift.by
-        if is_own_and_new and names_lifter and OFFICER in await gateway.access.roles_of(note.by):
-            return True
-    return False
-
-
-async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[str, Any]]:
-    """Return the notes that are due, and end the tasks whose notes the ledger has."""
-    store = gateway.lane_board.holds
-    due = defaultdict(list)
-    for lift in await in_storage_thread(store.unrecorded):
-        if (hold := lift.hold) is None:
-            continue
-        if lift.trips:
-            trips = await finder.load(lift.trips)
-        else:
-            trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lift)]
-        trips = [trip for trip in trips if not await _has_note(gateway, trip, lift, hold)]
-        mrns = sorted(trip.plan.mrn for trip in trips)
-        if finder.is_complete and (not mrns or mrns != lift.trips):
-            await in_storage_thread(store.set_trips_without_note, lift.name, mrns)
-        for trip in trips:
-            due[trip.plan.mrn, trip.vehicle, lift.by].append(lift)
-    return [{"movement": mrn, "vehicle": vehicle, **_lift_row(each)} for (mrn, vehicle, _), each in due.items()]
-
-
-async def remember_freed_trips(gateway: Gateway) -> None:
-    """Store which trips a lift has freed, before they change their plates. In an outage, the list does it later."""
-    with suppress(Problem, OSError):
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            await _unrecorded_rows(gateway, TripFinder(gateway))
-
-
-def _matches(row: dict[str, Any], text: str) -> bool:
-    names = [row.get("movement", ""), *row.get("names", ()), *(name for hold in row["holds"] for name in hold["names"])]
-    return any(fold(text) in fold(name) for name in names)
-
-
-def _matching_stops(lanes: Iterable[LaneHolds], text: str) -> list[dict[str, Any]]:
-    rows = []
-    for lane in lanes:
-        stops = [stop for stop in lane.stops if stop["name"] == "all" or fold(text) in fold(stop["name"])]
-        if stops or lane.unlisted_stops:
-            row = {"terminal": lane.terminal, "lane": lane.lane, "silent": lane.is_silent}
-            rows.append(row | {"stops": stops, "unlisted": lane.unlisted_stops})
-    return rows
 
 
 @router.get(
@@ -266,22 +44,4 @@ async def list_truck_holds(
     q: Annotated[str, Query(max_length=200, description="A plate, container or MRN, or a part of one.")] = "",
     lifted_days: Annotated[int, Query(ge=0, le=366, description="Also list the lifts of so many days.")] = 0,
 ) -> Response:
-    overview = await read_for_lanes(gateway.lane_board.hold_overview)
-    lifts = await in_storage_thread(gateway.lane_board.holds.lifts, lifted_days * 86_400) if lifted_days else []
-    finder = TripFinder(gateway)
-    unrecorded = []
-    try:
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            # Holds are listed even without their trips, so the tasks get the time first.
-            unrecorded = await _unrecorded_rows(gateway, finder)
-            await finder.trips_of(overview.holds)
-    except (Problem, OSError):
-        finder.is_complete = False
-    lists = {
-        "trucks": _truck_rows(gateway, overview, finder.found_for(overview.holds)),
-        "unrecorded": unrecorded,
-        "lifted": await _lift_rows(gateway, lifts),
-    }
-    found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
-    found["lane_stops"] = _matching_stops(overview.lanes, q)
-    return json_response({**found, "complete": finder.is_complete}, 200, NO_STORE)
+    return json_response(await list_holds(gateway, q, lifted_days), 200, NO_STORE)

@@ -19,9 +19,9 @@ from typing import Any
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.holds.hold import TruckHold, identifiers_of, spellings_of, stopping_names
 from comity._api.gateway.models.lanes import LaneStatus, LaneTruck
 from comity._api.gateway.records.trips import board_row, by_key, listed_movements, visible_movements
-from comity._api.gateway.trucks.truck_holds import TruckHold, identifiers_of, spellings_of, stopping_names
 from comity._api.protocol.lanes import READING
 from comity._api.protocol.plates import plates_are_alike, plates_are_similar
 from comity._contracts.escort.lane_steps import WEIGH_OUT, WEIGH_OUT_WITHIN_MS

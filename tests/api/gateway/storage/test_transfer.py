@@ -23,7 +23,7 @@ from comity._api.gateway.files.storage.interfaces import DeletionPaused
 from comity._api.gateway.files.storage.postgres import _PostgresTransaction
 from comity._api.gateway.files.storage.s3 import S3BlobStore
 from comity._api.gateway.files.transfer import backup, move_in
-from comity._api.gateway.trucks.truck_holds import TruckHolds
+from comity._api.gateway.holds.store import TruckHolds
 from comity._api.runtime.store_record import StoreRecord
 from comity._nodes.cli.servers import backup as commands
 from comity._nodes.config import load_gateway_config

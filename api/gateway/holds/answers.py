@@ -10,9 +10,9 @@ from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes
+from comity._api.gateway.holds.delivery import TruckHoldOverview
+from comity._api.gateway.holds.hold import TruckHold, holds_lifted_by, holds_naming, stopping_names
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.trucks.hold_delivery import TruckHoldOverview
-from comity._api.gateway.trucks.truck_holds import TruckHold, holds_lifted_by, holds_naming, stopping_names
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of

@@ -34,8 +34,9 @@ from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.holds.hold import TruckHold, holds_lifted_by, holds_naming, names_since
+from comity._api.gateway.holds.store import TOO_MANY_HOLDS
 from comity._api.gateway.trucks.lane_board import LaneBoard
-from comity._api.gateway.trucks.truck_holds import TOO_MANY_HOLDS, TruckHold, holds_lifted_by, holds_naming, names_since
 from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
@@ -71,7 +72,7 @@ _NOT_STORED: Final = Unavailable(
     DEFAULT_RETRY_AFTER_MS,
 )
 
-log = structlog.get_logger("comity.api.gateway.trucks.ledger_holds")
+log = structlog.get_logger("comity.api.gateway.holds.follower")
 
 
 def _kind_of(raw: bytes) -> str:

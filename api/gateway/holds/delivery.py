@@ -23,7 +23,8 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice
-from comity._api.gateway.trucks.truck_holds import MAX_ORDINARY_HOLDS, TOO_MANY_HOLDS, TruckHold, spellings_of
+from comity._api.gateway.holds.hold import TruckHold, spellings_of
+from comity._api.gateway.holds.store import MAX_ORDINARY_HOLDS, TOO_MANY_HOLDS
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import SILENT_AFTER_S, HoldDelivery
 

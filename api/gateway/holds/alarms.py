@@ -16,11 +16,12 @@ from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.holds.answers import hold_on
+from comity._api.gateway.holds.hold import identifiers_of, names_since
+from comity._api.gateway.holds.store import TOO_MANY_HOLDS
 from comity._api.gateway.models.lanes import LaneClosure, OrderRequest, ReportedHold
 from comity._api.gateway.records.trip_filter import plates_meant
-from comity._api.gateway.routes.held_trucks import hold_on
 from comity._api.gateway.routes.remote_state import evaluate
-from comity._api.gateway.trucks.truck_holds import TOO_MANY_HOLDS, identifiers_of, names_since
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_HOLDS, alarm_finding, alarm_hold_id, is_alarm_hold
 from comity._api.protocol.problems import Problem
@@ -36,7 +37,7 @@ _TAKE_OVER_TIMEOUT_S: Final = 3.0
 # Lanes must not use up the room that officers need. They get half of what the holds without an alarm leave.
 _ROOM_FOR_LANES: Final = MAX_HOLDS // 2
 
-log = structlog.get_logger("comity.api.gateway.alarm_holds")
+log = structlog.get_logger("comity.api.gateway.holds.alarms")
 
 
 class Truck(NamedTuple):

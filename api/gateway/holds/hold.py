@@ -1,0 +1,207 @@
+"""Stores the holds that this authority's officers have placed on trucks.
+
+### This side's holds
+
+A hold is kept by this side's gateway, so it works without the link to the other side. It has its own id, a kind, a
+reason and an author. It stops its trip, tractor, trailer and containers, also on their next trips, until an officer of
+this side lifts it. Lifting one hold leaves the others.
+
+| kind | placed by | lifted by |
+| --- | --- | --- |
+| `officer` | an order, or the signed incident `customs_hold` | an order, or [`resume`](#holds-follow-the-ledger) |
+| `alarm` | [closing or confirming an alarm](#an-open-alarm) | an order, with [a note](#the-note-of-a-lifted-hold) |
+| `recall` | a recall's review | an order |
+
+The order `release` lifts the holds whose ids it names. `{"held": false}` lifts all the holds on a trip, of any kind. A
+program may leave out the reason, and the list of lifts then says so.
+
+If the ledger does not show the trip as held, `comity movement resume` gives such an order. At a terminal it asks which
+holds to lift. In a script it lifts them all, even an alarm's, except that of a recall whose crossing is unsettled.
+
+Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
+memory, and forgets them when it stops.
+
+A held truck gets no pass. Only this side's customs lanes still fetch it, because they are sent the holds too.
+
+A side has room for 1,000 holds. The last 100 places are only for alarms and signed holds, so that a large recall cannot
+take them. From 900 holds on, the gateway reports `hold_undelivered`. At 1,000, it stops reading the log until there is
+room.
+
+The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
+A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
+a task, however old it is, until an officer signs [its note](#the-note-of-a-lifted-hold).
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from typing import Any, Final, NamedTuple
+
+from comity._api.gateway.files.notices import Notice
+from comity._api.protocol.lanes import READING, HoldKind, is_alarm_hold
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import Movement
+from comity._contracts.escort.timeline import CLOSED
+from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.typed_plates import without_chinese
+
+# Lanes pass a hold on to other gateways by its id, so that must tell its kind.
+_RECALL_HOLD: Final = "recall-"
+
+
+def recall_hold_id(recall: str, mrn: str) -> str:
+    return _RECALL_HOLD + hashlib.sha256(json.dumps([recall, mrn]).encode()).hexdigest()[:32]
+
+
+def spread_id(hold: TruckHold, mrn: str, name: str) -> str:
+    digest = hashlib.sha256(json.dumps([hold.by, hold.at_s, hold.recall, mrn, name]).encode()).hexdigest()[:32]
+    return f"{hold.kind}-{digest}"
+
+
+def recall_in(reason: str) -> str:
+    """Return the recall that a hold of release 0.12.0 names as its reason, or an empty text."""
+    return "".join(re.findall(r"\Arecall ([0-9a-f]{64})\Z", reason))
+
+
+class TruckHold(NamedTuple):
+    """It concerns a truck with any of the `names`. `entry` is the log index of its statement, or 0 without one."""
+
+    id: str
+    by: str
+    at_s: float
+    names: Sequence[str]
+    entry: int
+    is_reported: bool = False  # another gateway's, which only a terminal has reported
+    reason: str = ""
+    recall: str = ""  # the id of the recall that has placed it
+    signer: str = ""  # whose statements that recall is about
+    spread_s: float = 0  # when it was copied from another hold, whose `by` and `at_s` it keeps
+
+    @classmethod
+    def of_stored(cls, fields: dict[str, Any]) -> TruckHold:
+        hold = cls(**{name: fields[name] for name in cls._fields if name in fields})
+        return hold._replace(reason="", recall=recall) if (recall := recall_in(hold.reason)) else hold
+
+    @classmethod
+    def of_report(cls, hold: dict[str, Any]) -> TruckHold:
+        return cls(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
+
+    @property
+    def kind(self) -> HoldKind:
+        if is_alarm_hold(self.id):
+            return "alarm"
+        return "recall" if self.recall or self.id.startswith(_RECALL_HOLD) else "officer"
+
+    def row(self) -> dict[str, Any]:
+        """Return its `PlacedHold`."""
+        row = {name: getattr(self, name) for name in ("id", "kind", "by", "reason", "recall", "signer")}
+        return row | {"names": self.shown_names, "since_ms": int(self.at_s * 1000), "alarm": self.kind == "alarm"}
+
+    @property
+    def shown_names(self) -> list[str]:
+        """Its names without what only a lane understands: the visit, and the mark of a camera's reading."""
+        return [
+            *dict.fromkeys(name.removeprefix(READING) for name in self.names if name and not name.startswith("visit"))
+        ]
+
+    @property
+    def lift_id(self) -> str:
+        """The name under which its lift is stored. A false report must not get the real hold with its id lifted."""
+        reported = (self.id, self.by, self.at_s, self.names, self.entry, self.is_reported)
+        return hashlib.sha256(json.dumps(reported).encode()).hexdigest() if self.is_reported else self.id
+
+    @property
+    def movement(self) -> str:
+        """The MRN on which it was placed, or an empty text if the truck was not identified."""
+        for name in self.names:
+            with suppress(IdentifierError):
+                parse_mrn(name)
+                return name
+        return ""
+
+
+class LiftRecord(NamedTuple):
+    """The lift of one hold. `trips` are those that still lack its note, once the ledger has been asked."""
+
+    name: str
+    by: str
+    at_s: float
+    reason: str
+    lane: str
+    hold: TruckHold | None
+    trips: list[str]
+
+    @classmethod
+    def of_notice(cls, notice: Notice) -> LiftRecord:
+        """A lift that was stored before release 0.12.0 has no content."""
+        name, by, at_s, content = notice
+        hold = TruckHold.of_stored(content.get("recall", {}) | content["hold"]) if content.get("hold") else None
+        return cls(name, by, at_s, content.get("reason", ""), content.get("lane", ""), hold, content.get("trips", []))
+
+
+def identifiers_of(record: Movement) -> list[str]:
+    """Return a trip's MRN, plates and containers. A hold on any of them stops it."""
+    names = (record.plan.mrn, record.vehicle, timeline_of(record).trailer, *record.plan.containers)
+    return [name for name in names if name]
+
+
+def _replaced_since(trip: Movement, since_ms: int, fields: Sequence[str] = ("vehicle", "trailer")) -> list[str]:
+    amendments = (each for each in timeline_of(trip).amendments if each.recorded_ms >= since_ms)
+    return [old for each in amendments for field, old, _ in each.changes if field in fields and old]
+
+
+def names_since(trip: Movement, since_ms: int) -> list[str]:
+    """Return a trip's identifiers, and the plates that it has had since then."""
+    return [*dict.fromkeys((*identifiers_of(trip), *_replaced_since(trip, since_ms)))]
+
+
+def names_to_spread(hold: TruckHold, trip: Movement) -> list[str]:
+    """Return what may have the load of a trip that has used one of a hold's names. A spare tractor has none of it."""
+    timeline = timeline_of(trip)
+    since_ms = int(hold.at_s * 1000)
+    is_closed = timeline.phase == CLOSED
+    changed_ms = max([trip.plan.planned_ms, *(each.recorded_ms for each in timeline.amendments)])
+    # An alarm's closure has held the trips as they were, and an officer may have freed a part since.
+    is_covered = hold.kind == "alarm" and changed_ms < since_ms
+    if is_covered or (is_closed and trip.since_ms <= since_ms) or not holds_naming([hold], names_since(trip, since_ms)):
+        return []
+    trailers = [timeline.trailer or trip.vehicle, *_replaced_since(trip, since_ms, ("trailer",))]
+    return [*([] if is_closed else [trip.plan.mrn]), *trailers, *trip.plan.containers]
+
+
+def stopping_names(record: Movement) -> list[str]:
+    """Return the names whose holds show on a trip. A vehicle's hold does not show on the trips that it has finished."""
+    return [record.plan.mrn] if timeline_of(record).phase == CLOSED else identifiers_of(record)
+
+
+def spellings_of(names: Sequence[str]) -> set[str]:
+    """A Chinese plate may have been typed without its Chinese characters."""
+    return {*names, *(without_chinese(name) for name in names if name.startswith("CN/"))}
+
+
+def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[TruckHold]:
+    spellings = spellings_of(names)
+    return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
+
+
+def holds_lifted_by(
+    holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None, recorded_ms: int | None = None
+) -> list[TruckHold]:
+    """Return the holds that this side's `resume` lifts, or else its `undo` of a statement.
+
+    A statement that is read late, or again, has its `recorded_ms`, because the trip may have another tractor by now.
+    """
+    mrn = trip.plan.mrn
+    former_vehicles = [] if recorded_ms is None else _replaced_since(trip, recorded_ms + 1, ("vehicle",))
+    vehicle = former_vehicles[0] if former_vehicles else trip.vehicle
+    # The vehicle's other trip may be held for a reason of its own. A hold that 0.8.0 stored has no date.
+    own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
+    lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]
+    if undone is None:
+        return lifted
+    placed = [hold for hold in lifted if hold.id == undone.hex()]
+    return [hold for hold in lifted if any(hold.by == each.by and hold.entry in (0, each.entry) for each in placed)]
