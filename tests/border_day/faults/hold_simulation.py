@@ -2,6 +2,9 @@
 
 The oracle knows which trip has the load, and which decisions still hold it. The load must not cross while any does, and
 must be free once an officer has lifted the last.
+
+With a `fault`, no lane reaches a gateway until the load is at the barrier, so that only the gateways can know of a
+hold. Lost storage may cost the holds that nobody signed, but no other.
 """
 
 import random
@@ -16,6 +19,7 @@ from tests.support.lanes.single_trucks import trip
 LAST_TRACTOR, SPARE_TRAILER = "KZ/317MNP05", "KZ/63RST05"
 PLACINGS = ("order", "signed", "signed elsewhere", "plate", "recall", "alarm", "alarm elsewhere")
 MOVES = ("new trailer", "new tractor", "new trip", "reseal", "other side resumes")
+FAULTS = ("lag", "restart and lag", "empty storage", "older storage")
 # This side's `resume` lifts these, on the trip on which they were placed.
 OFFICERS_HOLDS = ("order", "signed", "signed elsewhere", "plate")
 
@@ -29,6 +33,7 @@ class HoldStory:
     gateway: int = 0  # where the officer works
     down: tuple[int, ...] = ()  # the gateways that are off from the last placing until after the moves
     lane: int = 0
+    fault: str = ""  # of both gateways
 
     def simpler(self):
         for name in ("placings", "moves", "down"):
@@ -47,6 +52,7 @@ def around_a_hold(seed):
         gateway=dice.randrange(2),
         down=dice.choice(((), (), (0,), (1,), (0, 1))),
         lane=dice.randrange(2),
+        fault=dice.choice(("",) * len(FAULTS) + FAULTS),
     )
 
 
@@ -71,6 +77,9 @@ class HoldSimulation:
         story = self.story
         site = self._site
         site.wait(1)
+        copies = [gateway.copy_storage() if story.fault == "older storage" else [] for gateway in site.gateways]
+        self._set_lag(story.fault.endswith("lag") and all(each.endswith("elsewhere") for each in story.placings))
+        self._cut_lanes_off(bool(story.fault))
         for placing in story.placings:
             if placing.endswith("elsewhere") and placing == story.placings[-1]:
                 self._switch_off()
@@ -83,6 +92,8 @@ class HoldSimulation:
             site.wait(2)
         for gateway in (site.gateways[number] for number in story.down):
             gateway.restart()
+        if story.fault:
+            self._play_fault(copies)
         site.wait(1, 1)
         self._try_innocent("KZ/456DEF02", "KZ/55AAA02")
         if SPARE_TRACTOR not in self._spare_tractors and self._ledger.view(self._load)["vehicle"] != SPARE_TRACTOR:
@@ -97,6 +108,30 @@ class HoldSimulation:
                 raise Violation("a truck is stopped for good", self._load)
         else:
             self.stopped_needlessly.append(False)
+
+    def _cut_lanes_off(self, is_cut_off):
+        for lane in self._site.lanes:
+            lane.link.is_down = is_cut_off
+
+    def _set_lag(self, is_lagging):
+        for gateway in self._site.gateways:
+            gateway.is_lagging = is_lagging
+
+    def _play_fault(self, copies):
+        fault = self.story.fault
+        self.log.append(f"both gateways have the fault: {fault}")
+        self._set_lag(fault.endswith("lag"))
+        for gateway, copy in zip(self._site.gateways, copies, strict=True):
+            if fault.endswith("storage"):
+                gateway.replace_storage(copy)
+                self._in_force = {each for each in self._in_force if each.startswith(("signed", "alarm"))}
+            if fault in ("restart and lag", "empty storage"):
+                gateway.restart()
+        self._site.wait(10)
+        self._cut_lanes_off(False)
+        if self._in_force:
+            self._try_load()
+        self._set_lag(False)
 
     def _switch_off(self):
         for number in self.story.down:
@@ -154,7 +189,9 @@ class HoldSimulation:
         reasons = (placing, f"checked: {placing}")
         ids = {hold["id"] for hold in holds if not placing or hold["reason"] in reasons}
         if ids:
-            self._desk.ask("lanes/orders", method="POST", json={"order": "release", "holds": sorted(ids)})
+            self._desk.ask(
+                "lanes/orders", method="POST", json={"order": "release", "holds": sorted(ids), "unsettled": True}
+            )
         self.log.append(f"the officer lifts {len(ids)} holds of {placing or 'any kind'}")
         self._in_force.discard(placing)
         if placing.startswith("signed") and self._in_force.isdisjoint(OFFICERS_HOLDS):

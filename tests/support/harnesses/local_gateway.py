@@ -17,6 +17,7 @@ That post is its `border`. Paths begin after `/v1/`, and the caller is the side'
 import math
 import secrets
 from contextlib import contextmanager
+from functools import partial
 from unittest import mock
 
 import httpx
@@ -27,6 +28,7 @@ from comity._api.gateway.config import GatewayConfig, ValidatorEndpoint
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.server.http import create_app
 from comity._api.gateway.upstream.submit_results import Accepted, Rejected
+from comity._api.protocol.problems import Problem
 from comity._ledger.statement import parse_statement, sign_statement
 from tests.support.contracts.tales import key_of
 from tests.support.harnesses.indexed_post import IndexedPost, LocalPool
@@ -42,6 +44,7 @@ class LocalGateway:
         endpoints = (ValidatorEndpoint(f"{authority}-1", "127.0.0.1", 1),)  # never dialled
         self._portal = portal
         self._entries = {}
+        self.is_lagging = False  # if so, its reads of the log fail, although its validators answer everything else
         self._start(GatewayConfig(name="gateway", authority=authority, origin=ORIGIN, validators=endpoints, **settings))
 
     def _start(self, config):
@@ -52,9 +55,15 @@ class LocalGateway:
             )
         )
         self.gateway.pool.streams.submit = self._execute
+        self.gateway.pool.committed_entries = partial(self._read_log, self.gateway.pool.committed_entries)
         self._http = httpx.AsyncClient(
             transport=httpx.ASGITransport(create_app(self.gateway)), base_url="http://gateway"
         )
+
+    async def _read_log(self, read, *arguments):
+        if self.is_lagging:
+            raise Problem("validators_unreachable", "the log cannot be read")
+        return await read(*arguments)
 
     def _execute(self, _, raw, callback):
         is_duplicate = raw in self._entries
@@ -104,7 +113,7 @@ class LocalGateway:
 
     def follow(self):
         """Do what the gateway's loop does: make its holds follow the log."""
-        if not self.is_down:
+        if not (self.is_down or self.is_lagging):
             self._portal.call(self.gateway.ledger_holds.catch_up)
 
     def restart(self):
@@ -112,7 +121,25 @@ class LocalGateway:
         with mock.patch("comity._api.gateway.core.NoticeStore", return_value=self.gateway.notices):
             self._start(self.gateway.config)
         self.follow()
-        self._portal.call(self.gateway.ledger_holds.take_over_standing_holds)
+
+    def copy_storage(self):
+        with self.gateway.notices._transaction() as database:
+            return database.execute("SELECT * FROM notices").fetchall()
+
+    def replace_storage(self, copy):
+        """Put an older copy, or an empty one, under the running gateway, as the failover of a database does."""
+        with self.gateway.notices._transaction("notices") as database:
+            database.execute("DELETE FROM notices")
+            database.executemany("INSERT INTO notices VALUES (?, ?, ?, ?, ?)", copy)
+
+    def request_pass(self, mrn, who):
+        """The local validator signs no pass, so a stand-in counts as one from the present state."""
+        parsed = mock.Mock(facts=mock.Mock(size=self.border.chain.size))
+        with (
+            mock.patch.object(self.gateway, "crossing_pass", mock.AsyncMock(return_value=b"pass")),
+            mock.patch("comity._api.gateway.holds.answers.parse_pass", return_value=parsed),
+        ):
+            return self.request("GET", f"movements/{mrn}/pass", who)
 
     def report(self, status):
         return self.ask("lanes/status", self.terminal, "PUT", json=status)
