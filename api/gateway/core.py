@@ -44,14 +44,15 @@ from comity._api.gateway.files.opening import SealedDataOpener
 from comity._api.gateway.files.service import AttachmentService
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.health import GatewayHealth
+from comity._api.gateway.holds.context import HoldContext
 from comity._api.gateway.holds.follower import LedgerHolds
+from comity._api.gateway.holds.lanes import HoldBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.queries import fetch_visible_statement, may_see_entry
 from comity._api.gateway.reference_check import ReferenceChecker
 from comity._api.gateway.rejection_filter import RejectionFilter
 from comity._api.gateway.signer_monitor import SignerMonitor
 from comity._api.gateway.trucks.gate_alerts import GateAlerts
-from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.upstream.feed import EntryFeed, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.read_barrier import ReadBarrier
@@ -145,7 +146,7 @@ class Gateway:
         self.notices = NoticeStore(folder, config.authority, None if store is None else store.shared)
         self.asking = EnrolmentQueue(notices=self.notices)
         self.attended = GateAlerts(notices=self.notices)
-        self.lane_board = LaneBoard(
+        self.lane_board = HoldBoard(
             self.notices, lambda sha256: store is not None and store.is_deleted(sha256), wall_clock
         )
         access, binding = self.access, self.binding
@@ -172,6 +173,8 @@ class Gateway:
         self.ledger_holds = LedgerHolds(
             config.authority, self.lane_board, pool, access, self.unreadable, self.refusals.submit
         )
+        self.holds = HoldContext(config.authority, pool, access, self.unreadable, self.lane_board, self.ledger_holds)
+        self._health.are_holds_behind = lambda: self.ledger_holds.is_behind
         self.submit = self.ledger_holds.submit
         self.metrics._conditions.read = self._health.conditions
         stamps = folder if store is None or store.shared is None else store.shared

@@ -5,17 +5,18 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 
 from comity._api.gateway.config import GatewayConfig
 from comity._api.gateway.expiry import ExpiryTime, expiry_observations, without_names
 from comity._api.gateway.files.signed_rows import HOLDS
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
+from comity._api.gateway.holds.follower import NOT_CURRENT
+from comity._api.gateway.holds.lanes import HoldBoard
 from comity._api.gateway.metrics import GatewayMetrics
 from comity._api.gateway.post_monitor import PostMonitor
 from comity._api.gateway.signer_monitor import SignerMonitor
-from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.pool import HEALTH_INTERVAL_S, ValidatorPool
 from comity._api.protocol.conditions import Condition, ConditionTracker, Observation, merged
@@ -53,11 +54,12 @@ class GatewayHealth:
         endings: Sequence[ExpiryTime],
         record: StoreRecord | None,
         signers: SignerMonitor | None = None,
-        lanes: LaneBoard | None = None,
+        lanes: HoldBoard | None = None,
     ) -> None:
         self._lanes = lanes
         self._about_holds: list[Observation] = []
         self._can_store_holds = True
+        self.are_holds_behind: Callable[[], bool] = lambda: False
         self._signers = signers
         self._record = record
         self._config = config
@@ -104,7 +106,7 @@ class GatewayHealth:
         if self._signers is not None:
             await self._signers.poll(self.post.signers())
 
-    async def _probe_lanes(self, lanes: LaneBoard) -> None:
+    async def _probe_lanes(self, lanes: HoldBoard) -> None:
         """Check that holds can be stored, and that the lanes have them."""
         try:
             await write_for_lanes(lanes.sweep_orders)  # it needs the same threads and the same lock as a hold
@@ -159,6 +161,8 @@ class GatewayHealth:
         yield from expiry_observations(self._endings, time.time_ns() // 1_000_000)
         yield from self.post.observations
         yield from self._about_holds
+        if self.are_holds_behind() and self._pool.best_status() is not None:
+            yield Observation("holds_not_current", name, NOT_CURRENT)
         if not self._can_store_holds:
             yield Observation("storage_unavailable", name, "it cannot store holds and the reports of lanes")
         yield from self.unreadable.observations(name)

@@ -28,6 +28,8 @@ MAX_LIVE_PHOTO_BYTES: Final = 2 * 1024 * 1024
 MAX_ORDERS_PER_LANE: Final = 32
 MAX_REASON_CHARS: Final = 300
 MAX_HOLDS: Final = 1000
+# A lane enforces any number. Of more than this, it confirms only some.
+MAX_REPORTED_HOLDS: Final = 50_000
 MAX_HOLD_NAMES: Final = 16
 MAX_OTHER_HOLDS: Final = 200
 MAX_LOCAL_LIFTS: Final = 50

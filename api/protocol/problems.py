@@ -51,6 +51,7 @@ PROBLEMS: dict[str, ProblemType] = {
         "Ask again in a moment. Both authorities must be reachable.",
     ),
     "may_not_pass": ProblemType(409, "This movement cannot get a pass now", "`detail` says why."),
+    "recall_unsettled": ProblemType(409, "A recall holds this truck, and its crossing is not settled"),
     "not_further_cosigned": ProblemType(
         409, "The statement is final, but the extra cosigners have not yet cosigned a checkpoint that includes it"
     ),
@@ -217,6 +218,9 @@ PROBLEMS: dict[str, ProblemType] = {
         503,
         "The look-up index is not complete yet",
         "This happens after an upgrade or a repair. You can already read records by their own number.",
+    ),
+    "holds_not_current": ProblemType(
+        503, "This gateway is still reading the log, and does not know which trucks are held"
     ),
     "shutting_down": ProblemType(503, "This gateway is stopping"),
     "internal": ProblemType(500, "The gateway failed; the ledger is not affected"),

@@ -17,7 +17,6 @@ from comity._api.client.exchange import ClientError, Unreachable
 from comity._api.gateway.files.storage import threads
 from comity._api.gateway.holds import alarms as alarm_holds
 from comity._api.gateway.holds import follower
-from comity._api.gateway.routes.records import live_lanes
 from comity._nodes.cli import session as sessions
 from comity._nodes.cli.bridges import alarms, outage
 from comity._nodes.cli.session import Session
@@ -227,7 +226,7 @@ def gateway_site(folder, side="kz", gateways=1, **rules):
         # These limits are in real time, which a busy machine must not bring into a story.
         stack.enter_context(mock.patch.object(threads, "LANE_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(alarm_holds, "_TAKE_OVER_TIMEOUT_S", None))
-        stack.enter_context(mock.patch.object(live_lanes, "_CATCH_UP_TIMEOUT_S", None))
+        stack.enter_context(mock.patch.object(follower, "CATCH_UP_TIMEOUT_S", None))
         stack.enter_context(mock.patch.object(follower, "_SENDER_TIMEOUT_S", None))
         ledger = SharedLedger()
         started = [stack.enter_context(local_gateway(authority, ledger)) for _ in range(gateways)]

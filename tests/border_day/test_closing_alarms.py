@@ -191,7 +191,7 @@ def test_repeating_an_old_resumption_holds_no_truck_of_a_later_alarm(site):
 
 def test_a_finding_stays_open_if_its_hold_cannot_be_stored(site):
     mrn, confirmation = confirmation_for_truck_in_lane(site)
-    failing = mock.patch.object(TruckHolds, "place_for_alarm", side_effect=StorageUnavailable("notices", "full"))
+    failing = mock.patch.object(TruckHolds, "add_for_alarm", side_effect=StorageUnavailable("notices", "full"))
     with failing, pytest.raises(AssertionError, match="storage-unavailable"):
         site.gateway.submit(confirmation)
     assert (site.ledger.open(mrn), site.opens(site.second)) == (["reported"], False)
@@ -510,7 +510,7 @@ def test_the_other_side_closes_no_alarm(site):
 def test_an_alarm_stays_open_if_the_gateway_cannot_store_all_its_holds(site, monkeypatch):
     trip(site.ledger, "started")
     order = {"terminal": site.first.who, "lane": "1", "visit": raise_alarm(site)[1], "order": "close_alarm"}
-    monkeypatch.setattr(store, "_HELD", store._HELD._replace(max_notices=2))
+    monkeypatch.setattr(store, "MAX_HOLDS", 2)
     assert site.gateway.request("POST", "lanes/orders", json=order | {"truck": PLATE}).is_error
     site.wait()
     assert (site.open_alarms(), site.held_names()) == ([order["visit"]], set())

@@ -97,10 +97,10 @@ def test_only_this_sides_officers_see_the_list_and_the_reasons(site, mrn, who):
 
 def test_a_person_at_a_terminal_reviews_the_hold_gives_a_reason_and_signs_the_note(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
-    declined = movement(site, "resume", mrn, input="Source removed\nn\n", status=1)
+    declined = movement(site, "resume", mrn, input="y\ny\nSource removed\nn\n", status=1)
     assert "Cs-137" in declined.stderr
     assert site.gateway.is_held(mrn)
-    movement(site, "resume", mrn, input=" \nSource removed\ny\n")
+    movement(site, "resume", mrn, input="y\ny\n \nSource removed\ny\n")
     (lift,) = listed(site)["lifted"]
     (note,) = site.ledger.view(mrn)["notes"]
     assert lift["by"] == KZ
@@ -320,7 +320,7 @@ def test_a_script_lifts_a_recalls_hold_only_once_its_crossing_is_settled(site):
 def test_a_person_chooses_which_holds_to_lift(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
     site.gateway.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": "Tip-off"})
-    result = movement(site, "resume", mrn, input="n\ny\nSearched\ny\n", status=1)
+    result = movement(site, "resume", mrn, input="n\nn\ny\nSearched\ny\n", status=1)
     assert "still has another hold" in result.stderr
     assert {hold["kind"] for hold in listed(site)["trucks"][0]["holds"]} == {"alarm"}
 
@@ -355,7 +355,7 @@ def test_one_failed_look_up_hides_no_other_trip_and_no_task(site, mrn, error, mo
 def test_the_review_shows_every_trip_that_the_lifting_frees(site, mrn, monkeypatch):
     monkeypatch.setattr(truck_hold_review, "_is_interactive", lambda: True)
     following = trip(site.ledger, "planned")
-    assert following in movement(site, "resume", mrn, input="Clean\nn\n", status=1).stderr
+    assert following in movement(site, "resume", mrn, input="y\ny\nClean\nn\n", status=1).stderr
 
 
 def test_resuming_names_an_open_alarm_and_never_confirms_it(site):

@@ -12,8 +12,9 @@ from comity._api.bridge.lane.shell.status import StatusReporter, report_to_all
 from comity._api.client.errors import Unreachable
 from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.holds.follower import LedgerHolds
+from comity._api.gateway.holds.lanes import HoldBoard
+from comity._api.gateway.holds.orders import _released_ids
 from comity._api.gateway.models.lanes import LaneStatus
-from comity._api.gateway.trucks.lane_board import LaneBoard
 from tests.support.harnesses.lane_on_contracts import EXIT, LaneOnContracts, LanePost
 from tests.support.harnesses.memory_post import KZ
 from tests.support.lanes.single_trucks import BEHIND, PLATE, empty
@@ -22,7 +23,7 @@ from tests.support.lanes.single_trucks import BEHIND, PLATE, empty
 class Gateway:
     def __init__(self, gate):
         self.gate = gate
-        self.board = LaneBoard(NoticeStore(), lambda _: False, lambda: gate.ledger.now_ms / 1000)
+        self.board = HoldBoard(NoticeStore(), lambda _: False, lambda: gate.ledger.now_ms / 1000)
         self.reporter = StatusReporter(gate.lane, self, DeviceHealth(), [], id)
         self.is_down = False
         self.calls = 0
@@ -44,7 +45,7 @@ class Gateway:
         signed_ms = self.gate.ledger.now_ms - age_s * 1000
         statement = SimpleNamespace(kind="escort.resume", sub=mrn, iat_s=signed_ms // 1000, iss=KZ, payload={})
         entry = SimpleNamespace(index=50, block_time_ms=signed_ms, statement=statement)
-        LedgerHolds("kz-kgd", self.board, None, None, None, None)._place_or_lift(entry, self.gate.ledger.movement(mrn))
+        LedgerHolds("kz-kgd", self.board, None, None, None, None)._lift(entry, self.gate.ledger.movement(mrn))
 
 
 @pytest.fixture
@@ -121,5 +122,4 @@ async def test_a_silent_lane_confirms_no_new_hold_by_an_earlier_one(site):
 def test_a_release_lifts_only_the_holds_of_the_truck_that_the_officer_saw(site, plate, is_lifted):
     board = site[2].board
     truck = {"movement": "", "vehicle": plate, "read": {"vehicle": plate}, "holds": ["hold"]}
-    board._change_holds("order", {"order": "release", "by": KZ}, truck)
-    assert (not board.holds.all()) == is_lifted
+    assert bool(_released_ids(board.holds.all(), truck, None, ())) == is_lifted

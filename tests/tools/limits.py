@@ -138,7 +138,7 @@ INTERNAL = """
     api.gateway.routes.network.governance api.gateway.upstream.* api.runtime.* contracts.corridors.plausibility
     contracts.escort.base.positions contracts.escort.base.records contracts.escort.record_extension
     contracts.proofs.assessment.certificate contracts.proofs.file_verifier contracts.queries.audit_figures
-    api.gateway.records.trip_filter api.tables.set_aside
+    api.gateway.records.trip_filter api.gateway.upstream.plates api.tables.set_aside
     api.gateway.records.scales contracts.queries.figures.carriers contracts.queries.figures.weighings
     ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44 ledger.archive.*
     ledger.audit.* ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.*

@@ -1332,6 +1332,7 @@ class PlacedHold(Record):
     - `reason`: It may begin with a reason's code and a colon. Empty if none was given.
     - `recall`: The id of the recall that has placed it.
     - `signer`: The participant whom that recall is about.
+    - `restored`: It was taken from the ledger again, and may have been lifted before.
     - `lifted_by`: In a trip's description: the events that would lift it now.
     """
 
@@ -1344,6 +1345,7 @@ class PlacedHold(Record):
     reason: str
     recall: str | None
     signer: str | None
+    restored: bool | None
     lifted_by: list[str] | None
 
 

@@ -1179,6 +1179,8 @@ export interface PlacedHold {
   recall?: string;
   /** The participant whom that recall is about. */
   signer?: string;
+  /** It was taken from the ledger again, and may have been lifted before. */
+  restored?: boolean;
   /** In a trip's description: the events that would lift it now. */
   lifted_by?: Array<string>;
 }

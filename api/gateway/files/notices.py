@@ -8,12 +8,13 @@ Guarantees: an accepted notice survives restarts until it expires or is removed.
 apply across all gateways that share the folder. Gateways of different authorities never see each other's notices, even
 if they share a folder by mistake.
 
-`api.gateway.enrolments` and `api.gateway.trucks` define the content of notices.
+`api.gateway.enrolments`, `api.gateway.holds` and `api.gateway.trucks` define the content of notices.
 """
 
 from __future__ import annotations
 
 import json
+import math
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -55,6 +56,7 @@ CREATE TABLE IF NOT EXISTS keys (name TEXT PRIMARY KEY, key BLOB NOT NULL) WITHO
 """
 # abs() handles a clock that was set back: a recent notice stays, and none stays for years.
 _DELETE_EXPIRED = "DELETE FROM notices WHERE kind = ? AND abs(? - at_s) >= ?"
+_COUNT_OTHERS = "SELECT COUNT(*), COUNT(*) FILTER (WHERE sender = ?) FROM notices WHERE kind = ? AND name != ?"
 
 log = structlog.get_logger("comity.api.gateway.files.notices")
 
@@ -77,8 +79,8 @@ class NoticeRules(NamedTuple):
 
     kind: str
     kept_s: float
-    max_notices: int
-    max_of_sender: int
+    max_notices: float
+    max_of_sender: float
     too_many: str
 
 
@@ -154,11 +156,13 @@ class NoticeStore:
         """Store a notice, replacing one of the same name. Raises Problem("overloaded") if there are too many."""
         kind, name, sender = rules.kind, notice.name, notice.sender
         with self._transaction("notices") as db:
-            db.execute(_DELETE_EXPIRED, (kind, notice.at_s, rules.kept_s))
-            others = "SELECT COUNT(*), COUNT(*) FILTER (WHERE sender = ?) FROM notices WHERE kind = ? AND name != ?"
-            number, of_sender = db.execute(others, (sender, kind, name)).fetchone()
-            if number >= rules.max_notices or of_sender >= rules.max_of_sender:
-                raise Problem("overloaded", rules.too_many, retry_after_ms=RETRY_AFTER_MS)
+            # Both read every notice of the kind, which a kind without limits is spared.
+            if rules.kept_s < math.inf:
+                db.execute(_DELETE_EXPIRED, (kind, notice.at_s, rules.kept_s))
+            if min(rules.max_notices, rules.max_of_sender) < math.inf:
+                number, of_sender = db.execute(_COUNT_OTHERS, (sender, kind, name)).fetchone()
+                if number >= rules.max_notices or of_sender >= rules.max_of_sender:
+                    raise Problem("overloaded", rules.too_many, retry_after_ms=RETRY_AFTER_MS)
             row = (kind, name, sender, notice.at_s, json.dumps(notice.content))
             db.execute("DELETE FROM notices WHERE kind = ? AND name = ?", (kind, name))
             db.execute("INSERT INTO notices (kind, name, sender, at_s, content) VALUES (?, ?, ?, ?, ?)", row)

@@ -2,37 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import Any
 
 from comity._api.gateway.access.viewers import Principal
-from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
-from comity._api.gateway.files.storage.threads import read_for_lanes
+from comity._api.gateway.files.storage.threads import LANE_TIMEOUT_S, read_for_lanes
+from comity._api.gateway.holds.context import HoldContext
 from comity._api.gateway.holds.delivery import TruckHoldOverview
-from comity._api.gateway.holds.hold import TruckHold, holds_lifted_by, holds_naming, stopping_names
-from comity._api.gateway.routes.remote_state import evaluate
+from comity._api.gateway.holds.hold import HoldIndex, TruckHold, holds_lifted_by, stopping_names
+from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
-from comity._contracts.escort.record import Movement, load_movement
+from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.answers import answerable
 from comity._contracts.escort.timeline import CLOSED, HELD
 from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.proofs.crossing_pass import parse_pass
 
 _AMOUNTS = (FindingKind.MASS, FindingKind.TARE, FindingKind.QUANTITY, FindingKind.EXCESS)
+# Longer than a call to a stalled storage, during whose outage passes are still issued.
+_ANSWER_TIMEOUT_S = LANE_TIMEOUT_S + 1
 HELD_HERE = "an officer of this side holds the truck"
-
-
-def holds_on(holds: Sequence[TruckHold], record: Movement) -> list[TruckHold]:
-    """Return the holds on a movement."""
-    return holds_naming(holds, stopping_names(record)) if holds else []
-
-
-def hold_on(holds: Sequence[TruckHold], record: Movement) -> TruckHold | None:
-    return next(iter(holds_on(holds, record)), None)
 
 
 def open_alarm_findings(record: Movement, authority: str) -> list[int]:
@@ -41,18 +35,18 @@ def open_alarm_findings(record: Movement, authority: str) -> list[int]:
     return [finding.number for finding in findings if alarm_source(finding.kind, finding.seen)]
 
 
-def _is_own_officer(gateway: Gateway, caller: Principal) -> bool:
-    return OFFICER in caller.roles and caller.authority == gateway.config.authority
+def _is_own_officer(context: HoldContext, caller: Principal) -> bool:
+    return OFFICER in caller.roles and caller.authority == context.authority
 
 
-async def truck_holds_seen_by(gateway: Gateway, caller: Principal) -> TruckHoldOverview:
+async def truck_holds_seen_by(context: HoldContext, caller: Principal) -> TruckHoldOverview:
     """Only this side's officers learn what its lanes say, since that shows which lane would open for a held truck."""
-    if _is_own_officer(gateway, caller):
+    if _is_own_officer(context, caller):
         with suppress(Problem, StorageUnavailable):
-            return (await read_for_lanes(gateway.lane_board.hold_overview)).of_customs()
+            return (await read_for_lanes(context.board.hold_overview)).of_customs()
     with suppress(Problem):  # records stay readable, and the gateway's conditions tell of the outage
-        return TruckHoldOverview(await gateway.lane_board.holds.known())
-    return TruckHoldOverview([])
+        return TruckHoldOverview(await context.board.holds.known())
+    return TruckHoldOverview(HoldIndex())
 
 
 def _hold_rows(holds: Sequence[TruckHold], record: Movement) -> list[dict[str, Any]]:
@@ -65,17 +59,17 @@ def _hold_rows(holds: Sequence[TruckHold], record: Movement) -> list[dict[str, A
 
 
 def truck_hold_fields(
-    gateway: Gateway, caller: Principal, overview: TruckHoldOverview, record: Movement
+    context: HoldContext, caller: Principal, overview: TruckHoldOverview, record: Movement
 ) -> dict[str, Any]:
     """Return `hold`, `lane_stops` and `answer_first` of a record's description, where they apply."""
     fields: dict[str, Any] = {}
-    authority = gateway.config.authority
-    hold = hold_on(overview.holds, record)
+    authority = context.authority
+    holds = overview.on(record)
+    hold = next(iter(holds), None)
     if hold is not None:
         by = hold.by if caller.sees_all and caller.authority == authority else None
         fields["hold"] = {"authority": authority, "by": by, "since_ms": int(hold.at_s * 1000)}
-        if _is_own_officer(gateway, caller):
-            holds = holds_on(overview.holds, record)
+        if _is_own_officer(context, caller):
             fields["hold"] |= overview.describe(holds) | {"holds": _hold_rows(holds, record)}
             if reasons := [*dict.fromkeys(each.reason for each in holds if each.reason)]:
                 fields["hold"]["reasons"] = reasons
@@ -98,13 +92,35 @@ def truck_hold_fields(
     return fields
 
 
-async def refuse_pass_if_held(gateway: Gateway, caller: Principal, mrn: str) -> None:
-    """This side's customs lanes know the hold, and need the pass in case it is lifted during an outage."""
-    if caller.is_customs_lane and caller.authority == gateway.config.authority:
-        return
-    holds = await gateway.lane_board.holds.known()
-    if not holds:
-        return
-    record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
-    if record is not None and hold_on(holds, record):
-        raise Problem("may_not_pass", HELD_HERE)
+async def _require_current(context: HoldContext, log_size: int | None) -> None:
+    if not await context.follower.is_current(_ANSWER_TIMEOUT_S, log_size):
+        raise Problem("holds_not_current", retry_after_ms=DEFAULT_RETRY_AFTER_MS)
+
+
+async def _has_hold(context: HoldContext, mrn: str) -> bool:
+    overview = TruckHoldOverview(await context.board.holds.known())
+    record = await context.trip(mrn) if overview.own.by_id else None
+    return record is not None and bool(overview.on(record))
+
+
+async def is_held(context: HoldContext, mrn: str) -> bool:
+    """Return whether this side holds a trip. Raises Problem if that is not known."""
+    await _require_current(context, None)
+    return await _has_hold(context, mrn)
+
+
+async def pass_unless_held(
+    context: HoldContext, caller: Principal, mrn: str, fetch_pass: Callable[[str], Awaitable[bytes]]
+) -> bytes:
+    """Return a trip's pass. This side's customs lanes know its hold, and need the pass if that ends in an outage."""
+    is_own_lane = caller.is_customs_lane and caller.authority == context.authority
+
+    async def refuse_if_held() -> None:
+        if not is_own_lane and await _has_hold(context, mrn):
+            raise Problem("may_not_pass", HELD_HERE)
+
+    await refuse_if_held()  # this needs neither the log nor the other side
+    raw = await fetch_pass(mrn)
+    await _require_current(context, parse_pass(raw).facts.size)
+    await refuse_if_held()
+    return raw

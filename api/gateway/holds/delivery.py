@@ -18,15 +18,24 @@ the list of holds, and no other lane gets them. A customs lane's stop of one tru
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, Final
 
 from comity._api.gateway.files.notices import Notice
-from comity._api.gateway.holds.hold import TruckHold, spellings_of
-from comity._api.gateway.holds.store import MAX_ORDINARY_HOLDS, TOO_MANY_HOLDS
+from comity._api.gateway.holds.hold import (
+    HoldIndex,
+    TruckHold,
+    holds_naming,
+    oldest_first,
+    spellings_of,
+    stopping_names,
+)
+from comity._api.gateway.holds.store import MAX_ORDINARY_HOLDS, TOO_MANY_HOLDS, TruckHolds
 from comity._api.protocol.conditions import Observation
 from comity._api.protocol.lanes import SILENT_AFTER_S, HoldDelivery
+from comity._contracts.escort.record import Movement
 
 _UNDELIVERED_AFTER_S: Final = 30.0
 
@@ -70,22 +79,43 @@ class LaneHolds:
         return "silent" if self.is_silent else "waiting"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class TruckHoldOverview:
     """`others` are the holds that only lanes report. They are shown to officers, and not passed on to other lanes."""
 
-    own: Sequence[TruckHold]
+    own: HoldIndex
     others: Sequence[TruckHold] = ()
     lanes: Sequence[LaneHolds] = ()
 
-    @property
+    @classmethod
+    def read(cls, store: TruckHolds, reports: Iterable[Notice], now_s: float) -> TruckHoldOverview:
+        """Blocks on the disk, and raises a Problem."""
+        own = store.read()
+        lanes = [LaneHolds.of_report(report, now_s) for report in sorted(reports, key=lambda each: each.name)]
+        reported = {hold.lift_id: hold for lane in lanes for hold in lane.others}
+        lifted = set(store.lifted_among({*reported, *(hold.id for hold in reported.values())}))
+        unknown = (hold for hold in reported.values() if hold.id not in own.by_id)
+        return cls(own, [hold for hold in unknown if lifted.isdisjoint((hold.lift_id, hold.id))], lanes)
+
+    @cached_property
     def holds(self) -> list[TruckHold]:
-        return [*self.own, *self.others]
+        return [*oldest_first(self.own.by_id.values()), *self.others]
+
+    def naming(self, names: Sequence[str]) -> list[TruckHold]:
+        return [*self.own.naming(names), *holds_naming(self.others, names)]
+
+    def on(self, trip: Movement) -> list[TruckHold]:
+        """Return the holds that stop a trip."""
+        return self.naming(stopping_names(trip)) if self.own.by_id or self.others else []
 
     def of_customs(self) -> TruckHoldOverview:
         """Leave out the holds that only a yard reports. It may have invented them, and they stop nothing elsewhere."""
         yards = {lane.terminal for lane in self.lanes if lane.sent is not None}
         return TruckHoldOverview(self.own, [hold for hold in self.others if hold.by not in yards], self.lanes)
+
+    def narrowed(self, lift_ids: Collection[str]) -> TruckHoldOverview:
+        own = HoldIndex(self.own.by_id[each] for each in lift_ids if each in self.own.by_id)
+        return TruckHoldOverview(own, [hold for hold in self.others if hold.lift_id in lift_ids], self.lanes)
 
     def is_lifted_at_lanes(self, hold: TruckHold) -> bool:
         """Return whether every customs lane has dropped a hold, as after a lift at another gateway."""
@@ -101,7 +131,7 @@ class TruckHoldOverview:
         ids = [hold.id for hold in holds]
         concerned = (lane for lane in self.lanes if lane.expects(ids))
         lanes = [{"terminal": lane.terminal, "lane": lane.lane, "state": lane.delivery_of(ids)} for lane in concerned]
-        return {"lanes": lanes, "elsewhere": not any(hold in self.own for hold in holds)}
+        return {"lanes": lanes, "elsewhere": all(hold.is_reported for hold in holds)}
 
     def observations(self, gateway: str, now_s: float) -> Iterator[Observation]:
         """Conditions are shown to anybody, so they name neither the truck nor the lane that would open for it."""
@@ -109,7 +139,7 @@ class TruckHoldOverview:
         states = {lane.delivery_of([hold_id]) for lane in self.lanes for hold_id in due if lane.expects([hold_id])}
         if states & {"waiting", "silent"}:
             yield Observation("hold_undelivered", gateway, "a lane has not confirmed a hold on a truck")
-        elif len(self.own) >= MAX_ORDINARY_HOLDS:
+        elif self.own.unsigned_count >= MAX_ORDINARY_HOLDS:
             yield Observation("hold_undelivered", gateway, TOO_MANY_HOLDS)
         if "lifted" in states:
             yield Observation("hold_lifted_elsewhere", gateway, "it has a hold that a lane was told to drop")

@@ -17,16 +17,35 @@ The sender of a hold is answered only when the gateway has read that far. Otherw
 the statement, and can send it again. A gateway also stores an alarm's holds before it forwards the confirmation, so
 that no lane can see the finding end first. If the ledger rejects that statement, an officer must lift them.
 
-A gateway without a stored position, as after an upgrade or a restore, begins at the end of the log. It also takes over
-the holds that still stop a trip there.
+### A gateway that is behind
+
+A gateway is *current* once it has read the log as far as the state from which it answers. It waits a moment for an
+ordinary lag. After a long stop, it is not ready until it has caught up. Meanwhile it issues no pass, does not tell a
+connector that a truck is free, and marks its lists of holds. A lane takes the holds of such a list and relies on
+another gateway. Without one it stays shut, even for a pass.
+
+If its storage fails, or none of its validators answers, a gateway goes by the holds that it has.
+
+### Lost storage
+
+If the storage returns to an older state, as after a database's failover, so does the position. The gateway reads those
+entries again, and the signed holds return. Unsigned holds and lifts of that time are lost, but lanes that have a hold
+keep it.
+
+With empty storage, or after a restore, a gateway takes over the signed holds that still stop a trip, and reads the last
+seven days of the log. Older alarms would hold today's trips. It restores each hold that no `resume`, `undo` or
+[note of a lift](#the-note-of-a-lifted-hold) has ended. The ledger does not have the other lifts, so the gateway reports
+`holds_restored` until an officer has reviewed the list, in the console or with `comity movement holds --reviewed`.
 """
 
 from __future__ import annotations
 
 import asyncio
+import math
+import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Final
+from typing import Any, Final
 
 import structlog
 
@@ -34,15 +53,28 @@ from comity._api.gateway.access.access import AccessControl
 from comity._api.gateway.files.notices import disk_problem
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
-from comity._api.gateway.holds.hold import TruckHold, holds_lifted_by, holds_naming, names_since
-from comity._api.gateway.holds.store import TOO_MANY_HOLDS
-from comity._api.gateway.trucks.lane_board import LaneBoard
+from comity._api.gateway.holds.hold import (
+    HoldIndex,
+    TruckHold,
+    holds_ended_by_note,
+    holds_lifted_by,
+    names_since,
+    names_to_spread,
+)
+from comity._api.gateway.holds.lanes import HoldBoard
+from comity._api.gateway.holds.store import TOO_MANY_HOLDS, LogPosition
 from comity._api.gateway.unreadable_records import UnreadableRecords
 from comity._api.gateway.upstream.channel import Callback
 from comity._api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submission import Submit
-from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
+from comity._api.gateway.upstream.submit_results import (
+    DEFAULT_RETRY_AFTER_MS,
+    Accepted,
+    Answer,
+    Unavailable,
+    lacks_old_entries,
+)
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.lanes import CUSTOMS_HOLD, alarm_hold_id, reason_in
 from comity._api.protocol.problems import Problem
@@ -53,7 +85,8 @@ from comity._contracts.escort.record import DISPUTED, HELD, Movement, decode_mov
 from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.timeline import CLOSED, CONFIRMED, ENDED, PHASE_OF
 from comity._contracts.event_traits import kinds_with
-from comity._contracts.kernel.machine import CARRIER, ESEAL, TRUCK
+from comity._contracts.kernel.machine import CARRIER, ESEAL, TERMINAL, TRUCK
+from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query
 from comity._contracts.registry.record import participant_key
@@ -63,6 +96,15 @@ from comity._ledger.statement import Statement, parse_statement, parse_statement
 # After a statement of these kinds, an open finding may no longer stop its truck.
 _RELEASING_KINDS: Final = frozenset(kinds_with("frees"))
 _LIFTING_KINDS: Final = ("escort.resume", "escort.undo")
+NOT_CURRENT: Final = "this gateway is still reading the log, and does not know which trucks are held"
+# A lane must get its holds even if the validators give no answer.
+CATCH_UP_TIMEOUT_S: Final = 1.0
+READ_BACK_S: Final = 7 * 86_400
+# A gateway stays ready while it reads for no longer than this. Each answer is still checked by itself.
+_ORDINARY_LAG_S: Final = 5.0
+# The storage may go back while the log stands still.
+_IDLE_S: Final = 2.0
+_STORAGE_PROBLEMS: Final = ("storage_unavailable", "overloaded")
 _END_OF_LOG: Final = 2**62
 _PAUSE_S: Final = 0.5
 _SENDER_TIMEOUT_S: Final = 8.0
@@ -93,6 +135,10 @@ def _places_hold(statement: Statement) -> bool:
     return statement.kind == "escort.incident" and statement.payload.get("code") == CUSTOMS_HOLD
 
 
+def _is_storage_error(error: Exception) -> bool:
+    return isinstance(error, StorageUnavailable) or (isinstance(error, Problem) and error.code in _STORAGE_PROBLEMS)
+
+
 def _mrns_in(statement: Statement) -> list[str]:
     """Return the subject and a ruling's other movements. No contract may have checked the payload yet."""
     listed = statement.payload.get("also")
@@ -107,7 +153,7 @@ class LedgerHolds:
     def __init__(
         self,
         authority: str,
-        board: LaneBoard,
+        board: HoldBoard,
         pool: ValidatorPool,
         access: AccessControl,
         unreadable: UnreadableRecords,
@@ -120,67 +166,103 @@ class LedgerHolds:
         self._access = access
         self._unreadable = unreadable
         self._forward = forward
-        self._position: int | None = None
-        self._stored_position = 0
         self._in_order = asyncio.Lock()
         self._answering: set[asyncio.Task[None]] = set()
+        self._reading_since_s: float | None = None  # when the loop was last at the end of the log, unless it still is
+
+    def begin(self) -> None:
+        """Count as behind until `run` has reached the end of the log."""
+        self._reading_since_s = -math.inf
+
+    @property
+    def is_behind(self) -> bool:
+        since_s = self._reading_since_s
+        return since_s is not None and time.monotonic() - since_s > _ORDINARY_LAG_S
 
     async def run(self) -> None:
         """Follow the log until cancelled."""
-        await self.catch_up()
-        await self.take_over_standing_holds()
         while True:
-            await asyncio.sleep(_PAUSE_S)
-            await self._pool.finality.beyond(self._position or 0)
-            await self.catch_up()
+            self._reading_since_s = self._reading_since_s or time.monotonic()
+            try:
+                size = await self.catch_up()
+            except (Problem, StorageUnavailable) as error:
+                if _is_storage_error(error):
+                    self._reading_since_s = None
+                raise
+            # After a backlog, the log has grown again.
+            if self._pool.finality.size < size + PAGE_MAX_ENTRIES:
+                self._reading_since_s = None
+                await asyncio.sleep(_PAUSE_S)
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(self._pool.finality.beyond(size), _IDLE_S)
 
-    async def catch_up(self, accepted: Accepted | None = None) -> None:
-        """Read the log to its end, or at least as far as an accepted statement."""
-        size = accepted.index + 1 if accepted else 0
-        async with self._in_order:
-            if self._position is None:
-                self._position = await self._first_position(accepted)
-            while not accepted or self._position < size:
-                reply = await self._pool.committed_entries(self._position, PAGE_MAX_ENTRIES, size)
-                await self._apply([*_statements_on_trips(reply.entries)])
-                self._position = reply.next
-                if abs(reply.next - self._stored_position) >= PAGE_MAX_ENTRIES:
-                    await self._store_position(reply.next)
-                if not accepted and len(reply.entries) < PAGE_MAX_ENTRIES:
-                    return
+    async def is_current(self, timeout_s: float | None, log_size: int | None = None) -> bool:
+        """Read the log up to a size, or else as far as the validators' state, and return whether that was done in time.
 
-    async def _first_position(self, accepted: Accepted | None) -> int:
-        position = await read_for_lanes(self._holds.log_position)
-        if position is None:
-            end = (await self._pool.committed_entries(_END_OF_LOG, 1)).next
-            position = min(end, accepted.index) if accepted and not accepted.duplicate else end
-        await self._store_position(position)
-        return position
+        Without its storage, or without any validator, a gateway knows as much as it can. That counts as current.
+        """
+        try:
+            async with asyncio.timeout(timeout_s):
+                if log_size is None:
+                    log_size = (await self._pool.records_reply(())).size
+                await self.catch_up(log_size)
+        except (Problem, OSError) as error:
+            is_cut_off = log_size is None and self._pool.best_status() is None
+            return is_cut_off or _is_storage_error(error)
+        return True
 
-    async def _store_position(self, position: int) -> None:
-        await write_for_lanes(self._holds.set_log_position, position)
-        self._stored_position = position
+    async def catch_up(self, log_size: int | None = None) -> int:
+        """Read the log at least up to a size, or else as far as the validators' state. Return the position."""
+        if log_size is None:
+            log_size = (await self._pool.records_reply(())).size
+        # The position is read for each page, because it moves with the holds: by another gateway, or by a failover.
+        while (position := await read_for_lanes(self._holds.log_position)) is None or position.size < log_size:
+            async with self._in_order:
+                if await read_for_lanes(self._holds.log_position) == position:
+                    following = await (self._read_page(position, log_size) if position else self._begin_restoring())
+                    await write_for_lanes(self._holds.advance, position, following)
+        return position.size
 
-    async def take_over_standing_holds(self) -> None:
-        """Place the signed holds that still stop a trip. They may be older than the stored position."""
+    async def _read_page(self, position: LogPosition, log_size: int) -> LogPosition:
+        reply = await self._pool.committed_entries(position.size, PAGE_MAX_ENTRIES, log_size)
+        await self._apply([*_statements_on_trips(reply.entries)], position.restored_until)
+        return position._replace(size=reply.next)
+
+    async def _begin_restoring(self) -> LogPosition:
+        """Place the signed holds that still stop a trip, however old they are, and return where to read from."""
+        end = (await self._pool.committed_entries(_END_OF_LOG, 1)).next
         query = list_query(MOVEMENTS, viewer=ALL, state=(HELD, DISPUTED))
         after = b""
         while True:
-            async with self._in_order:  # no `resume` must be read between the listing and the placing
-                reply = await self._pool.listed(*query, after=after, limit=PAGE_MAX_ENTRIES)
-                trips = self._unreadable.map({row.key: row.value for row in reply.records}, decode_movement)
-                for trip in trips.values():
-                    with self._unreadable.skipping(movement_key(trip.plan.mrn)):
-                        await self._apply(await self._standing_stop(trip))
+            reply = await self._pool.listed(*query, after=after, limit=PAGE_MAX_ENTRIES)
+            trips = self._unreadable.map({row.key: row.value for row in reply.records}, decode_movement)
+            for trip in trips.values():
+                with self._unreadable.skipping(movement_key(trip.plan.mrn)):
+                    await self._apply(await self._standing_stop(trip), end)
             if not reply.more:
-                return
+                return LogPosition(await self._first_entry_since(self._access.now_s - READ_BACK_S, end), end)
             after = reply.records[-1].position
+
+    async def _first_entry_since(self, since_s: float, end: int) -> int:
+        """Search the log by halves. Entries that no validator has any more count as too old."""
+        first = 0
+        while first < end:
+            middle = (first + end) // 2
+            try:
+                (entry,) = (await self._pool.committed_entries(middle, 1, end)).entries
+                is_too_old = entry.block_time_ms < since_s * 1000
+            except Problem as problem:
+                if not lacks_old_entries(problem.detail):
+                    raise
+                is_too_old = True
+            first, end = (middle + 1, end) if is_too_old else (first, middle)
+        return first
 
     async def _standing_stop(self, trip: Movement) -> list[FeedEntry]:
         timeline = timeline_of(trip)
         signers = await self._pool.records({participant_key(step.by) for step in timeline.steps if step.by})
         stop = standing_stops(WorkingSet(signers), timeline).get(self._authority)
-        if stop is None or stop.statement is None:
+        if stop is None or stop.statement is None or await read_for_lanes(self._holds.is_known, stop.statement.hex()):
             return []
         found = await self._pool.statement(stop.statement)
         return [FeedEntry(found.index, found.height, found.block_time_ms, parse_statement(found.statement))]
@@ -189,22 +271,27 @@ class LedgerHolds:
         stored = await self._pool.records(sorted({movement_key(mrn) for mrn in mrns}), min_size=min_size)
         return {trip.plan.mrn: trip for trip in self._unreadable.map(stored, decode_movement).values()}
 
-    async def _apply(self, entries: Sequence[FeedEntry]) -> None:
+    async def _apply(self, entries: Sequence[FeedEntry], restored_until: int) -> None:
         if not entries:
             return
         mrns = [mrn for entry in entries for mrn in _mrns_in(entry.statement)]
         trips = await self._trips(mrns, entries[-1].index + 1)
         for entry in entries:
-            statement = entry.statement
+            statement, own_trip = entry.statement, trips.get(entry.statement.sub)
+            restored_s = self._access.now_s if entry.index < restored_until else 0
             with self._unreadable.skipping(movement_key(statement.sub)):
-                if (_places_hold(statement) or statement.kind in _LIFTING_KINDS) and await self._is_own(statement):
-                    await write_for_lanes(self._place_or_lift, entry, trips.get(statement.sub))
+                if _places_hold(statement) and await self._is_own(statement):
+                    await write_for_lanes(self._place, entry, own_trip, restored_s)
+                elif statement.kind in _LIFTING_KINDS and own_trip and await self._is_own(statement):
+                    await write_for_lanes(self._lift, entry, own_trip)
+                elif statement.kind == "escort.note" and own_trip and restored_s:
+                    await self._repeat_noted_lift(entry, own_trip)
                 for trip in filter(None, map(trips.get, _mrns_in(statement))):
-                    await self._hold_for_alarm(statement, trip, entry.block_time_ms)
-        holds = await read_for_lanes(self._holds.all)
-        for trip in trips.values() if holds else ():
+                    await self._hold_for_alarm(statement, trip, entry.block_time_ms, restored_s)
+        index = await read_for_lanes(self._holds.index)
+        for trip in trips.values() if index.by_id else ():
             with self._unreadable.skipping(movement_key(trip.plan.mrn)):
-                await self._spread(holds, trip)
+                await self._spread(index, trip)
 
     async def _is_own(self, statement: Statement) -> bool:
         """An officer may have lost that role since, so this rules out the firms instead."""
@@ -212,28 +299,41 @@ class LedgerHolds:
         is_customs = signer is not None and not signer.is_yard and signer.roles.isdisjoint((CARRIER, TRUCK, ESEAL))
         return is_customs and signer is not None and signer.authority == self._authority
 
-    def _place_or_lift(self, entry: FeedEntry, trip: Movement | None) -> None:
+    def _place(self, entry: FeedEntry, trip: Movement | None, restored_s: float) -> None:
         statement = entry.statement
-        recorded_s = entry.block_time_ms / 1000
-        reason = reason_in(statement.payload)
-        if _places_hold(statement):
-            names = names_since(trip, entry.block_time_ms) if trip else [statement.sub]
-            self._holds.add(TruckHold(statement.id_hex, statement.iss, recorded_s, names, entry.index, reason=reason))
-        elif trip is not None:
-            undone = statement.payload.get("statement")
-            target = undone if isinstance(undone, bytes) else None
-            holds = holds_lifted_by(self._board.hold_overview().holds, trip, target, entry.block_time_ms)
-            # A copy that was made after the statement goes only with its original.
-            originals = {(hold.by, hold.at_s) for hold in holds if not hold.spread_s}
-            holds = [hold for hold in holds if hold.spread_s <= recorded_s or (hold.by, hold.at_s) in originals]
-            signed = [hold for hold in holds if 0 < hold.entry < entry.index]
-            # A statement may have waited out an outage. Its signer knew nothing of the holds placed meanwhile.
-            own_times_s = [hold.at_s for hold in signed if not hold.is_reported]
-            known_s = max([min(statement.iat_s + 1, recorded_s), *own_times_s])
-            unsigned = [hold for hold in holds if not hold.entry and hold.at_s <= known_s]
-            self._holds.lift([hold.lift_id for hold in (*signed, *unsigned)], statement.iss, reason, holds)
+        names = names_since(trip, entry.block_time_ms) if trip else [statement.sub]
+        hold = TruckHold(statement.id_hex, statement.iss, entry.block_time_ms / 1000, names, entry.index, "officer")
+        self._holds.add(hold._replace(reason=reason_in(statement.payload), is_signed=True, restored_s=restored_s))
 
-    async def _hold_for_alarm(self, statement: Statement, trip: Movement, recorded_ms: int | None) -> None:
+    def _lift(self, entry: FeedEntry, trip: Movement) -> None:
+        statement, recorded_s = entry.statement, entry.block_time_ms / 1000
+        undone = statement.payload.get("statement")
+        target = undone if isinstance(undone, bytes) else None
+        on_trip = self._board.hold_overview().naming(names_since(trip, 0))
+        holds = holds_lifted_by(on_trip, trip, target, entry.block_time_ms)
+        # A copy that was made after the statement goes only with its original.
+        originals = {(hold.by, hold.at_s) for hold in holds if not hold.spread_s}
+        holds = [hold for hold in holds if hold.spread_s <= recorded_s or (hold.by, hold.at_s) in originals]
+        signed = [hold for hold in holds if 0 < hold.entry < entry.index]
+        # A statement may have waited out an outage. Its signer knew nothing of the holds placed meanwhile.
+        own_times_s = [hold.at_s for hold in signed if not hold.is_reported]
+        known_s = max([min(statement.iat_s + 1, recorded_s), *own_times_s])
+        unsigned = [hold for hold in holds if not hold.entry and hold.at_s <= known_s]
+        lift_ids = [hold.lift_id for hold in (*signed, *unsigned)]
+        self._holds.lift(lift_ids, statement.iss, reason_in(statement.payload), holds)
+
+    async def _repeat_noted_lift(self, entry: FeedEntry, trip: Movement) -> None:
+        """Only restoring needs this, because a note follows its lift. A lane's lift has freed the truck only there."""
+        payload: Any = entry.statement.payload
+        lifter = lifter_in(payload)
+        if lifter and await self._is_own(entry.statement) and TERMINAL not in await self._access.roles_of(lifter):
+            on_trip = (await read_for_lanes(self._holds.index)).naming(names_since(trip, 0))
+            hold_ids = [hold.id for hold in holds_ended_by_note(on_trip, trip, entry.block_time_ms)]
+            await write_for_lanes(self._holds.lift, hold_ids, lifter, at_s=entry.block_time_ms / 1000)
+
+    async def _hold_for_alarm(
+        self, statement: Statement, trip: Movement, recorded_ms: int | None, restored_s: float = 0
+    ) -> None:
         """Hold the truck of an alarm whose finding a statement takes out of force. Without a time, it is not yet sent.
 
         The alarm may still be open, or closed for another truck. Then only the finding has stopped this one.
@@ -261,20 +361,21 @@ class LedgerHolds:
         first_id = alarm_hold_id(statement.id_hex, trip.plan.mrn)
         if is_released and not await read_for_lanes(self._holds.is_known, first_id):
             names = names_since(trip, recorded_ms or _END_OF_LOG)
-            at_s = recorded_ms and recorded_ms / 1000
-            reason = reason_in(statement.payload)
-            await write_for_lanes(self._holds.place_for_alarm, statement.id_hex, names, statement.iss, reason, at_s)
+            at_s = recorded_ms / 1000 if recorded_ms else self._access.now_s
+            closure = TruckHold(statement.id_hex, statement.iss, at_s, names, 0, "alarm")
+            closure = closure._replace(reason=reason_in(statement.payload), is_signed=True, restored_s=restored_s)
+            await write_for_lanes(self._holds.add_for_alarm, closure)
 
-    async def _spread(self, holds: Sequence[TruckHold], trip: Movement) -> None:
+    async def _spread(self, index: HoldIndex, trip: Movement) -> None:
         mrn = trip.plan.mrn
         holds = [
-            hold
-            for hold in holds_naming(holds, names_since(trip, 0))
-            if hold.movement in ("", mrn) or hold.kind == "officer"
+            hold for hold in index.naming(names_since(trip, 0)) if hold.movement in ("", mrn) or hold.kind == "officer"
         ]
         others = await self._trips({hold.movement for hold in holds} - {"", mrn})
         still_open = [other for other in others if timeline_of(others[other]).phase != CLOSED]
-        if holds := [hold for hold in holds if hold.movement not in still_open]:
+        holds = [hold for hold in holds if hold.movement not in still_open]
+        # Most statements on a held trip give it no new name, and the overview reads every hold.
+        if holds := [hold for hold in holds if not set(names_to_spread(hold, trip)).issubset(hold.names)]:
             overview = await read_for_lanes(self._board.hold_overview)
             in_force = [hold for hold in holds if not overview.is_lifted_at_lanes(hold)]
             try:
@@ -318,7 +419,7 @@ class LedgerHolds:
         answer: Answer = _NOT_STORED if places_hold else accepted
         try:
             async with asyncio.timeout(_SENDER_TIMEOUT_S):
-                await self.catch_up(accepted)
+                await self.catch_up(accepted.index + 1)
             answer = accepted
         except (Problem, OSError) as error:
             log.error("hold_not_updated", entry=accepted.index, error=str(error))

@@ -1,4 +1,4 @@
-"""Stores the holds that this authority's officers have placed on trucks.
+"""What a hold on a truck is, and which trucks it stops.
 
 ### This side's holds
 
@@ -10,22 +10,23 @@ this side lifts it. Lifting one hold leaves the others.
 | --- | --- | --- |
 | `officer` | an order, or the signed incident `customs_hold` | an order, or [`resume`](#holds-follow-the-ledger) |
 | `alarm` | [closing or confirming an alarm](#an-open-alarm) | an order, with [a note](#the-note-of-a-lifted-hold) |
-| `recall` | a recall's review | an order |
+| `recall` | a recall's review | an order, once its crossing is settled |
 
-The order `release` lifts the holds whose ids it names. `{"held": false}` lifts all the holds on a trip, of any kind. A
-program may leave out the reason, and the list of lifts then says so.
+The order `release` lifts the holds whose ids it names. `GET /v1/lanes/holds/lift` shows first what that would do.
+`{"held": false}` lifts all the holds on a trip. Both are refused if they include a recall's hold whose crossing is
+unsettled, unless the order says `unsettled`. A program may leave out the reason, and the list of lifts then
+says so.
 
 If the ledger does not show the trip as held, `comity movement resume` gives such an order. At a terminal it asks which
 holds to lift. In a script it lifts them all, even an alarm's, except that of a recall whose crossing is unsettled.
 
 Gateways that share their storage have the same holds. A gateway without an attachments folder keeps them only in
-memory, and forgets them when it stops.
+memory, and forgets the unsigned ones when it stops.
 
 A held truck gets no pass. Only this side's customs lanes still fetch it, because they are sent the holds too.
 
-A side has room for 1,000 holds. The last 100 places are only for alarms and signed holds, so that a large recall cannot
-take them. From 900 holds on, the gateway reports `hold_undelivered`. At 1,000, it stops reading the log until there is
-room.
+Holds that follow from the ledger have no limit. A side has room for 1,000 others. The last 100 places are only for
+alarms, so that a large recall cannot take them. From 900 on, the gateway reports `hold_undelivered`.
 
 The gateway keeps each lift for a year, with its officer and its reason, and shows it only to this side's officers.
 A lane reports what was lifted on its machine once it reaches a gateway. The lift of an alarm's hold on a trip stays
@@ -39,6 +40,7 @@ import json
 import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from operator import attrgetter
 from typing import Any, Final, NamedTuple
 
 from comity._api.gateway.files.notices import Notice
@@ -62,6 +64,13 @@ def spread_id(hold: TruckHold, mrn: str, name: str) -> str:
     return f"{hold.kind}-{digest}"
 
 
+def kind_of_id(hold_id: str) -> HoldKind:
+    """A lane reports no kind, and earlier releases stored none."""
+    if is_alarm_hold(hold_id):
+        return "alarm"
+    return "recall" if hold_id.startswith(_RECALL_HOLD) else "officer"
+
+
 def recall_in(reason: str) -> str:
     """Return the recall that a hold of release 0.12.0 names as its reason, or an empty text."""
     return "".join(re.findall(r"\Arecall ([0-9a-f]{64})\Z", reason))
@@ -75,31 +84,35 @@ class TruckHold(NamedTuple):
     at_s: float
     names: Sequence[str]
     entry: int
+    kind: HoldKind
     is_reported: bool = False  # another gateway's, which only a terminal has reported
     reason: str = ""
     recall: str = ""  # the id of the recall that has placed it
     signer: str = ""  # whose statements that recall is about
     spread_s: float = 0  # when it was copied from another hold, whose `by` and `at_s` it keeps
+    is_signed: bool = False  # whether it follows from a statement
+    restored_s: float = 0  # when it was taken from the ledger again, after the storage was lost
 
     @classmethod
     def of_stored(cls, fields: dict[str, Any]) -> TruckHold:
-        hold = cls(**{name: fields[name] for name in cls._fields if name in fields})
-        return hold._replace(reason="", recall=recall) if (recall := recall_in(hold.reason)) else hold
+        known = {name: fields[name] for name in cls._fields if name in fields}
+        if "kind" not in known:  # release 0.13.0 or an earlier one has stored it
+            if recall := recall_in(known.get("reason", "")):
+                known |= {"reason": "", "recall": recall}
+            known["kind"] = "recall" if known.get("recall") else kind_of_id(known["id"])
+            known["is_signed"] = known["entry"] > 0
+        return cls(**known)
 
     @classmethod
     def of_report(cls, hold: dict[str, Any]) -> TruckHold:
-        return cls(hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"], is_reported=True)
-
-    @property
-    def kind(self) -> HoldKind:
-        if is_alarm_hold(self.id):
-            return "alarm"
-        return "recall" if self.recall or self.id.startswith(_RECALL_HOLD) else "officer"
+        fields = (hold["id"], hold["by"], hold["since_ms"] / 1000, hold["names"], hold["entry"])
+        return cls(*fields, kind_of_id(hold["id"]), is_reported=True)
 
     def row(self) -> dict[str, Any]:
         """Return its `PlacedHold`."""
         row = {name: getattr(self, name) for name in ("id", "kind", "by", "reason", "recall", "signer")}
-        return row | {"names": self.shown_names, "since_ms": int(self.at_s * 1000), "alarm": self.kind == "alarm"}
+        row |= {"names": self.shown_names, "since_ms": int(self.at_s * 1000)}
+        return row | {"alarm": self.kind == "alarm", "restored": bool(self.restored_s)}
 
     @property
     def shown_names(self) -> list[str]:
@@ -159,6 +172,24 @@ def names_since(trip: Movement, since_ms: int) -> list[str]:
     return [*dict.fromkeys((*identifiers_of(trip), *_replaced_since(trip, since_ms)))]
 
 
+def _name_at(trip: Movement, field: str, time_ms: int) -> str:
+    """Return the vehicle or the trailer that a trip had at a time."""
+    amendments = (each for each in timeline_of(trip).amendments if each.recorded_ms > time_ms)
+    earlier = (old for each in amendments for name, old, _ in each.changes if name == field)
+    return next(earlier, trip.vehicle if field == "vehicle" else timeline_of(trip).trailer) or ""
+
+
+def holds_ended_by_note(holds: Iterable[TruckHold], trip: Movement, recorded_ms: int) -> list[TruckHold]:
+    """Return the restored holds of the alarm that a note of a lift is about. Of several alarms, it may mean any."""
+    names = [trip.plan.mrn]
+    was_closed = timeline_of(trip).phase == CLOSED and trip.since_ms <= recorded_ms
+    if not was_closed:
+        names += [*(_name_at(trip, field, recorded_ms) for field in ("vehicle", "trailer")), *trip.plan.containers]
+    restored = (hold for hold in holds if hold.kind == "alarm" and hold.restored_s and hold.at_s * 1000 <= recorded_ms)
+    ended = holds_naming(restored, names)
+    return ended if len({(hold.by, hold.at_s) for hold in ended}) == 1 else []
+
+
 def names_to_spread(hold: TruckHold, trip: Movement) -> list[str]:
     """Return what may have the load of a trip that has used one of a hold's names. A spare tractor has none of it."""
     timeline = timeline_of(trip)
@@ -188,6 +219,30 @@ def holds_naming(holds: Iterable[TruckHold], names: Sequence[str]) -> list[Truck
     return [hold for hold in holds if not spellings.isdisjoint(hold.names)]
 
 
+class HoldIndex:
+    """Holds by their ids and by their names. It never changes, so threads may share it."""
+
+    def __init__(self, holds: Iterable[TruckHold] = (), earlier: HoldIndex | None = None) -> None:
+        """With `earlier`, it has those holds too, which are copied without being looked at."""
+        self.by_id: dict[str, TruckHold] = dict(earlier.by_id) if earlier else {}
+        self._by_name: dict[str, tuple[TruckHold, ...]] = dict(earlier._by_name) if earlier else {}
+        self.unsigned_count: int = earlier.unsigned_count if earlier else 0
+        for hold in holds:
+            self.by_id[hold.lift_id] = hold
+            self.unsigned_count += not hold.is_signed
+            for name in hold.names:
+                self._by_name[name] = (*self._by_name.get(name, ()), hold)
+
+    def naming(self, names: Sequence[str]) -> list[TruckHold]:
+        """Return the holds on any of these names, oldest first."""
+        found = {hold.lift_id: hold for name in spellings_of(names) for hold in self._by_name.get(name, ())}
+        return oldest_first(found.values())
+
+
+def oldest_first(holds: Iterable[TruckHold]) -> list[TruckHold]:
+    return sorted(holds, key=attrgetter("at_s", "id"))
+
+
 def holds_lifted_by(
     holds: Iterable[TruckHold], trip: Movement, undone: bytes | None = None, recorded_ms: int | None = None
 ) -> list[TruckHold]:
@@ -196,8 +251,7 @@ def holds_lifted_by(
     A statement that is read late, or again, has its `recorded_ms`, because the trip may have another tractor by now.
     """
     mrn = trip.plan.mrn
-    former_vehicles = [] if recorded_ms is None else _replaced_since(trip, recorded_ms + 1, ("vehicle",))
-    vehicle = former_vehicles[0] if former_vehicles else trip.vehicle
+    vehicle = trip.vehicle if recorded_ms is None else _name_at(trip, "vehicle", recorded_ms)
     # The vehicle's other trip may be held for a reason of its own. A hold that 0.8.0 stored has no date.
     own = (hold for hold in holds_naming(holds, [mrn, vehicle]) if hold.movement in ("", mrn))
     lifted = [hold for hold in own if hold.kind == "officer" and (hold.entry or hold.at_s)]

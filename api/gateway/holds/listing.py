@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
@@ -10,14 +11,14 @@ from typing import Any, Final
 
 import structlog
 
-from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import in_storage_thread, read_for_lanes
-from comity._api.gateway.holds.answers import holds_on, open_alarm_findings
+from comity._api.gateway.holds import follower
+from comity._api.gateway.holds.answers import open_alarm_findings
+from comity._api.gateway.holds.context import HoldContext
 from comity._api.gateway.holds.delivery import LaneHolds, TruckHoldOverview
 from comity._api.gateway.holds.hold import LiftRecord, TruckHold, holds_naming, identifiers_of, names_since
-from comity._api.gateway.records.trip_filter import plates_meant
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
-from comity._api.protocol.lanes import is_alarm_hold
+from comity._api.gateway.upstream.plates import plates_meant
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import alarm_source, alarm_state
 from comity._contracts.escort.changeover import timeline_of
@@ -28,7 +29,7 @@ from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.queries.search import fold
 
 # Officers must see the holds even if the validators give no answer.
-_LEDGER_TIMEOUT_S: Final = 5.0
+LEDGER_TIMEOUT_S: Final = 5.0
 _NAMES_AT_ONCE: Final = 8
 # How far the ledger's clock may be behind the gateway's before a note must be signed again.
 _CLOCK_SKEW_S: Final = 60.0
@@ -39,9 +40,9 @@ log = structlog.get_logger("comity.api.gateway.holds.listing")
 class TripFinder:
     """Finds the trips that holds may concern, and asks for each name once. `load` raises Problem."""
 
-    def __init__(self, gateway: Gateway) -> None:
-        self._gateway = gateway
-        self._source = CurrentMovementSource(gateway.pool)
+    def __init__(self, context: HoldContext) -> None:
+        self._context = context
+        self._source = CurrentMovementSource(context.pool)
         self._found: dict[str, list[Movement]] = {}
         self.is_complete = True
 
@@ -75,7 +76,7 @@ class TripFinder:
         keys: set[str] = set()
         try:
             if name.startswith("CN/") and name.isascii():
-                spellings.update(await plates_meant(self._gateway, name.removeprefix("CN/")))
+                spellings.update(await plates_meant(self._context.pool, name.removeprefix("CN/")))
             for spelling in spellings:
                 matches = await self._source.find("vehicle" if "/" in name else "container", spelling, b"", 0)
                 keys.update(match.key for match in matches.found)
@@ -85,8 +86,8 @@ class TripFinder:
         return await self._decode(sorted(key for key in keys if key.startswith(movement_key(""))))
 
     async def _decode(self, keys: list[str]) -> list[Movement]:
-        stored = await self._gateway.pool.records(keys) if keys else {}
-        trips = self._gateway.unreadable.map(stored, decode_movement)
+        stored = await self._context.pool.records(keys) if keys else {}
+        trips = self._context.unreadable.map(stored, decode_movement)
         self.is_complete &= len(trips) == len(stored)
         return [*trips.values()]
 
@@ -117,14 +118,14 @@ def _truck_row(
     }
 
 
-def _truck_rows(gateway: Gateway, overview: TruckHoldOverview, trips: Iterable[Movement]) -> list[dict[str, Any]]:
+def truck_rows(context: HoldContext, overview: TruckHoldOverview, trips: Iterable[Movement]) -> list[dict[str, Any]]:
     """Return a row for each held trip, and one for each other name. Alarms come first, and then the oldest."""
-    authority = gateway.config.authority
+    authority = context.authority
     rows = []
     listed: set[str] = set()
     for trip in trips:
-        with gateway.unreadable.skipping(movement_key(trip.plan.mrn)):
-            if holds := holds_on(overview.holds, trip):
+        with context.unreadable.skipping(movement_key(trip.plan.mrn)):
+            if holds := overview.on(trip):
                 rows.append(_truck_row(authority, overview, holds, trip))
                 listed.update(hold.lift_id for hold in holds)
     without_trip = defaultdict(list)
@@ -142,7 +143,7 @@ def _lift_row(lifts: Sequence[LiftRecord]) -> dict[str, Any]:
 
 
 def _alarm_holds_on_trips(lifts: Iterable[LiftRecord]) -> list[TruckHold]:
-    return [hold for lift in lifts if (hold := lift.hold) and hold.movement and is_alarm_hold(hold.id)]
+    return [hold for lift in lifts if (hold := lift.hold) and hold.movement and hold.kind == "alarm"]
 
 
 def _common_alarm(trips: Iterable[Movement]) -> str | None:
@@ -151,14 +152,14 @@ def _common_alarm(trips: Iterable[Movement]) -> str | None:
     return states.pop() if len(states) == 1 else None
 
 
-async def _lift_rows(gateway: Gateway, lifts: Sequence[LiftRecord]) -> list[dict[str, Any]]:
+async def _lift_rows(context: HoldContext, lifts: Sequence[LiftRecord]) -> list[dict[str, Any]]:
     """Return one row for the holds that were lifted together."""
     together = defaultdict(list)
     for lift in lifts:
         together[lift.at_s, lift.by, lift.reason, lift.lane].append(lift)
-    finder = TripFinder(gateway)
+    finder = TripFinder(context)
     with suppress(Problem, OSError):  # the lifts are listed even without their alarms' answers
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
+        async with asyncio.timeout(LEDGER_TIMEOUT_S):
             await finder.trips_of(_alarm_holds_on_trips(lifts))
     rows = []
     for key in sorted(together, reverse=True):
@@ -178,20 +179,20 @@ def _was_freed(trip: Movement, hold: TruckHold, lift: LiftRecord) -> bool:
     return was_planned and not had_ended and bool(holds_naming([hold], names))
 
 
-async def _has_note(gateway: Gateway, trip: Movement, lift: LiftRecord, hold: TruckHold) -> bool:
+async def _has_note(context: HoldContext, trip: Movement, lift: LiftRecord, hold: TruckHold) -> bool:
     """The note of an earlier alarm does not count, nor a program's, nor one that names somebody else."""
     earliest_s = max(min(hold.at_s, lift.at_s), lift.at_s - _CLOCK_SKEW_S)
     for note in timeline_of(trip).notes:
-        is_own_and_new = note.authority == gateway.config.authority and note.recorded_ms >= earliest_s * 1000
+        is_own_and_new = note.authority == context.authority and note.recorded_ms >= earliest_s * 1000
         names_lifter = lifter_in(note._asdict()) == lift.by
-        if is_own_and_new and names_lifter and OFFICER in await gateway.access.roles_of(note.by):
+        if is_own_and_new and names_lifter and OFFICER in await context.access.roles_of(note.by):
             return True
     return False
 
 
-async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[str, Any]]:
+async def _unrecorded_rows(context: HoldContext, finder: TripFinder) -> list[dict[str, Any]]:
     """Return the notes that are due, and end the tasks whose notes the ledger has."""
-    store = gateway.lane_board.holds
+    store = context.board.holds
     due = defaultdict(list)
     for lift in await in_storage_thread(store.unrecorded):
         if (hold := lift.hold) is None:
@@ -200,7 +201,7 @@ async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[st
             trips = await finder.load(lift.trips)
         else:
             trips = [trip for trip in await finder.trips_of([hold]) if _was_freed(trip, hold, lift)]
-        trips = [trip for trip in trips if not await _has_note(gateway, trip, lift, hold)]
+        trips = [trip for trip in trips if not await _has_note(context, trip, lift, hold)]
         mrns = sorted(trip.plan.mrn for trip in trips)
         if finder.is_complete and (not mrns or mrns != lift.trips):
             await in_storage_thread(store.set_trips_without_note, lift.name, mrns)
@@ -209,11 +210,11 @@ async def _unrecorded_rows(gateway: Gateway, finder: TripFinder) -> list[dict[st
     return [{"movement": mrn, "vehicle": vehicle, **_lift_row(each)} for (mrn, vehicle, _), each in due.items()]
 
 
-async def remember_freed_trips(gateway: Gateway) -> None:
+async def remember_freed_trips(context: HoldContext) -> None:
     """Store which trips a lift has freed, before they change their plates. In an outage, the list does it later."""
     with suppress(Problem, OSError):
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
-            await _unrecorded_rows(gateway, TripFinder(gateway))
+        async with asyncio.timeout(LEDGER_TIMEOUT_S):
+            await _unrecorded_rows(context, TripFinder(context))
 
 
 def _matches(row: dict[str, Any], text: str) -> bool:
@@ -231,24 +232,29 @@ def _matching_stops(lanes: Iterable[LaneHolds], text: str) -> list[dict[str, Any
     return rows
 
 
-async def list_holds(gateway: Gateway, q: str, lifted_days: int) -> dict[str, Any]:
+async def list_holds(context: HoldContext, q: str, lifted_days: int) -> dict[str, Any]:
     """Return the `TruckHoldList`."""
-    overview = await read_for_lanes(gateway.lane_board.hold_overview)
-    lifts = await in_storage_thread(gateway.lane_board.holds.lifts, lifted_days * 86_400) if lifted_days else []
-    finder = TripFinder(gateway)
+    is_current = await context.follower.is_current(follower.CATCH_UP_TIMEOUT_S)
+    overview = await read_for_lanes(context.board.hold_overview)
+    unreviewed = await read_for_lanes(context.board.holds.unreviewed, overview.holds)
+    lifts = await in_storage_thread(context.board.holds.lifts, lifted_days * 86_400) if lifted_days else []
+    finder = TripFinder(context)
     unrecorded = []
     try:
-        async with asyncio.timeout(_LEDGER_TIMEOUT_S):
+        async with asyncio.timeout(LEDGER_TIMEOUT_S):
             # Holds are listed even without their trips, so the tasks get the time first.
-            unrecorded = await _unrecorded_rows(gateway, finder)
+            unrecorded = await _unrecorded_rows(context, finder)
             await finder.trips_of(overview.holds)
     except (Problem, OSError):
         finder.is_complete = False
     lists = {
-        "trucks": _truck_rows(gateway, overview, finder.found_for(overview.holds)),
+        "trucks": truck_rows(context, overview, finder.found_for(overview.holds)),
         "unrecorded": unrecorded,
-        "lifted": await _lift_rows(gateway, lifts),
+        "lifted": await _lift_rows(context, lifts),
     }
     found = {name: [row for row in rows if _matches(row, q)] for name, rows in lists.items()}
     found["lane_stops"] = _matching_stops(overview.lanes, q)
-    return {**found, "complete": finder.is_complete}
+    # A hold that is restored after this answer is not covered by its review.
+    unreviewed_ms = max((math.ceil(hold.restored_s * 1000) for hold in unreviewed), default=None)
+    marks = {"complete": finder.is_complete and is_current, "current": is_current, "unreviewed_ms": unreviewed_ms}
+    return found | marks

@@ -17,6 +17,7 @@ from comity._api.protocol.lanes import (
     MAX_OTHER_HOLDS,
     MAX_PHOTOS_PER_VISIT,
     MAX_REASON_CHARS,
+    MAX_REPORTED_HOLDS,
     MAX_TRUCKS_ASIDE,
     Action,
     Order,
@@ -134,9 +135,12 @@ class LaneStatus(_LaneState):
     now_ms: Number
     created_ms: Number = Field(0, description="When the lane began without data, or 0.")
     alarms: list[LaneAlarm] = Field([], max_length=MAX_ALARMS_SHOWN, description="The newest open ones.")
-    holds: list[Name] = Field([], max_length=MAX_HOLDS, description="The ids of the holds that the lane keeps.")
+    holds: list[Name] = Field(
+        [], max_length=MAX_REPORTED_HOLDS, description="The ids of the holds that the lane keeps."
+    )
+    heeds_current: bool = Field(False, description="The lane stays shut for an answer that is not `current`.")
     lifted_holds: list[Name] = Field(
-        [], max_length=MAX_HOLDS, description="The ids of this gateway's holds that were lifted elsewhere."
+        [], max_length=MAX_REPORTED_HOLDS, description="The ids of this gateway's holds that were lifted elsewhere."
     )
     other_holds: list[ReportedHold] = Field(
         [], max_length=MAX_OTHER_HOLDS, description="The lane's holds that this gateway has not listed."
@@ -182,6 +186,7 @@ class OrderRequest(BaseModel):
     holds: list[Name] | None = Field(
         None, max_length=MAX_HOLDS, description="With `release`: lift only the holds with these ids."
     )
+    unsettled: bool = Field(False, description="Lift a recall's hold even if its crossing is not settled.")
     dry_run: bool = Field(False, description="With `close_alarm`: only say what it would do.")
 
     @model_validator(mode="after")
@@ -239,11 +244,13 @@ class HoldState(Model):
 class HoldRequest(HoldState):
     reason: ReasonText = Field("", description="For the list of holds.")
     recall: str = Field("", pattern="^([0-9a-f]{64})?$", description="Hold it for this recall, and with its reason.")
+    unsettled: bool = Field(False, description="Lift a recall's hold even if its crossing is not settled.")
 
 
 class LaneAnswer(Model):
     holds: list[LaneHold] = Field([], description="All holds of this gateway, or for a yard those on its trips.")
     lifted: list[str] = Field([], description="Those of the lane's holds that an officer has lifted.")
+    current: bool = Field(True, description="If false, signed holds may be missing: take these, and stay shut.")
     replaced: bool = Field(False, description="Whether the gateway has known this lane with other data.")
     orders: list[LaneOrder]
     wanted_photos: list[str]

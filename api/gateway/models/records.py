@@ -567,6 +567,7 @@ class PlacedHold(Model):
     reason: str = Field(description="It may begin with a reason's code and a colon. Empty if none was given.")
     recall: str = Field("", description="The id of the recall that has placed it.")
     signer: str = Field("", description="The participant whom that recall is about.")
+    restored: bool = Field(False, description="It was taken from the ledger again, and may have been lifted before.")
     lifted_by: list[str] = Field([], description="In a trip's description: the events that would lift it now.")
 
 

@@ -54,4 +54,25 @@ class TruckHoldList(Model):
     lane_stops: list[LaneStops]
     unrecorded: list[UnrecordedLift]
     lifted: list[HoldLift] = Field(description="Those of the last `lifted_days`, newest first.")
-    complete: bool = Field(description="If false, every hold is listed, but trips and `unrecorded` may be missing.")
+    complete: bool = Field(description="If false, trips and `unrecorded` may be missing.")
+    current: bool = Field(description="If false, the gateway is still reading the log, and may lack signed holds.")
+    unreviewed_ms: int | None = Field(description="Null unless `restored` holds await a review, which takes this time.")
+
+
+class HoldToLift(PlacedHold):
+    recall_state: Literal["settled", "unsettled"] | None = Field(
+        description="For a recall's hold: how its crossing stands. Lifting an `unsettled` one needs that flag."
+    )
+
+
+class TruckToFree(HeldTruck):
+    """A truck that some of the holds stop, with only those. A vehicle's hold may stop two trips."""
+
+    holds: list[HoldToLift]  # type: ignore[assignment]
+    staying: list[PlacedHold] = Field(description="Its other holds, which go on stopping it.")
+    needs_note: bool = Field(description="Whether the officer must then sign the note of the lift on this trip.")
+
+
+class LiftPreview(Model):
+    trucks: list[TruckToFree]
+    complete: bool = Field(description="If false, trips or signed holds may be missing.")

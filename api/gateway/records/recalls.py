@@ -29,7 +29,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from typing import Any
 
 from comity._api.documents.attachments.kinds import RECALL_LIST
@@ -39,6 +38,7 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.files.storage.threads import in_storage_thread
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
+from comity._api.gateway.upstream.recalls import Recall
 from comity._api.gateway.upstream.set_aside import may_lack_records
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.changeover import timeline_of
@@ -48,9 +48,6 @@ from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.notes import notes_of
 from comity._contracts.kernel.recall_notes import (
     RECALL,
-    informed_sides,
-    open_recalls,
-    opens_recall,
     unacknowledged_results,
 )
 from comity._contracts.queries.reliance import (
@@ -62,44 +59,10 @@ from comity._contracts.queries.reliance import (
     merge_crossings,
     recalled_row,
 )
-from comity._contracts.registry.record import ACTIVE, Participant, decode_participant, participant_key
-from comity._ledger.statement import parse_statement
+from comity._contracts.registry.record import ACTIVE, Participant
 
 PAGE_CROSSINGS = 200
 _FILE_IS_ABSENT = ("not_found", "attachment_not_copied", "attachment_deleted", "attachments_not_kept")
-
-
-@dataclass(frozen=True)
-class Recall:
-    """What a recall's own notes say. `facts` are the first fields of its `RecallPage`."""
-
-    id: bytes
-    opened_ms: int
-    suspect: Participant
-    facts: dict[str, Any]
-
-
-async def find_recall(gateway: Gateway, recall: bytes) -> Recall:
-    found = await gateway.pool.statement(recall)
-    statement = parse_statement(found.statement) if found.found else None
-    if statement is None or not opens_recall(statement.kind, statement.sub, statement.payload):
-        raise Problem("not_found", "there is no recall with this id")
-    stored = await gateway.pool.records({participant_key(statement.sub), participant_key(statement.iss)})
-    suspect = decode_participant(stored[participant_key(statement.sub)])
-    notes = notes_of(suspect.notes)
-    payload: Any = statement.payload
-    facts = {
-        "id": recall.hex(),
-        "signer": statement.sub,
-        "by": statement.iss,
-        "authority": decode_participant(stored[participant_key(statement.iss)]).authority,
-        "reason": payload.get("note", ""),
-        "list_sha256": payload["sha256"].hex(),
-        "open": any(note.statement == recall for note in open_recalls(notes, statement.sub)),
-        "note_pending": any(note.statement == recall and note.status == "pending" for note in notes),
-        "informed": sorted(informed_sides(notes, recall, statement.sub)),
-    }
-    return Recall(recall, found.block_time_ms, suspect, facts)
 
 
 async def reviewed_list(gateway: Gateway, caller: Principal, recall: bytes, sha256: bytes | None) -> RecallList | None:

@@ -6,7 +6,6 @@ A plate is looked up in the validators' index, so the cost follows that truck's 
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable, Collection
-from contextlib import suppress
 from typing import Annotated, NamedTuple
 
 from fastapi import Depends, Query
@@ -16,19 +15,16 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.records.lists import SCAN_MAX_RECORDS
 from comity._api.gateway.records.periods import Period, PeriodOrDaysDep, PeriodSource
 from comity._api.gateway.records.trips import planned_within, vehicles_of, visible_movements
+from comity._api.gateway.upstream.plates import plates_meant
 from comity._api.proto import validator_pb2 as wire
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.record import Movement, movement_key
-from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import MAX_TEXT_CHARS
-from comity._contracts.kernel.typed_plates import plate_spellings, typed_vehicle
 from comity._contracts.queries import search
 
 _VEHICLE = "vehicle"
 # One more than the default page, whose reader looks ahead to see whether another page follows.
 _BATCH_RECORDS = 51
-# The plates that end in the typed text. Each costs a query.
-MAX_PLATES_COMPARED = 200
 
 
 class TripFilter(NamedTuple):
@@ -71,7 +67,7 @@ async def scan_trips(
         async for listed in planned_within(gateway, caller, wanted.period, after):
             yield listed.position, listed
         return
-    plates = await plates_meant(gateway, wanted.vehicle) if wanted.vehicle else []
+    plates = await plates_meant(gateway.pool, wanted.vehicle) if wanted.vehicle else []
     terms = [(_VEHICLE, plate) for plate in plates] if wanted.vehicle else [("ucr", wanted.ucr)]
     source = PeriodSource(gateway.pool, wanted.period, gateway.unreadable)
     more = True
@@ -109,29 +105,6 @@ async def trip_page(
         scanned += 1
         after = position.decode("latin-1")
     return found, None
-
-
-async def plates_meant(gateway: Gateway, typed: str) -> list[str]:
-    """Return the ids of the vehicles that have this plate. They may be other firms', so the caller is never told."""
-    with suppress(IdentifierError):
-        if typed_vehicle(typed) == typed:
-            return [typed]
-    folded = search.fold(typed)
-    fragment = folded[: search.FRAGMENT_CHARS]
-    plates: list[str] = []
-    vehicle = ""
-    for _query in range(MAX_PLATES_COMPARED):
-        # This key follows all the records of one vehicle, and precedes the next vehicle.
-        after = search.fragment_key(fragment, _VEHICLE, f"{vehicle}\x01")
-        reply = await gateway.pool.find(search.TEXT, folded, after, 1)
-        if not reply.found:
-            return plates
-        found_fragment, kind, vehicle, _ = search.split_position(reply.found[0].position)
-        if (found_fragment, kind) != (fragment, _VEHICLE):
-            return plates
-        if folded in map(search.fold, plate_spellings(vehicle)):
-            plates.append(vehicle)
-    raise Problem("bad_request", f"vehicle: expected a whole plate with its country, got {typed!r:.60}")
 
 
 async def _selected(

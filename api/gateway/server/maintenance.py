@@ -109,5 +109,5 @@ async def sweep_notices(gateway: Gateway, interval_s: float) -> None:
         for notices in (gateway.asking, gateway.attended, gateway.lane_board):
             with suppress(Problem, StorageUnavailable):  # already logged
                 await in_storage_thread(notices.sweep)
-        await remember_freed_trips(gateway)
+        await remember_freed_trips(gateway.holds)
         await asyncio.sleep(interval_s)

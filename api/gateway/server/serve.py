@@ -136,6 +136,7 @@ async def serve_gateway(
     try:
         await pool.start()
         await load_cursor_key(gateway, retry=False)
+        gateway.ledger_holds.begin()
         await grpc_server.start()
         listening = _listening(config, fronts, grpc_port)
         serving = [asyncio.create_task(_serve_http(front)) for front in fronts]

@@ -21,22 +21,15 @@ on the ledger or in Comity's backups. Gateways that share their storage show the
 from __future__ import annotations
 
 import base64
-import secrets
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from hashlib import sha256
 from typing import Any, Final
 
-import structlog
-
 from comity._api.gateway.files.notices import Notice, NoticeRules, NoticeStore
-from comity._api.gateway.holds.delivery import LaneHolds, TruckHoldOverview
-from comity._api.gateway.holds.hold import TruckHold, holds_naming
-from comity._api.gateway.holds.store import TruckHolds
 from comity._api.gateway.trucks.gate_alerts import MAX_LANES, MAX_LANES_PER_TERMINAL
-from comity._api.protocol.conditions import Observation
-from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_ORDERS_PER_LANE, SILENT_AFTER_S, is_alarm_hold
+from comity._api.protocol.lanes import MAX_ORDERS_PER_LANE, SILENT_AFTER_S
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.lane_steps import LANE_STEPS
 
@@ -49,10 +42,8 @@ _ORIGINS: Final = NoticeRules("lane_origin", 366 * 86_400.0, 10 * MAX_LANES, MAX
 _ORDERS: Final = NoticeRules("lane_order", 10.0, MAX_LANES, MAX_ORDERS_PER_LANE, "too many orders wait for this lane")
 _RECEIPTS: Final = NoticeRules("lane_receipt", 600.0, 100_000, 2_000, "too many orders within ten minutes")
 
-log = structlog.get_logger("comity.api.gateway.trucks.lane_board")
 
-
-def _key(terminal: str, lane: str) -> str:
+def lane_key(terminal: str, lane: str) -> str:
     return f"{terminal} {lane}"  # no id has a space
 
 
@@ -81,63 +72,26 @@ class LaneBoard:
         self, notices: NoticeStore, is_erased: Callable[[bytes], bool], clock_s: Callable[[], float] = time.time
     ) -> None:
         self._notices, self._is_erased, self._clock_s = notices, is_erased, clock_s
-        self.holds = TruckHolds(notices, clock_s)
 
-    def report(
-        self,
-        terminal: str,
-        status: dict[str, Any],
-        holds_for_yard: Callable[[Sequence[TruckHold]], list[TruckHold]] | None = None,
-    ) -> dict[str, Any]:
-        """Store a lane's state. Return its open orders, this side's holds, and the photos that it should upload.
-
-        For a yard, `holds_for_yard` selects what it may learn of the holds.
-        """
-        if holds_for_yard is not None:
-            status = status | {"sent_holds": [hold.id for hold in holds_for_yard(self.holds.all())]}
-        key, now_s, shown = _key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
+    def report(self, terminal: str, status: dict[str, Any]) -> dict[str, Any]:
+        """Store a lane's state. Return its open orders, and the photos that it should upload."""
+        key, now_s, shown = lane_key(terminal, status["lane"]), self._clock_s(), _photos_in(status)
         report = Notice(key, terminal, now_s, status)
         self._notices.put(_STATES, report)
         kept = self._notices.senders(_PHOTOS, now_s)
         for name in [name for name, sender in kept.items() if sender == key and name not in shown]:
             self._notices.remove_notice(_PHOTOS, name)
         wanted = [each for each in shown if each not in kept and not self._is_erased(bytes.fromhex(each))]
-        # The holds are read after the orders, so that no lane closes an alarm before it has the hold.
         orders = [each for each in self._notices.all(_ORDERS, now_s) if each.sender == key]
-        holds = self.holds.all()
-        try:
-            self._record_local_lifts(report, holds)
-        except Problem as problem:  # a lane must get its holds, and reports its lifts again
-            log.error("hold_not_updated", terminal=terminal, error=str(problem))
         return {
-            "holds": [
-                {
-                    "id": hold.id,
-                    "names": hold.names,
-                    "by": hold.by,
-                    "since_ms": int(hold.at_s * 1000),
-                    "entry": hold.entry,
-                }
-                for hold in (holds if holds_for_yard is None else holds_for_yard(holds))
-            ],
-            "lifted": self._lifted(
-                LaneHolds.of_report(report, now_s), {*status.get("holds", ())} - {hold.id for hold in holds}
-            ),
             "orders": [{"id": each.name, **each.content} for each in orders if each.name not in status["results"]],
             "wanted_photos": wanted[: max(0, MAX_PHOTOS - len(kept))],
             **({"replaced": True} if self._is_replaced(report) else {}),
         }
 
-    def _record_local_lifts(self, report: Notice, holds: Sequence[TruckHold]) -> None:
-        own = {hold.id: hold for hold in holds}
-        lifts = report.content.get("local_lifts")
-        # A lane that leaves this list out, or whose list is full, still says which of this gateway's holds it ignores.
-        if lifts is None or len(lifts) >= MAX_LOCAL_LIFTS:
-            ignored = [{"id": name, "reason": ""} for name in report.content.get("lifted_holds", ()) if name in own]
-            lifts = [*(lifts or ()), *ignored]
-        for lift in lifts:
-            hold = own.get(lift["id"]) or TruckHold.of_report(lift)
-            self.holds.record_lifted_at_lane(report, hold, lift["reason"])
+    def reports(self) -> list[Notice]:
+        """Return each lane's latest report."""
+        return self._notices.all(_STATES, self._clock_s())
 
     def _is_replaced(self, report: Notice) -> bool:
         """Return whether a lane has reported here with other data. The answer stays the same, in case it is lost."""
@@ -164,32 +118,12 @@ class LaneBoard:
                     truck["orders"] = _assumed_orders(truck)
             for name in ("holds", "lifted_holds", "other_holds", "local_lifts", "alarms", "created_ms"):
                 status.pop(name, None)
-            for name in ("stops", "unlisted_stops", "sent_holds"):
+            for name in ("stops", "unlisted_stops", "sent_holds", "heeds_current"):
                 status.pop(name, None)
             status["milestones"] = _milestones_at(status["step"])
             withheld: dict[str, Any] = {"trucks": [], "devices": []} if is_silent else {}
             rows.append({"terminal": notice.sender, **status, "age_ms": age_ms, "silent": is_silent, **withheld})
         return rows
-
-    def _lifted(self, lane: LaneHolds, hold_ids: set[str]) -> list[str]:
-        """Return those of a lane's holds that were lifted here: as this gateway's own, or as that lane reports them."""
-        ids = {hold_id: hold_id for hold_id in hold_ids}
-        ids |= {hold.lift_id: hold.id for hold in lane.others if hold.id in hold_ids}
-        return sorted({ids[name] for name in self.holds.lifted_among(ids)})
-
-    def hold_overview(self) -> TruckHoldOverview:
-        now_s = self._clock_s()
-        own = self.holds.all()
-        reports = sorted(self._notices.all(_STATES, now_s), key=lambda each: each.name)
-        lanes = [LaneHolds.of_report(report, now_s) for report in reports]
-        reported = {hold.lift_id: hold for lane in lanes for hold in lane.others}
-        lifted = self.holds.lifted_among({*reported, *(hold.id for hold in reported.values())})
-        known = {*(hold.id for hold in own), *lifted}
-        others = [hold for name, hold in reported.items() if known.isdisjoint((name, hold.id))]
-        return TruckHoldOverview(own, others, lanes)
-
-    def truck_hold_observations(self, gateway: str) -> list[Observation]:
-        return [*self.hold_overview().observations(gateway, self._clock_s())]
 
     def silence_alerts(self) -> list[dict[str, Any]]:
         """Return a gate's alert for each lane that has stopped reporting."""
@@ -203,7 +137,7 @@ class LaneBoard:
 
     def open_alarm(self, terminal: str, lane: str, since_ms: int) -> dict[str, Any] | None:
         """Return an alarm as its lane has last reported it, with the `milestones` of the trucks that may be there."""
-        report = self._notices.one(_STATES, _key(terminal, lane), self._clock_s())
+        report = self._notices.one(_STATES, lane_key(terminal, lane), self._clock_s())
         status = report.content if report else {}
         for alarm in status.get("alarms", ()):
             if alarm["since_ms"] == since_ms:
@@ -215,74 +149,39 @@ class LaneBoard:
         stored = self._notices.one(_RECEIPTS, order_id, self._clock_s())
         return stored.content if stored else None
 
+    def truck(self, terminal: str, lane: str, visit: int) -> dict[str, Any] | None:
+        """Return a visit's truck, or None if it has left. Raises Problem if the lane could not be given an order."""
+        status = next((row for row in self.lanes() if (row["terminal"], row["lane"]) == (terminal, lane)), None)
+        if status is None or status["silent"]:
+            raise Problem("bad_request", "lane: it does not report to this gateway now, so the order was not sent")
+        return next((truck for truck in status["trucks"] if truck["visit"] == visit), None)
+
+    def once(self, order_id: str, sender: str, receipt: dict[str, Any], act: Callable[[], None]) -> None:
+        """Carry out an order and keep its receipt, in one transaction, unless it has a receipt already."""
+        with self._notices._transaction("notices"):
+            if not self.receipt(order_id):
+                self._notices.put(_RECEIPTS, Notice(order_id, sender, self._clock_s(), receipt))
+                act()
+
     def order(
         self,
         terminal: str,
         lane: str,
         order: dict[str, Any],
-        names: Sequence[str] = (),
-        receipt: dict[str, Any] | None = None,
-    ) -> str:
-        """Leave an order for a lane, and return its id. A hold or its lift counts for every lane.
-
-        `names` are those that the ledger has for the order's truck. `close_alarm` holds them all. `receipt` has the
-        order's `id`, and is kept for a repetition.
-        """
-        status = next((row for row in self.lanes() if (row["terminal"], row["lane"]) == (terminal, lane)), None)
-        if status is None or status["silent"]:
-            raise Problem("bad_request", "lane: it does not report to this gateway now, so the order was not sent")
-        receipt = receipt or {"id": secrets.token_hex(8)}
-        name: str = receipt["id"]
-        truck = next((truck for truck in status["trucks"] if truck["visit"] == order.get("visit")), None)
-        with self._notices._transaction("notices"):
-            if self.receipt(name):
-                return name
-            self._notices.put(_RECEIPTS, Notice(name, _key(terminal, lane), self._clock_s(), receipt))
-            if order["order"] == "close_alarm":
-                self.holds.place_for_alarm(name, names, order["by"], order.get("reason", ""))
-            elif truck and truck["orders"] and order["movement"] in ("", truck["movement"]):
-                self._change_holds(name, order, truck, names)
-            holds_for_alarm = order["order"] == "close_alarm" and bool(names)
-            changes_holds = holds_for_alarm or order["order"] in ("hold", "release")
-            if changes_holds:  # the lane may be a warehouse's, and the reason is for customs
-                order = {field: value for field, value in order.items() if field != "reason"}
-            self._notices.put(_ORDERS, Notice(name, _key(terminal, lane), self._clock_s(), order))
-        return name
-
-    def lift_once(
-        self, order_id: str, receipt: dict[str, Any], holds: Sequence[TruckHold], officer: str, reason: str
+        receipt: dict[str, Any],
+        change_holds: Callable[[], None] | None = None,
     ) -> None:
-        """Lift holds by an order that needs no lane. A repetition must not lift those of a newer alarm."""
-        with self._notices._transaction("notices"):
-            if not self.receipt(order_id):
-                self._notices.put(_RECEIPTS, Notice(order_id, officer, self._clock_s(), receipt))
-                self.holds.lift([hold.lift_id for hold in holds], officer, reason, holds)
+        """Leave an order for a lane, together with what it does to the holds. `receipt` has the order's `id`."""
+        self.truck(terminal, lane, order.get("visit", 0))
+        if change_holds is not None:  # the lane may be a warehouse's, and the reason is for customs
+            order = {field: value for field, value in order.items() if field != "reason"}
 
-    def _change_holds(
-        self, order_id: str, order: Mapping[str, Any], truck: Mapping[str, Any], on_record: Sequence[str] = ()
-    ) -> None:
-        known_as = [truck["movement"], truck["vehicle"]]  # a report need not give `hold_names` or `holds`
-        if order["order"] == "hold":
-            for number, names in enumerate(truck.get("hold_names") or [known_as]):
-                # A lane that may not read the record names only its cameras' readings, which match no movement here.
-                with_plate = dict.fromkeys((*names, truck["vehicle"]))
-                self.holds.place(f"{order_id}-{number}", list(with_plate), order["by"], reason=order.get("reason", ""))
-        elif order["order"] == "release":
-            holds = self.hold_overview().holds
-            listed = truck.get("holds")
-            if listed is None:
-                listed = [hold.id for hold in holds_naming(holds, known_as)]
-            listed = [hold_id for hold_id in listed if hold_id in order.get("holds", listed)]
-            # The terminal chose those ids, so the hold of a movement or an alarm is lifted only if the officer saw it.
-            read = truck["read"]
-            seen = [read["vehicle"], read.get("trailer", ""), *read.get("containers", ())]
-            shown = holds_naming(holds, [*known_as, *on_record, *seen])
-            shown += [hold for hold in holds if not hold.movement and not is_alarm_hold(hold.id)]
-            known = {hold.id for hold in holds}
-            hold_ids = [hold.lift_id for hold in holds if hold.id in listed and hold in shown]
-            # Without its names, the lift of an alarm's hold could not become a task.
-            hold_ids += [hold_id for hold_id in listed if hold_id not in known and not is_alarm_hold(hold_id)]
-            self.holds.lift(hold_ids, order["by"], order.get("reason", ""), holds)
+        def act() -> None:
+            if change_holds is not None:
+                change_holds()
+            self._notices.put(_ORDERS, Notice(receipt["id"], lane_key(terminal, lane), self._clock_s(), order))
+
+        self.once(receipt["id"], lane_key(terminal, lane), receipt, act)
 
     def _lanes_showing(self, name: str) -> list[dict[str, Any]]:
         lanes = [each for each in self.lanes() if name in _photos_in(each)]
@@ -295,7 +194,7 @@ class LaneBoard:
         if sha256(photo).hexdigest() != name:
             raise Problem("attachment_differs", "the photo does not have the SHA-256 of its address")
         content = {"jpeg": base64.b64encode(photo).decode()}
-        self._notices.put(_PHOTOS, Notice(name, _key(terminal, lane["lane"]), self._clock_s(), content))
+        self._notices.put(_PHOTOS, Notice(name, lane_key(terminal, lane["lane"]), self._clock_s(), content))
 
     def photo(self, name: str) -> bytes:
         notice = self._notices.one(_PHOTOS, name, self._clock_s()) if self._lanes_showing(name) else None

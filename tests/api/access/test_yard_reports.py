@@ -67,8 +67,8 @@ def test_a_yard_cannot_ask_whether_a_truck_is_held_by_reporting_it(gateway):
 
 def test_a_wanted_plate_reaches_a_yard_once_its_trip_awaits_that_yard(gateway):
     order(gateway, "hold", truck=WANTED)
-    gateway.border.trip(gateway.border.declare(30), until="planned", vehicle=WANTED)
-    assert [hold["names"] for hold in report(gateway)["holds"]] == [[WANTED]]
+    mrn = gateway.border.trip(gateway.border.declare(30), until="planned", vehicle=WANTED)
+    assert sorted(hold["names"] for hold in report(gateway)["holds"]) == [[mrn], [WANTED]]
 
 
 def test_a_hold_on_a_cameras_reading_reaches_the_yard_of_a_similar_plate_without_its_other_names(gateway):

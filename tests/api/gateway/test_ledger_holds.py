@@ -112,7 +112,7 @@ def test_a_new_gateway_takes_over_only_the_holds_that_still_stop_a_trip(post):
 
 
 def test_a_lane_with_a_truck_gets_the_holds_of_a_confirmation_that_was_signed_elsewhere_a_moment_ago(post, monkeypatch):
-    monkeypatch.setattr("comity._api.gateway.routes.records.live_lanes._CATCH_UP_TIMEOUT_S", None)
+    monkeypatch.setattr(follower, "CATCH_UP_TIMEOUT_S", None)
     mrn = trip(post.border, "at_border")
     post.border.do("read", GATE, mrn, {"found": ["alarm of portal"]})
     post.border.answer(KZ, mrn, "confirmed")
@@ -124,19 +124,6 @@ def test_an_unreadable_trip_costs_only_its_own_plates(post, monkeypatch):
     post.border.do("incident", KZ, mrn, HOLD)
     monkeypatch.setattr(follower, "decode_movement", mock.Mock(side_effect=PlantedError))
     assert held_names(post) == {mrn}
-
-
-def test_a_full_gateway_says_so_and_places_the_signed_hold_once_there_is_room(post, monkeypatch):
-    monkeypatch.setattr(store, "_HELD", store._HELD._replace(max_notices=1))
-    monkeypatch.setattr("comity._api.gateway.holds.delivery.MAX_ORDINARY_HOLDS", 1)
-    other = trip(post.border, "started", vehicle=BEHIND, trailer=SPARE_TRAILER)
-    post.set_hold(other, True)
-    mrn = trip(post.border, "started")
-    raw = post.sign("incident", mrn, **HOLD).raw
-    assert post.request("POST", "statements", media_type="application/cose", content=raw).status_code == 503
-    assert [each.code for each in post.gateway.lane_board.truck_hold_observations("g")] == ["hold_undelivered"]
-    post.set_hold(other, False)
-    assert mrn in held_names(post)
 
 
 # ---- spreading
@@ -208,7 +195,7 @@ def test_a_recalls_hold_names_its_signer_and_reason_also_once_it_is_lifted(post)
     mrn = trip(post.border, "started")
     recall = hold_for_recall(post, mrn)
     post.ask(f"movements/{mrn}/hold", method="PUT", json={"held": True, "reason": f"recall {recall}"})
-    post.set_hold(mrn, False)
+    post.ask(f"movements/{mrn}/hold", method="PUT", json={"held": False, "unsettled": True})
     (lift,) = post.ask("lanes/holds?lifted_days=1")["lifted"]
     (hold,) = lift["holds"]
     assert hold.items() >= {"kind": "recall", "recall": recall, "signer": GATE, "reason": "It read low"}.items()
@@ -284,6 +271,7 @@ def test_an_error_in_one_held_trip_keeps_no_other_from_being_taken_over():
         for mrn in mrns:
             post.border.do("incident", KZ, mrn, HOLD)
         errors = [PlantedError, mock.DEFAULT]
+        post.border.wait(follower.READ_BACK_S + 1)
         with mock.patch.object(follower, "standing_stops", wraps=follower.standing_stops, side_effect=errors):
             post.restart()
         assert len(held_names(post).intersection(mrns)) == 1

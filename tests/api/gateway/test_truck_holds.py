@@ -9,10 +9,8 @@ import pytest
 from comity._api.connect.config import Routine, RoutineRule
 from comity._api.connect.routine import clerk
 from comity._api.connect.store import Store
-from comity._api.gateway.files.notices import NoticeStore
 from comity._api.gateway.files.storage.interfaces import StorageUnavailable
 from comity._api.gateway.holds.store import TruckHolds
-from comity._api.gateway.trucks.lane_board import LaneBoard
 from comity._api.protocol.problems import Problem
 from comity._nodes.cli.statements.truck_holds import settle_without_ledger
 from tests.api.gateway.document_support import problem
@@ -104,13 +102,12 @@ def test_resuming_one_trip_leaves_the_hold_on_the_vehicles_next_one(post):
 
 @from_departure
 @pytest.mark.parametrize(("step", "gets_pass"), [("load", False), ("offer", True)])
-def test_a_yard_gets_no_pass_for_a_held_truck(post, monkeypatch, step, gets_pass):
+def test_a_yard_gets_no_pass_for_a_held_truck(post, step, gets_pass):
     mrn = trip(post, "started")
     post.border.do("registry.assign_steps", KZ_REGISTRAR, GATE, {"steps": [step], "reason": "commissioned"})
-    monkeypatch.setattr(post.gateway, "crossing_pass", mock.AsyncMock(return_value=b"pass"))
-    assert post.request("GET", f"movements/{mrn}/pass", GATE).is_success
+    assert post.request_pass(mrn, GATE).is_success
     post.set_hold(mrn, True)
-    assert post.request("GET", f"movements/{mrn}/pass", GATE).is_success == gets_pass
+    assert post.request_pass(mrn, GATE).is_success == gets_pass
 
 
 def command(post, event, mrn, who="", **payload):
@@ -207,12 +204,11 @@ def test_a_signed_hold_is_acknowledged_only_once_it_is_stored(post, error):
 def test_a_gateway_that_has_never_read_the_holds_gives_passes_only_to_its_lanes(post, monkeypatch):
     mrn = trip(post, "started")
     post.set_hold(mrn, True)
-    monkeypatch.setattr(post.gateway, "crossing_pass", mock.AsyncMock(return_value=b"pass"))
-    monkeypatch.setattr(post.gateway.notices, "all", mock.Mock(side_effect=Problem("storage_unavailable")))
+    monkeypatch.setattr(post.gateway.notices, "senders", mock.Mock(side_effect=Problem("storage_unavailable")))
     monkeypatch.setattr(post.gateway.lane_board, "holds", TruckHolds(post.gateway.notices, lambda: 0))
     for path in ("pass", "obstacles"):
         assert problem(post.request("GET", f"movements/{mrn}/{path}", STEPPE)) == (503, "storage_unavailable")
-    assert post.request("GET", f"movements/{mrn}/pass", post.terminal).status_code == 200
+    assert post.request_pass(mrn, post.terminal).status_code == 200
     assert post.request("GET", f"view/escort/{mrn}").status_code == 200
 
 
@@ -232,25 +228,30 @@ def test_a_gateway_that_cannot_store_holds_says_so(post):
     assert "storage_unavailable" not in codes()
 
 
+@from_departure
 @pytest.mark.parametrize("names", [None, [["visit 5", "~118ABC18"], ["visit 5", "~778ABC18"]]])
-def test_an_ordered_hold_reaches_every_lane_and_outlasts_a_restart_and_years(tmp_path, names):
+def test_an_ordered_hold_reaches_every_lane_and_outlasts_a_restart_and_years(post, names):
     status = status_of(MRNS[0])
     truck = status["trucks"][0]
-    truck.update(hold_names=names, held=True, vehicle="" if names else truck["vehicle"])
-    order = {"order": "hold", "visit": 5, "movement": "", "by": KZ}
-    board = LaneBoard(NoticeStore(tmp_path, "kz"), lambda _: False, lambda: 1000)
-    board.report(GATE, status | {"holds": ["made up"]})
-    board.order(GATE, "1", order | {"visit": 4})
-    board.order(GATE, "1", order | {"movement": MRNS[1]})
-    order_id = board.order(GATE, "1", order)
-    board = LaneBoard(NoticeStore(tmp_path, "kz"), lambda _: False, lambda: 10**9)
-    board.sweep()
-    holds = {hold["id"]: hold["names"] for hold in board.report(GATE, status | {"lane": "2"})["holds"]}
+    truck.update(hold_names=names or [], held=True, vehicle="" if names else truck["vehicle"])
+
+    def order(**changes):
+        body = {"terminal": GATE, "lane": "1", "order": "hold", "visit": 5} | changes
+        return post.ask("lanes/orders", method="POST", json=body)["id"]
+
+    post.report(status | {"holds": ["made up"]})
+    order(visit=4)
+    order(movement=MRNS[1])
+    order_id = order()
+    post.border.now_ms += 10**11
+    post.restart()
+    post.gateway.lane_board.sweep()
+    holds = {hold["id"]: hold["names"] for hold in post.report(status | {"lane": "2"})["holds"]}
     assert holds == {f"{order_id}-{n}": entry for n, entry in enumerate(names or [[MRNS[0], truck["vehicle"]]])}
     truck["holds"] = names and [*holds]
-    board.report(GATE, status | {"lane": "2"})
-    board.order(GATE, "2", order | {"order": "release"})
-    answer = board.report(GATE, status | {"holds": [*holds]})
+    post.report(status | {"lane": "2"})
+    order(lane="2", order="release")
+    answer = post.report(status | {"holds": [*holds]})
     assert (answer["holds"], answer["lifted"]) == ([], [*holds])
 
 
@@ -299,6 +300,8 @@ def test_another_gateways_hold_is_seen_and_lifted_but_not_passed_on(post, is_sig
     mrn = trip(post)
     if is_signed:
         post.border.do("incident", post.officer, mrn, HOLD)
+        post.follow()
+        post.set_hold(mrn, False)
     other = {"id": "h", "names": [mrn], "by": post.officer, "since_ms": post.border.now_ms - 5000}
     status = status_of(mrn) | {"holds": ["h"], "other_holds": [other]}
     assert post.report(status)["holds"] == []

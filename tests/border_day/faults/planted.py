@@ -11,9 +11,9 @@ from comity._api.bridge.lane.core.tracker import VisitTracker
 from comity._api.bridge.lane.shell import status
 from comity._api.bridge.lane.shell.lane import Lane
 from comity._api.bridge.lane.shell.status import StatusReporter
+from comity._api.gateway.holds.follower import LedgerHolds
 from comity._api.gateway.holds.hold import holds_lifted_by
 from comity._api.gateway.holds.store import TruckHolds
-from comity._api.gateway.trucks.lane_board import LaneBoard
 
 BUGS = {
     "a restart needs no new reading": (VisitTracker.restart, "self.require_reading()", "pass"),
@@ -42,14 +42,15 @@ BUGS = {
 }
 # Only the stories about alarms and holds have real gateways.
 ALARM_BUGS = {
-    "a gateway holds no named truck": (LaneBoard.order, "place_for_alarm(name, names,", "place_for_alarm(name, (),"),
+    "a gateway holds no named truck": (TruckHolds.place_for_alarm, "[*names]", "[]"),
     "a lane keeps its hold to itself": (status._hold_status, "if hold.alarm else", "if False else"),
     "a replaced lane starts open": (alarms.note_replacement, 'note(lane, "replaced lane", "")', "pass"),
 }
 HOLD_BUGS = {
     "resuming lifts a recall's hold": (holds_lifted_by, 'hold.kind == "officer"', 'hold.kind != "alarm"'),
     "a hold does not spread": (TruckHolds.spread, "for hold in holds:", "for hold in ():"),
-    "a gateway forgets its position": (TruckHolds.log_position, "if stored else", "if False else"),
+    "a gateway reads nothing back": (LedgerHolds._begin_restoring, "- READ_BACK_S", "+ READ_BACK_S"),
+    "a lane takes any list for current": (StatusReporter.report, 'not answer.get("current", True)', "False"),
 }
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.border_day.faults.alarm_simulation import ESCAPE, play_alarm
 from tests.border_day.faults.alarm_story import AlarmStory, around_an_alarm
-from tests.border_day.faults.hold_simulation import HoldStory, around_a_hold, play_hold
+from tests.border_day.faults.hold_simulation import FAULTS, HoldStory, around_a_hold, play_hold
 from tests.border_day.faults.planted import ALARM_BUGS, BUGS, HOLD_BUGS, planted
 from tests.border_day.faults.simulation import play
 from tests.border_day.faults.story import poorly_equipped, shrink, well_equipped, with_ideal_devices
@@ -26,7 +26,8 @@ ALARM_STORIES = {
 HOLD_STORIES = {
     "resuming lifts a recall's hold": {"placings": ("recall",), "moves": ("reseal",)},
     "a hold does not spread": {"placings": ("plate",), "moves": ("new tractor",)},
-    "a gateway forgets its position": {"placings": ("alarm elsewhere",), "down": (0, 1)},
+    "a gateway reads nothing back": {"placings": ("alarm elsewhere",), "fault": "empty storage"},
+    "a lane takes any list for current": {"placings": ("alarm elsewhere",), "fault": "lag"},
 }
 
 
@@ -102,6 +103,15 @@ def test_no_held_load_crosses_and_no_other_truck_is_stopped():
     for played in (play_hold(around_a_hold(seed)) for seed in range(8)):
         assert played.violation is None, played.story
         assert not any(played.stopped_needlessly), played.story
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("placing", ["signed elsewhere", "alarm elsewhere"])
+def test_a_signed_hold_outlasts_each_fault_of_the_gateways(placing, fault):
+    played = play_hold(HoldStory(0, placings=(placing,), moves=("new trip",), fault=fault))
+
+    assert played.violation is None
+    assert not any(played.stopped_needlessly)
 
 
 @pytest.mark.parametrize("bug", HOLD_BUGS)

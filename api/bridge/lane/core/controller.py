@@ -11,6 +11,7 @@ The barrier opens once, when a proof that both authorities have cosigned shows
 | the lane has [an open alarm](docs/reference/holds.md#an-open-alarm) | an officer closes it |
 | [another system](#other-systems) has refused the truck, or not approved it | it answers `yes` |
 | [a hold](docs/reference/holds.md) or `comity bridge stop` names the truck | that is lifted. It also applies offline |
+| its gateways are [behind the log](docs/reference/holds.md#a-gateway-that-is-behind) | one has caught up |
 | the ledger has rejected the lane's statement | a retry succeeds, on a new reading or after 60 seconds |
 | the lane's hardware token is unavailable | the token is back |
 | the ledger lacks the previous release's contract versions | registrars [activate them](docs/guides/upgrade.md) |

@@ -22,11 +22,11 @@ from comity._api.client.errors import ProblemError, Unreachable
 from comity._api.client.exchange import ClientError
 from comity._api.client.http import AsyncClient
 from comity._api.protocol.lanes import (
-    MAX_HOLDS,
     MAX_LOCAL_LIFTS,
     MAX_LOCAL_STOPS,
     MAX_OTHER_HOLDS,
     MAX_REASON_CHARS,
+    MAX_REPORTED_HOLDS,
     SILENT_AFTER_S,
 )
 from comity._api.protocol.plates import Relation
@@ -109,12 +109,18 @@ def report_to_all(lane: Lane, reporters: Sequence[StatusReporter]) -> None:
         due = [each for each in reporters if (even_if_current or not each.is_current) and not each.is_down_alone]
         reports = (reporter.refresh_holds(even_if_current=even_if_current) for reporter in due)
         results = await asyncio.gather(*reports, return_exceptions=True)
+        require_current_holds()
         has_recent_holds = not even_if_current and any(reporter.is_current for reporter in reporters)
         for error in filter(None, results):
             if not (isinstance(error, ClientError) and has_recent_holds):
                 raise error
 
+    def require_current_holds() -> None:
+        if any(each.is_behind for each in reporters) and not any(each.is_current for each in reporters):
+            raise ClientError("its gateway is still reading the log, and does not know which trucks are held")
+
     lane.refresh_holds = refresh_holds
+    lane.require_current_holds = require_current_holds
     for reporter in reporters:
         reporter.peers = reporters
 
@@ -132,12 +138,13 @@ class StatusReporter:
         self._failed_ms: int | None = None  # when the last report began, if it has failed
         self._listed: Collection[str] = ()  # the ids of this gateway's holds
         self.error: Exception | None = None  # why the last regular report has failed
+        self.is_behind = False  # whether its last answer may have lacked signed holds
         self.peers: Sequence[StatusReporter] = (self,)
-        lane.refresh_holds = self.refresh_holds
+        report_to_all(lane, self.peers)
 
     @property
     def is_current(self) -> bool:
-        return not has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S)
+        return not self.is_behind and not has_lasted(self._answered_ms, self._lane.clock_ms(), SILENT_AFTER_S)
 
     @property
     def is_down_alone(self) -> bool:
@@ -165,8 +172,10 @@ class StatusReporter:
         others = [name for name in holds if name not in self._listed and name not in lifted]
         others.sort(key=lambda name: holds[name].alarm is None)  # no other lane could pass these on
         return {
-            "holds": [*lane.state.holds][:MAX_HOLDS],
-            "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_HOLDS],
+            # Those that this gateway no longer lists come first, because the lane must hear whether they were lifted.
+            "holds": sorted(holds, key=lambda name: name in self._listed)[:MAX_REPORTED_HOLDS],
+            "heeds_current": True,
+            "lifted_holds": sorted(lifted.intersection(self._listed))[:MAX_REPORTED_HOLDS],
             "other_holds": [_hold_status(name, holds[name]) for name in others[:MAX_OTHER_HOLDS]],
             "local_lifts": self._local_lifts(),
         }
@@ -221,7 +230,10 @@ class StatusReporter:
             answer = await with_timeout(self._link._report_lane(status))
         except ClientError:
             self._failed_ms = began_ms
+            if self.is_behind:  # from now on this is an outage, and the earlier answer does not count
+                self.is_behind, self._answered_ms = False, 0
             raise
+        self.is_behind = not answer.get("current", True)
         if not self.is_current or self._failed_ms is not None:
             self._reached_ms = began_ms
         self._failed_ms = None

@@ -17,7 +17,7 @@ from comity._api.documents.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.opening import PROBLEMS
-from comity._api.gateway.holds.answers import HELD_HERE, hold_on
+from comity._api.gateway.holds.answers import HELD_HERE, is_held
 from comity._api.gateway.models.examples import EXAMPLE_UCR
 from comity._api.gateway.models.official_documents import DocumentCheck, DocumentKinds, Obstacles, RequiredDocuments
 from comity._api.gateway.records.trips import movements_naming
@@ -287,11 +287,15 @@ async def _may_see_documents(gateway: Gateway, caller: Principal, ucr: str, carr
         "movement."
     ),
     response_model=Obstacles,
-    responses={**_COVERAGE_RESPONSES, 200: example({"may_cross": False, "obstacles": [_OBSTACLE]})},
+    responses={
+        **_COVERAGE_RESPONSES,
+        **problems("holds_not_current", "storage_unavailable", "validators_unreachable"),
+        200: example({"may_cross": False, "obstacles": [_OBSTACLE]}),
+    },
 )
 async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: MovementViewer) -> Response:
     time_ms = _now_ms(gateway)
-    holds = await gateway.lane_board.holds.known()
+    is_held_here = await is_held(gateway.holds, mrn)
 
     def read(working: WorkingSet, parameters: Parameters) -> dict[str, Any]:
         record = _found(load_movement(working, mrn))
@@ -306,7 +310,7 @@ async def get_movement_obstacles(mrn: MrnInPath, gateway: GatewayDep, caller: Mo
             }
             for each in crossing_obstacles(working, parameters, time_ms, record)
         ]
-        if hold_on(holds, record):
+        if is_held_here:
             held = {"kind": CUSTOMS_HOLD, "outcome": "may_not_pass", "meaning": HELD_HERE}
             obstacles.append({**held, "subject": None, "summary": None, "detail": None})
         return {"may_cross": not obstacles if awaits_crossing(working, record) else None, "obstacles": obstacles}

@@ -13,6 +13,7 @@ from fastapi.responses import Response
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.expiry import ExpiryTime, expiring_soon
 from comity._api.gateway.health import redact_state
+from comity._api.gateway.holds.follower import NOT_CURRENT
 from comity._api.gateway.models.examples import EXAMPLE_STATUS
 from comity._api.gateway.models.network import Health, NetworkStatus
 from comity._api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
@@ -22,6 +23,17 @@ from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import audience_of
 
 router = APIRouter(tags=["status"])
+
+
+def _readiness(gateway: Gateway) -> dict[str, Any]:
+    best = gateway.pool.best_status()
+    if best is None:
+        return {"state": gateway._health.without_validators(), "state_code": "no_validator", "ready": False}
+    is_ready = best.ready and not best.halted
+    if is_ready and gateway.ledger_holds.is_behind:
+        return {"state": NOT_CURRENT, "state_code": "holds_not_current", "ready": False}
+    code = best.state_code or ("ready" if best.ready else "unknown")
+    return {"state": redact_state(best.state), "state_code": code, "ready": is_ready}
 
 
 def network_status(gateway: Gateway) -> dict[str, Any]:
@@ -66,9 +78,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "release": gateway._release,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
         "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
-        "state": redact_state(best.state) if best else gateway._health.without_validators(),
-        "state_code": (best.state_code or ("ready" if best.ready else "unknown")) if best else "no_validator",
-        "ready": best is not None and best.ready and not best.halted,
+        **_readiness(gateway),
         "conditions": [asdict(each) for each in gateway._health.conditions()],
         "size": best.size if best else 0,
         "height": best.height if best else 0,

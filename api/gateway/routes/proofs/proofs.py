@@ -5,13 +5,14 @@ Statement proofs are in `api.gateway.routes.log.statements`, and crossing certif
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity._api.gateway.core import STATUS_PROOF_TYPE
-from comity._api.gateway.holds.answers import refuse_pass_if_held
+from comity._api.gateway.holds.answers import pass_unless_held
 from comity._api.gateway.routes.callers import AnyParticipant, DeclarationViewer, MovementViewer
 from comity._api.gateway.routes.common import AUTHENTICATION, COSE, NO_STORE, GatewayDep, problems
 from comity._api.gateway.routes.log.statements import StatementId, statement_id_of
@@ -160,7 +161,12 @@ async def status_proof_response(gateway: GatewayDep, key: str) -> Response:
     responses={
         **_bytes(PASS_TYPE, "Crossing pass"),
         **problems(
-            *_COMMON_PROBLEMS, "may_not_pass", "state_not_final", "authority_unreachable", "validators_unreachable"
+            *_COMMON_PROBLEMS,
+            "may_not_pass",
+            "holds_not_current",
+            "state_not_final",
+            "authority_unreachable",
+            "validators_unreachable",
         ),
     },
 )
@@ -185,5 +191,5 @@ async def get_pass(
     except Problem as problem:
         if problem.code != "not_found" or form < 3 or not await gateway.access.expects_to_accept(caller, mrn):
             raise
-    await refuse_pass_if_held(gateway, caller, mrn)
-    return Response(await gateway.crossing_pass(mrn, form), media_type=PASS_TYPE, headers=NO_STORE)
+    raw = await pass_unless_held(gateway.holds, caller, mrn, partial(gateway.crossing_pass, form=form))
+    return Response(raw, media_type=PASS_TYPE, headers=NO_STORE)

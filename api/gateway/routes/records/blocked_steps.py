@@ -8,7 +8,7 @@ from typing import Any
 
 from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
-from comity._api.gateway.holds.answers import hold_on, truck_hold_fields, truck_holds_seen_by
+from comity._api.gateway.holds.answers import truck_hold_fields, truck_holds_seen_by
 from comity._api.gateway.records.summaries import Found
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.protocol.lanes import CUSTOMS_HOLD
@@ -33,9 +33,9 @@ async def add_obstacles(
     trucks = [(row, record) for row, (_, record, _) in zip(rows, found, strict=True) if isinstance(record, Movement)]
     if not trucks:
         return
-    holds = await truck_holds_seen_by(gateway, caller)
+    holds = await truck_holds_seen_by(gateway.holds, caller)
     for row, record in trucks:
-        row.update(truck_hold_fields(gateway, caller, holds, record))
+        row.update(truck_hold_fields(gateway.holds, caller, holds, record))
     waiting = [(row, record) for row, record in trucks if _awaits_step(row, record)]
     lists = await obstacles_of(gateway, caller, [record for _, record in waiting])
     for (row, _), obstacles in zip(waiting, lists, strict=True):
@@ -48,9 +48,9 @@ async def obstacles_of(gateway: Gateway, caller: Principal, records: Sequence[Mo
         return []
     time_ms = int(gateway.access.now_s * 1000)
     lists = await evaluate(gateway, lambda working, parameters: _obstacles(working, parameters, time_ms, records))
-    holds = (await truck_holds_seen_by(gateway, caller)).holds
+    holds = await truck_holds_seen_by(gateway.holds, caller)
     for record, obstacles in zip(records, lists, strict=True):
-        if hold_on(holds, record) and (step := _STEP_IN_PHASE.get(timeline_of(record).phase)):
+        if holds.on(record) and (step := _STEP_IN_PHASE.get(timeline_of(record).phase)):
             unused = dict.fromkeys(("subject", "summary", "recognition_by", "version"))
             obstacles.append({"event": step, "kind": CUSTOMS_HOLD, **unused})
     hidden = {} if caller.sees_all else {"recognition_by": None, "version": None}

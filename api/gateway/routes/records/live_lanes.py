@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import hashlib
 import json
 import secrets
-from contextlib import suppress
 from typing import Annotated, Any, cast
 
 from fastapi import APIRouter, Header, Path, Request
@@ -15,15 +13,15 @@ from pydantic import BaseModel
 
 from comity._api.documents.attachments.kinds import PHOTO, check_photo
 from comity._api.gateway.access.audiences import OWN_OFFICERS
+from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.core import Gateway
 from comity._api.gateway.files.storage.threads import read_for_lanes, write_for_lanes
-from comity._api.gateway.holds.alarms import close_alarm, take_over_holds
-from comity._api.gateway.holds.answers import holds_on
-from comity._api.gateway.holds.hold import TruckHold, identifiers_of, recall_in
+from comity._api.gateway.holds import follower
+from comity._api.gateway.holds.alarms import take_over_holds
 from comity._api.gateway.holds.listing import remember_freed_trips
+from comity._api.gateway.holds.orders import give_order, set_hold
 from comity._api.gateway.models import lanes as models
 from comity._api.gateway.models.examples import EXAMPLE_MRN
-from comity._api.gateway.records.recalls import find_recall
 from comity._api.gateway.routes.callers import MovementViewer, OwnOfficer, OwnTerminal
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -41,13 +39,12 @@ from comity._api.gateway.routes.records.yard_reports import take_yard_report
 from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.subjects import MrnInPath
-from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES, is_alarm_hold
+from comity._api.protocol.lanes import MAX_LIVE_PHOTO_BYTES
 from comity._api.protocol.problems import Problem
 from comity._contracts.escort.base.guards import may_act_on_route
 from comity._contracts.escort.record import Movement, load_movement
-from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.identifiers import parse_mrn
 from comity._contracts.kernel.machine import Issuer
-from comity._contracts.kernel.typed_plates import typed_vehicle
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.proofs.expected_trucks import plate_rows
 from comity._contracts.queries.lists import UNDER_WAY
@@ -55,10 +52,8 @@ from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import CUSTOMS_STEPS
 from comity._ledger.errors import Malformed
 
-MAX_STATUS_BYTES = 256 * 1024
+MAX_STATUS_BYTES = 4 * 1024 * 1024
 MAX_ORDER_BYTES = 8 * 1024
-# A lane must get its holds even if the validators give no answer.
-_CATCH_UP_TIMEOUT_S = 1.0
 _REPETITION_S = 10
 
 router = APIRouter(tags=["gates"])
@@ -105,25 +100,29 @@ def _body(model: type[BaseModel], value: dict[str, Any]) -> dict[str, Any]:
     response_model=models.LaneAnswer,
     responses={
         200: example({"orders": [{"id": "5c1d" * 4, "by": "kz-kgd/officer", **_ORDER}], "wanted_photos": []}),
-        **problems(*_WRITING),
+        **problems(*_WRITING, "may_not_pass"),
     },
 )
 async def report_lane_status(request: Request, gateway: GatewayDep, caller: OwnTerminal) -> Response:
     status = await read_model(request, models.LaneStatus, MAX_STATUS_BYTES)
-    if status.trucks:  # the lane may just have read a statement that holds one of them
-        with suppress(Problem, OSError):
-            async with asyncio.timeout(_CATCH_UP_TIMEOUT_S):
-                await gateway.ledger_holds.catch_up()
-    if caller.is_yard:
-        return json_response(await take_yard_report(gateway, caller, status), 200, NO_STORE)
+    # The lane may just have read a statement that holds its truck.
+    is_current = await gateway.ledger_holds.is_current(follower.CATCH_UP_TIMEOUT_S)
+    if not is_current and not status.heeds_current:
+        # With a status of 503, a lane of 0.13.0 would assume an outage, and open for a pass.
+        raise Problem("may_not_pass", "this gateway is still reading the log, and may lack holds")
+    answer = await (take_yard_report if caller.is_yard else _take_customs_report)(gateway, caller, status)
+    return json_response(answer | {"current": is_current}, 200, NO_STORE)
+
+
+async def _take_customs_report(gateway: Gateway, caller: Principal, status: models.LaneStatus) -> dict[str, Any]:
     answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
     unknown_here = [hold for hold in status.other_holds if hold.id not in answer["lifted"]]
     # A terminal without steps counts as customs. If it says itself that it takes no step of theirs, it is believed.
     may_hold_everywhere = bool(caller.steps) or status.step in CUSTOMS_STEPS
-    if may_hold_everywhere and await take_over_holds(gateway, caller, unknown_here):
+    if may_hold_everywhere and await take_over_holds(gateway.holds, caller, unknown_here):
         # The truck may stand in this very lane, behind another tractor.
         answer = await write_for_lanes(gateway.lane_board.report, caller.id, status.model_dump())
-    return json_response(answer, 200, NO_STORE)
+    return answer
 
 
 @router.get(
@@ -160,7 +159,7 @@ async def list_live_lanes(gateway: GatewayDep, caller: OwnOfficer, post: PostDep
     ),
     openapi_extra=_body(models.OrderRequest, {**_LANE, **_ORDER}),
     response_model=models.OrderReceipt,
-    responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING, "bad_identifier")},
+    responses={200: example({"id": "5c1d" * 4}), **problems(*_WRITING, "bad_identifier", "recall_unsettled")},
 )
 async def order_lane(
     request: Request,
@@ -184,61 +183,10 @@ async def order_lane(
     # A key that is used again for another order, or by another officer, must not swallow that order.
     ids = [hashlib.sha256(json.dumps([caller.id, key, given.model_dump()]).encode()).hexdigest()[:16] for key in keys]
     receipts = [await read_for_lanes(gateway.lane_board.receipt, order_id) for order_id in ids]
-    receipt = next(filter(None, receipts), None) or await _give(gateway, given, order, ids[-1])
+    receipt = next(filter(None, receipts), None) or await give_order(gateway.holds, given, order, ids[-1])
     if given.order == "release":
-        await remember_freed_trips(gateway)
+        await remember_freed_trips(gateway.holds)
     return json_response(receipt, 200, NO_STORE)
-
-
-async def _give(gateway: Gateway, given: models.OrderRequest, order: dict[str, Any], order_id: str) -> dict[str, Any]:
-    if given.order == "close_alarm":
-        return await close_alarm(gateway, given, order, order_id)
-    holds_plate = given.order == "hold" and not (given.terminal or given.movement)
-    may_name_truck = holds_plate or given.order == "release"
-    if given.unexpected or given.harmless or given.dry_run or (given.truck and not may_name_truck):
-        raise Problem("bad_request", "truck, unexpected, harmless and dry_run: expected only with close_alarm")
-    if holds_plate:
-        await _hold_plate(gateway, order["by"], given, order_id)
-        return {"id": order_id}
-    if given.truck or not given.terminal:
-        receipt = {"id": ""}
-        holds = await _holds_to_lift(gateway, given)
-        await write_for_lanes(gateway.lane_board.lift_once, order_id, receipt, holds, order["by"], given.reason)
-        return receipt
-    names = await _names_on_record(gateway, given.movement) if given.order == "release" and given.movement else []
-    receipt = {"id": order_id}
-    await write_for_lanes(gateway.lane_board.order, given.terminal, given.lane, order, names, receipt)
-    return receipt
-
-
-async def _hold_plate(gateway: Gateway, officer: str, given: models.OrderRequest, hold_id: str) -> None:
-    try:
-        plate = typed_vehicle(given.truck)
-    except IdentifierError as error:
-        raise Problem("bad_identifier", f"truck: {error}") from error
-    await write_for_lanes(gateway.lane_board.holds.place, hold_id, [plate], officer, reason=given.reason)
-
-
-async def _holds_to_lift(gateway: Gateway, given: models.OrderRequest) -> list[TruckHold]:
-    """Return the holds that an officer has reviewed, or those of alarms on one name, such as a mistyped plate."""
-    store = gateway.lane_board.holds
-    holds = (await read_for_lanes(gateway.lane_board.hold_overview)).holds
-    if given.holds:
-        holds = [hold for hold in holds if hold.id in given.holds]
-        if not holds and not await read_for_lanes(store.lifted_among, given.holds):
-            raise Problem("not_found", "holds: none of these is in force")
-    else:
-        holds = [hold for hold in holds if is_alarm_hold(hold.id) and given.truck in hold.names]
-        if not holds:
-            raise Problem("not_found", f"no alarm holds {given.truck!r:.60}")
-    return holds
-
-
-async def _names_on_record(gateway: Gateway, mrn: str) -> list[str]:
-    with suppress(Problem):  # a hold can be lifted without the ledger
-        record = await evaluate(gateway, lambda working, _: load_movement(working, mrn))
-        return identifiers_of(record) if record else []
-    return []
 
 
 async def _movement_to_hold(gateway: Gateway, mrn: str) -> Movement:
@@ -257,25 +205,16 @@ async def _movement_to_hold(gateway: Gateway, mrn: str) -> Movement:
         "An officer of this gateway's authority uses it to keep a truck from passing this side's lanes. The hold is "
         "stored at the gateway and not on the ledger, so it works while the other side is unreachable. An officer's "
         "signed incident `customs_hold` also places such a hold, and a signed `resume` lifts it, once the ledger has "
-        "accepted them. No statement lifts the hold of a `recall`. `held: false` lifts every hold on the trip."
+        "accepted them. No statement lifts the hold of a `recall`. `held: false` lifts every hold on the trip, or none."
     ),
     openapi_extra=_body(models.HoldRequest, {"held": True}),
     response_model=models.HoldState,
-    responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier")},
+    responses={200: example({"held": True}), **problems(*_WRITING, "bad_identifier", "recall_unsettled")},
 )
 async def set_truck_hold(mrn: MrnInPath, request: Request, gateway: GatewayDep, caller: OwnOfficer) -> Response:
     record = await _movement_to_hold(gateway, mrn)
     wanted = await read_model(request, models.HoldRequest, MAX_ORDER_BYTES)
-    holds = gateway.lane_board.holds
-    if wanted.held and (recall_id := wanted.recall or recall_in(wanted.reason)):
-        recall = await find_recall(gateway, bytes.fromhex(recall_id))
-        await write_for_lanes(holds.place_for_recall, recall.facts, record, caller.id)
-    elif wanted.held:
-        await write_for_lanes(holds.place, secrets.token_hex(8), identifiers_of(record), caller.id, wanted.reason)
-    else:
-        placed = holds_on((await read_for_lanes(gateway.lane_board.hold_overview)).holds, record)
-        await write_for_lanes(holds.lift, [hold.lift_id for hold in placed], caller.id, wanted.reason, placed)
-        await remember_freed_trips(gateway)
+    await set_hold(gateway.holds, record, wanted, caller.id)
     return json_response({"held": wanted.held}, 200, NO_STORE)
 
 

@@ -13,7 +13,7 @@ from comity._api.gateway.models.examples import EXAMPLE_ID
 from comity._api.gateway.models.recalls import RecalledTripPage, RecallPage, ReliancePage
 from comity._api.gateway.records.lists import listed_records, viewers_of
 from comity._api.gateway.records.periods import PeriodOrDaysDep
-from comity._api.gateway.records.recalls import RecallState, active_keys, find_recall, reviewed_list
+from comity._api.gateway.records.recalls import RecallState, active_keys, reviewed_list
 from comity._api.gateway.records.reliance import RelianceQuery, reliance_page
 from comity._api.gateway.records.summaries import found_by_key, visible_to
 from comity._api.gateway.routes.callers import AnyParticipant, CustomsOrAuditor
@@ -27,6 +27,7 @@ from comity._api.gateway.routes.common import (
 )
 from comity._api.gateway.routes.paging import Limit, encode_cursor, list_response, page_size, position_of
 from comity._api.gateway.routes.records.work import AllowedActions
+from comity._api.gateway.upstream.recalls import find_recall
 from comity._api.gateway.upstream.set_aside import may_lack_records
 from comity._api.protocol.problems import Problem
 from comity._contracts.kernel.machine import OFFICER
@@ -137,7 +138,7 @@ async def get_recall(
 ) -> Response:
     if cursor:
         raise Problem("bad_cursor")
-    state = RecallState(gateway, caller, await find_recall(gateway, bytes.fromhex(recall_id)))
+    state = RecallState(gateway, caller, await find_recall(gateway.pool, bytes.fromhex(recall_id)))
     mrns = [mrn for mrn in dict.fromkeys(among.split(",")) if mrn]
     page = await state.due(step, mrns, hold, leave_out) if step else await state.read(mrns if among else None)
     return json_response(page, 200, NO_STORE)

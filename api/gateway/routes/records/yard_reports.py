@@ -34,7 +34,7 @@ async def take_yard_report(gateway: Gateway, yard: Principal, status: LaneStatus
     keys = {movement_key(mrn) for truck in status.trucks for mrn in (truck.movement, truck.claimed_movement) if mrn}
     trips = await visible_movements(gateway, yard, await gateway.pool.records(sorted(keys))) if keys else {}
     overview = await read_for_lanes(gateway.lane_board.hold_overview)
-    stored_ids = {hold.id for hold in overview.own}
+    stored_ids = overview.own.by_id.keys()
     of_customs = [hold for hold in overview.holds if hold.by != yard.id]
     own_ids = {hold.id for hold in status.other_holds} - {hold.id for hold in of_customs}
 
@@ -46,7 +46,7 @@ async def take_yard_report(gateway: Gateway, yard: Principal, status: LaneStatus
         report["local_lifts"] = [lift for lift in report["local_lifts"] if lift["id"] in stored_ids]
 
     names = {name for trip in trips.values() for name in _names_at_yard(yard, trip, now_s)}
-    names |= await _names_of_open_trips(gateway, yard) if overview.own else set()
+    names |= await _names_of_open_trips(gateway, yard) if stored_ids else set()
 
     def holds_for_yard(holds: Sequence[TruckHold]) -> list[TruckHold]:
         spellings = spellings_of([*names])

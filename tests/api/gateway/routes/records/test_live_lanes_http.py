@@ -22,7 +22,7 @@ async def test_an_order_reaches_its_lane_until_the_lane_has_answered(running):
         return await running.http.post("/v1/lanes/orders", headers=running.auth(OFFICER), json=given)
 
     assert (await order()).status_code == 400
-    assert (await report()).json() == {"holds": [], "lifted": [], "orders": [], "wanted_photos": [LANE_PHOTO]}
+    assert (await report()).json() == {"holds": [], "current": True, "lifted": [], "orders": [], "wanted_photos": [LANE_PHOTO]}
     assert (await order(order="open")).status_code == 400
     name = (await order()).json()["id"]
     assert (await report(lane="2")).json()["orders"] == []
@@ -37,7 +37,7 @@ def test_a_silent_lane_shows_nothing_and_a_late_order_is_not_delivered():
     now_s = [1000.0]
     board = LaneBoard(NoticeStore(), lambda _: False, lambda: now_s[0])
     board.report(GATE, status_of(MRNS[0]))
-    board.order(GATE, "1", {"order": "aside"})
+    board.order(GATE, "1", {"order": "aside"}, {"id": "1"})
     now_s[0] += 7
     assert board.lanes()[0]["trucks"][0]["waited_ms"] == 37_000  # although the lane's clock is wrong
     now_s[0] += 3
