@@ -15,7 +15,9 @@ async def plan_truck(cast, scenario, number, plate=""):
         terms["vehicle"] = marks["plate"] = plate
     mrn = trucks.with_check_digit(f"{time.strftime('%y')}KZBKT{number:09}J")
     terms |= {"manned": True, "tare_g": trucks.TARE_KG * 1000, "carrier": trucks.CARRIER, "receiver": trucks.CARRIER}
-    await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT"))
+    way = pilot_corridor().plan_fields("KZ/BAKHTY", "CNBKT")
+    route = [trucks.YARD_PLACES[trucks.YARD], *way["route"], trucks.YARD_PLACES[trucks.TERMINAL]]
+    await cast.say(trucks.KZ_SYSTEM, "escort.plan", mrn, terms | way | {"route": route})
     return trucks.Truck(mrn, marks)
 
 
