@@ -44,7 +44,7 @@ services:
       - ./network/gateways/kz-kgd-gateway-2:/network:ro
       - ./network/gateways/kz-kgd-gateway-2/store-ids:/network/store-ids
     networks: [kz-kgd, gateways, kz-kgd-storage]
-    depends_on: [kz-kgd-1, kz-kgd-2]
+    depends_on: [kz-kgd-1, kz-kgd-2, kz-kgd-3]
   kz-kgd-balancer:
     image: nginx:stable
     volumes: ["./shared/nginx.conf:/etc/nginx/conf.d/default.conf:ro"]

@@ -1,4 +1,4 @@
-# A trial network: two authorities, each with two validators and one gateway. In this folder, run `docker compose up`.
+# A trial network: two authorities, each with three validators and one gateway. In this folder, run `docker compose up`.
 # Then open http://127.0.0.1:8080/console/ or http://127.0.0.1:8082/console/, and ask to be enrolled in any role.
 # The service `registrars` grants every request. Keys and data stay in the folder `network`.
 #
@@ -72,6 +72,14 @@ services:
       <<: *health
       test: [CMD, check-health, "7005"]
     networks: [border, kz-kgd]
+  kz-kgd-3:
+    <<: *node
+    command: [validator, run, --config, /network/validator.toml]
+    volumes: ["./network/validators/kz-kgd-3:/network"]
+    healthcheck:
+      <<: *health
+      test: [CMD, check-health, "7018"]
+    networks: [border, kz-kgd]
   cn-gacc-1:
     <<: *node
     command: [validator, run, --config, /network/validator.toml]
@@ -87,6 +95,14 @@ services:
     healthcheck:
       <<: *health
       test: [CMD, check-health, "7013"]
+    networks: [border, cn-gacc]
+  cn-gacc-3:
+    <<: *node
+    command: [validator, run, --config, /network/validator.toml]
+    volumes: ["./network/validators/cn-gacc-3:/network"]
+    healthcheck:
+      <<: *health
+      test: [CMD, check-health, "7021"]
     networks: [border, cn-gacc]
   kz-kgd-gateway-1:
     <<: *node

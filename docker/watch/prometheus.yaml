@@ -11,8 +11,8 @@ scrape_configs:
   - job_name: comity-validator
     static_configs:
       # `http` under [listen] in each validator.toml
-      - targets: ["127.0.0.1:7002", "127.0.0.1:7005"]
+      - targets: ["127.0.0.1:7002", "127.0.0.1:7005", "127.0.0.1:7018"]
   - job_name: comity-gateway
     static_configs:
-      # `metrics` under [listen] in each gateway.toml; disabled unless you set it
-      - targets: ["127.0.0.1:9100"]
+      # `metrics` under [listen] in each gateway.toml
+      - targets: ["127.0.0.1:7022"]

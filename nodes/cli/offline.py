@@ -275,6 +275,15 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
     yield show
 
 
+majority_option = click.option(
+    "--majority/--any-validator",
+    default=True,
+    show_default=True,
+    help="Require more than half of each authority's validators, or only one. Only a ledger whose validators do not "
+    "require a majority needs --any-validator.",
+)
+
+
 def stop(message: str, status: int) -> NoReturn:
     """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
     if any(code in message for code in MISSING_SIGNER_CODES) and not has_advice(message):

@@ -8,6 +8,7 @@ import click
 
 from comity._nodes.cli import require_extras
 from comity._nodes.cli.units import Duration
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS
 
 
 @click.command()
@@ -36,10 +37,11 @@ from comity._nodes.cli.units import Duration
 )
 @click.option(
     "--validators",
-    type=click.IntRange(1, 2),
-    default=2,
+    type=click.IntRange(1, DEFAULT_VALIDATORS),
+    default=DEFAULT_VALIDATORS,
     show_default=True,
-    help="Validators of each authority in a new network. One is enough for a first trial.",
+    help="Validators of each authority in a new network. One is enough for a first trial. With fewer than three, "
+    "none may be down.",
 )
 @click.option(
     "--clerks/--no-clerks",

@@ -4,8 +4,7 @@ The demo runs the same programs as a real network, checks every result, and list
 
 ## What happens
 
-1. Two authorities set up a network with production's rules for statements, enrol their participants, and attest the
-   trucks' tares.
+1. Two authorities set up a network, enrol their participants, and attest the trucks' tares.
 2. Each [national file](nodes/demo/scenarios/national) is lodged with sealed prices, released at home, and recognised by
    the partner, which also records its import. The files are model-written, and no national system is contacted.
    The wheat is a lot for two trucks. It has a phytosanitary certificate, a certificate of origin, an approved plant and

@@ -24,15 +24,12 @@ def program_scenario(name: str, title: str, parameters: dict[str, int | str]) ->
         declarations={},
         crossings=(),
         parameters=parameters,
-        production_rules=False,
     )
 
 
-async def play_program(
-    run: DemoRun, play: Callable[[DemoRun, RunningNetwork], Awaitable[None]], *, production: bool = False
-) -> Network:
+async def play_program(run: DemoRun, play: Callable[[DemoRun, RunningNetwork], Awaitable[None]]) -> Network:
     """Start the network, play the scenario, export the archive and stop all processes."""
-    network = make_network(run, production=production)
+    network = make_network(run)
     run.places.logs.mkdir()
     async with RunningNetwork(network, run.places.logs, run.board, run.display.refresh) as running:
         await start_nodes(run, running)

@@ -37,7 +37,7 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.tlog.entry import Genesis, parse_entry
-from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values
 from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -90,7 +90,7 @@ class UpOptions:
     quiet: bool = False
     bridge: bool = False
     history_days: int = 0
-    validators: int = 2  # of each authority, in a new network
+    validators: int = DEFAULT_VALIDATORS  # of each authority, in a new network
     clerks: bool = True
 
 
@@ -126,7 +126,7 @@ async def demonstration(
     *,
     bridged: bool = False,
     history_days: int = 0,
-    validators: int = 2,
+    validators: int = DEFAULT_VALIDATORS,
     _routine: Callable[[TrafficGenerator, str, Any], bool] | None = None,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
@@ -359,7 +359,7 @@ def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     return tell
 
 
-def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = 2) -> Network:
+def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = DEFAULT_VALIDATORS) -> Network:
     folder = root / "network"
     if folder.exists():
         return load_network(folder)

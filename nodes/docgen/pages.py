@@ -20,7 +20,7 @@ from comity._contracts.kernel.retention_warnings import RETENTION_WARNINGS
 from comity._contracts.kernel.schema import Schema
 from comity._contracts.reference.advice import STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
 from comity._contracts.reference.json_schema import payload_schemas
-from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.config.founding_parameters import with_recommended_values, with_required_values
 
 _INTRODUCTION = """# Contracts
 
@@ -331,7 +331,7 @@ def _parameters() -> Iterator[str]:
     yield ""
     yield "| name | default | limits | meaning |"
     yield "| --- | --- | --- | --- |"
-    recommended = with_recommended_values({}, newest_versions())
+    recommended = with_required_values(with_recommended_values({}, newest_versions()))
     for name, rule in PARAMETERS.items():
         limits = f"{rule.lowest} to {rule.highest}" if isinstance(rule, IntegerParameter) else "text"
         values = f"`{rule.default}`"

@@ -94,7 +94,7 @@ def run(scale: Scale, only: list[str] | None, directory: Path) -> dict[str, Any]
     """The whole report. `only` limits what is measured; the bare signature checks are always measured."""
     wanted = set(only or ALL)
     report: dict[str, Any] = {"machine": describe_machine(), **describe_commit(), "scale": scale.name}
-    report |= {"validators_of_each_authority": scale.shape.validators, "majority": scale.shape.majority}
+    report |= {"validators_of_each_authority": scale.shape.validators, "majority": True}
     report["network"] = str(scale.shape)
     progress("bare signature checks")
     bare = measure_signatures(scale.signature_s)
@@ -139,8 +139,6 @@ def _baseline(arguments: argparse.Namespace, directory: Path) -> dict[str, Any]:
     progress(f"the baseline, commit {arguments.baseline[:8]}")
     given = {name.replace("_", "-"): value for name, value in vars(arguments).items() if value}
     options = [f"--{name}" for name in ("quick", "streams") if name in given]
-    options += ["--majority"] if arguments.shape.majority else []
-    options += [] if arguments.shape.production else [baseline.NO_PRODUCTION]
     options += [f"--{name}={given[name]}" for name in AMOUNTS if name in given]
     report = beside_checks(lambda: baseline.measure(arguments.baseline, arguments.only or ALL, options, directory))
     return report | {"checks_a_statement": checks_a_statement(report)}

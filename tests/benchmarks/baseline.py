@@ -19,8 +19,8 @@ from typing import Any
 from tests.support.paths import ROOT
 from tests.support.releases.unpacking import take_out
 
-# A commit without this option never measures with production settings.
-NO_PRODUCTION = "--no-production"
+# A commit with this option may lack the majority policy unless it is asked for.
+_MAJORITY = "--majority"
 
 
 class NoBaseline(Exception):
@@ -54,7 +54,7 @@ def measure(commit: str, stages: Sequence[str], options: Sequence[str], director
     known = [stage for stage in stages if choices is not None and stage in choices[1].split(",")]
     if not known:
         raise NoBaseline(f"commit {commit[:8]} has no benchmark of {', '.join(stages)}")
-    options = [option for option in options if option != NO_PRODUCTION or option in usage.stdout]
+    options = [*options, _MAJORITY] if _MAJORITY in usage.stdout else options
     out = directory / "baseline.json"
     command += [*options, *(f"--only={stage}" for stage in known), f"--out={out}"]
     if subprocess.run(command, cwd=directory, env=environment, stdout=subprocess.DEVNULL, check=False).returncode:

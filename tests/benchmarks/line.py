@@ -204,9 +204,7 @@ def measure(
         baseline.check_out(commit, program)
         install_import_hook(program)
         others = {
-            commit[:8]: lambda: measure_release(
-                program, directory / "baseline", spec, shape.for_early_releases(), seconds
-            ),
+            commit[:8]: lambda: measure_release(program, directory / "baseline", spec, shape, seconds),
             "CometBFT": lambda: measure_cometbft(directory / "cometbft", spec, shape, seconds),
         }
         for name, run in others.items():

@@ -188,7 +188,7 @@ async def measure(vehicles: int, offline: int, folder: Path) -> dict[str, Any]:
         return {"vehicles": len(times_s), **{name: round(each, 2) for name, each in percentiles(times_s).items()}}
 
     found: dict[str, Any] = {}
-    async with demonstration(folder / "network", TrafficTiming(step_s=0)) as started:
+    async with demonstration(folder / "network", TrafficTiming(step_s=0), validators=1) as started:
         say(f"{2 * vehicles + 2 * offline} trucks set out")
         ready = await set_out(started, 2 * vehicles + 2 * offline)
         async with lane(started, folder / "one", "one") as one, lane(started, folder / "two", "two") as two:

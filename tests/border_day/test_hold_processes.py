@@ -65,7 +65,8 @@ class Site:
 
     async def start(self):
         folder = self._folder
-        network = with_second_gateway(network_made_by(None, folder / "net", default_versions()), KZ)
+        founded_network = network_made_by(None, folder / "net", default_versions(), validators_per_authority=1)
+        network = with_second_gateway(founded_network, KZ)
         processes = ValidatorProcesses(network)
         self._stack.callback(lambda: processes.kill(*processes.running))
         processes.start()

@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 
 from comity._api.messages.formatting import translate
 from comity._ledger.statement import Statement
-from comity._nodes.config import production
+from comity._nodes.config.founding_parameters import with_required_values
 from comity._nodes.demo.checks.archive import archive_entries
 from comity._nodes.demo.farm_goods import freight
 from comity._nodes.demo.farm_goods.verdicts import BANK
@@ -172,7 +172,7 @@ def test_the_report_and_the_archive_count_each_tonne_from_china_once(out, tmp_pa
 
 def test_the_freight_is_sealed_documented_and_imported_under_production_rules(out, report):
     genesis = next(archive_entries(out / "archive"))
-    assert production.with_production_values({}).items() <= genesis.parameters.items()
+    assert with_required_values({}).items() <= genesis.parameters.items()
     trucks = {document["id"]: len(document["write_offs"]) for document in report["documents"]}
     for document in (freight.WHEAT_HEALTH, freight.WHEAT_ORIGIN, freight.ELEVATOR, freight.WHEAT_PERMIT):
         assert trucks[document.id] == 5

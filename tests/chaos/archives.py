@@ -75,8 +75,7 @@ def _export(cluster: Cluster, validator: NetworkValidator, directory: Path) -> E
             # By which its people verify from then on: whoever signed before may be gone.
             policy = directory / f"{validator.name}.policy"
             where = ["--genesis", str(cluster.network.genesis), "--gateway", f"http://{gateway.http_address}"]
-            majority = ["--majority"] if cluster.shape.majority else []
-            _comity("membership", "policy", *where, *majority, "--authority", authority.name, "--out", str(policy))
+            _comity("membership", "policy", *where, "--authority", authority.name, "--out", str(policy))
         _comity(
             "export",
             str(archive),

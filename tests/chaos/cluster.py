@@ -152,7 +152,9 @@ class Cluster:
         self._http.close()
 
     def _init_network(self) -> None:
-        command = comity_command("network", "init", str(self.directory / "network"), *self.shape.init_arguments())
+        command = comity_command(
+            "network", "init", str(self.directory / "network"), f"--validators={self.shape.validators}"
+        )
         if self.isolated:
             command += ["--host", "{name}", "--plaintext", "--base-port", str(BASE_PORT)]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -165,7 +167,7 @@ class Cluster:
     def _check_thresholds(self) -> None:
         """The checks of finality use the network's own policies, so these must demand what the run claims to test."""
         needed = self.shape.validators // 2 + 1
-        if not self.shape.majority or needed == 1:
+        if needed == 1:
             return
         threshold = "all" if needed == self.shape.validators else needed
         for authority in self.network.authorities:

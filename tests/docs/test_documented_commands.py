@@ -24,10 +24,10 @@ comity mirror archive --once $AUDITOR
 comity dwell archive --policy $TRUST
 """
 NEW_VALIDATOR = """\
-comity validator init border/validators/kz-kgd-3 --name kz-kgd-3 --changes $TRUST \
+comity validator init border/validators/kz-kgd-4 --name kz-kgd-4 --changes $TRUST \
   --like border/validators/kz-kgd-1/validator.toml --ca $KEYS/kz-kgd
-comity restore archive --config border/validators/kz-kgd-3/validator.toml --policy $TRUST
-comity validator run --config border/validators/kz-kgd-3/validator.toml 2>> kz-kgd-3.log &
+comity restore archive --config border/validators/kz-kgd-4/validator.toml --policy $TRUST
+comity validator run --config border/validators/kz-kgd-4/validator.toml 2>> kz-kgd-4.log &
 MEMBERSHIP="--genesis $TRUST --gateway $GATEWAY"
 """
 CHANGE = """\
@@ -81,9 +81,9 @@ def _replace_a_validator(operator):
     """The new validator starts from an archive, unlike the guide's, which test_second_year.py follows."""
     operator.run(ARCHIVE)
     operator.run(NEW_VALIDATOR)
-    operator.run(CHANGE.format(steps="--add border/validators/kz-kgd-3/member", file="join.change"))
-    operator.run(CHANGE.format(steps="--promote kz-kgd-3 --remove kz-kgd-2", file="replace.change"))
-    wait_until(lambda: len(re.findall("voter +reachable", operator.run("comity membership status"))) == 4)
+    operator.run(CHANGE.format(steps="--add border/validators/kz-kgd-4/member", file="join.change"))
+    operator.run(CHANGE.format(steps="--promote kz-kgd-4 --remove kz-kgd-2", file="replace.change"))
+    wait_until(lambda: len(re.findall("voter +reachable", operator.run("comity membership status"))) == 6)
     assert operator.nodes["kz-kgd-2"][1].wait(PATIENCE_S) == EXIT_REMOVED
     operator.follow(section("guides/change.md", "Update a trust file"))
     operator.run("comity participant suspend kz-kgd/auditor --reason stolen -c kz-registrar")

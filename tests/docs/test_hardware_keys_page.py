@@ -28,7 +28,7 @@ TOKEN="pkcs11:token=kz?pin-source=file:$PWD/hsm/pin"
 comity sign --as kz-kgd/officer --key "$KEY" --kind declaration.clear --about 6KZ123456789012-A1 \
   --ledger border/genesis.cbor --out clear.cose
 comity network part kz-kgd --authority kz-kgd:KZ --validator 203.0.113.11:7000 --token "$TOKEN"
-comity validator init border/validators/kz-kgd-3 --name kz-kgd-3 --like border/validators/kz-kgd-1/validator.toml \
+comity validator init border/validators/kz-kgd-4 --name kz-kgd-4 --like border/validators/kz-kgd-1/validator.toml \
   --ca border/authorities/kz-kgd --token "$TOKEN"
 for name in cosigner log; do comity keys check "${KEY/officer/$name}"; done
 mv hsm/tokens hsm/away
@@ -75,7 +75,7 @@ def test_the_page_can_be_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     monkeypatch.delenv("COMITY_PKCS11_MODULE", raising=False)
     forget_tokens()
     (tmp_path / "hsm/pin").rename(tmp_path / "hsm/elsewhere")
-    in_token = private_key(tmp_path / "border/validators/kz-kgd-3/cosigner.key")
+    in_token = private_key(tmp_path / "border/validators/kz-kgd-4/cosigner.key")
     in_token.public.verify(b"1", in_token.sign(b"1"))
     (tmp_path / "hsm/elsewhere").rename(tmp_path / "hsm/pin")
     # What it puts into validator.toml.

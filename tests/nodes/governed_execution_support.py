@@ -13,13 +13,13 @@ from comity._ledger.archive.export import export_archive
 from comity._ledger.statement import Statement, sign_statement
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity._ledger.tlog.note import Note, format_note
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, ExecutedBlock, Rejected
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.support.contracts import tales
 from tests.support.contracts.corridor import CAST
 from tests.support.harnesses.memory_validators import MemoryValidators
 from tests.support.harnesses.signed_chain import registrar_of
+from tests.support.ledger.policies import policy_text
 
 KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
 

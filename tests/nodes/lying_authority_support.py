@@ -11,10 +11,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from comity._ledger.tlog.entry import Genesis
 from comity._ledger.tlog.membership import Member, MembershipRegister, Role
 from comity._ledger.tlog.policy import Policy, parse_policy
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.membership.roster import Roster
 from tests.support.harnesses.memory_validators import MemoryValidators
+from tests.support.ledger.policies import policy_text
 
 WORLD = MemoryValidators()
 THIRD_KEY = Ed25519PrivateKey.from_private_bytes(bytes(range(32))).public_key().public_bytes_raw()

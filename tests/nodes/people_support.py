@@ -11,7 +11,7 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
 from comity._nodes.setup.provisioning.rehearsal_network import Network
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.validator_processes import ORIGIN
+from tests.support.harnesses.validator_processes import ORIGIN, required_binding
 
 DECLARANT = "kz/declarant/agro"
 
@@ -26,9 +26,14 @@ class People:
             for role in ("registrar", "officer")
         }
         self.keys[DECLARANT] = PrivateKey.generate(EDDSA)
+        self._genesis_sha256 = required_binding(network)
+        self._authorities = {f"http://{each.http_address}": each.authority for each in network.gateways}
 
     def client(self, url: str, name: str) -> Client:
-        return Client(url, signer=TokenSigner(self.keys[name], participant=name, origin=ORIGIN))
+        return Client(url, signer=self.tokens(url, name))
+
+    def tokens(self, url: str, name: str) -> TokenSigner:
+        return TokenSigner(self.keys[name], participant=name, origin=ORIGIN, authority=self._authorities[url])
 
     def say(self, client: Client, kind: str, issuer: str, subject: str, payload: dict[str, Any]) -> None:
         statement = sign_statement(
@@ -39,6 +44,7 @@ class People:
             iat_s=int(time.time()),
             cti=secrets.token_bytes(16),
             payload=payload,
+            genesis_sha256=self._genesis_sha256,
         )
         client.submit(statement.raw, wait="final")
 

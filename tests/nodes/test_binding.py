@@ -19,7 +19,6 @@ from comity._ledger.binding import MARKER, genesis_sha256_of
 from comity._ledger.errors import Misuse
 from comity._ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity._ledger.tlog.note import Note, format_note
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
 from comity._nodes.validator.intake.pending import TemporaryRefusal
@@ -28,6 +27,7 @@ from comity._nodes.validator.intake.submissions import SubmissionHandler
 from comity._nodes.validator.ordering.blocks import encode_block
 from tests.support.contracts.governing import contract, parameter
 from tests.support.harnesses.memory_validators import HandClock, MemoryValidators
+from tests.support.ledger.policies import policy_text
 from tests.support.nodes.two_ledgers import KINDS, REGISTRAR, signed
 from tests.support.waiting import PATIENCE_S
 

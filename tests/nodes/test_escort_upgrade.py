@@ -12,11 +12,11 @@ from typing import Any
 from comity._contracts.audit.replay import ContractReplay
 from comity._contracts.escort.record import decode_movement
 from comity._ledger.audit.run import audit_archive
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Rejected
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_validators import MemoryValidators
+from tests.support.ledger.policies import policy_text
 
 OFFICER, OTHER, GATE = "kz-kgd/officer", "cn-gacc/officer", "kz/terminal/bakhty"
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")

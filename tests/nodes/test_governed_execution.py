@@ -18,10 +18,10 @@ from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.releases import upcoming_unsupported_versions
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.audit.run import audit_archive
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, ExecutionHalted, Rejected
 from tests.nodes.governed_execution_support import KZ, GovernedValidator, _archive
 from tests.support.harnesses.memory_validators import MemoryValidator
+from tests.support.ledger.policies import policy_text
 
 
 @pytest.fixture

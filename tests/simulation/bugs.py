@@ -29,7 +29,6 @@ from comity._ledger.store.overlay import OverlayStore
 from comity._ledger.tlog.membership import Member
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.signed_changes import ChangeSignatures
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import Accepted, BlockProcessor
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
 from comity._nodes.validator.finality.cosigning import Cosigner, FinalityTracker, SigningIntent
@@ -47,6 +46,7 @@ from tests.simulation.corridor import PRODUCTION, corridor
 from tests.simulation.links import SimulatedTransport
 from tests.simulation.simulation import simulate
 from tests.simulation.world import MS, S, Violation
+from tests.support.ledger.policies import policy_text
 
 Patch = tuple[type, str, Any]
 PERSIST = "persist, then answer"

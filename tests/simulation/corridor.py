@@ -30,10 +30,11 @@ from comity._ledger.tlog.membership import Step, add_step, ca_credential
 from comity._ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, VerifierKey, format_vkey
 from comity._ledger.tlog.policy import Policy, parse_policy
 from comity._nodes.config import Address, AuthorityEntry, PeerEntry, Tuning, ValidatorConfig
-from comity._nodes.config.production import with_production_values
-from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts, policy_text
+from comity._nodes.config.founding_parameters import with_required_values
+from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts
 from comity._nodes.validator.membership.identity import ValidatorIdentity, load_identity
 from comity._nodes.validator.transport.certificates import certificate_der, certificate_sha256
+from tests.support.ledger.policies import policy_text
 
 ORIGIN = "comity.example/simulated"
 START_MS = 1_795_000_000_000
@@ -42,7 +43,7 @@ COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN", "ru-fts": "RU"}
 NEUTRAL = "arbiter"
 # So many newcomers of each party stand ready, and join by a change or never.
 SPARES = 3
-# What customs are told to run. This shape also has the majority policy, and the parameters of `--production`.
+# What customs are told to run. This shape also has the majority policy, and the parameters of a new network.
 PRODUCTION = "kz-kgd:3 cn-gacc:3"
 
 
@@ -228,7 +229,7 @@ def corridor(shape: str) -> SimulatedCorridor:
             )
             for name in authorities
         ),
-        parameters=with_production_values({}) if shape == PRODUCTION else {},
+        parameters=with_required_values({}) if shape == PRODUCTION else {},
         contracts=newest_contracts(),
         witnesses=tuple(
             GenesisWitness(name, party, certificate_der(ca_pems[party])) for name, party in witnesses.items()

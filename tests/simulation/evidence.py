@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from comity._ledger.evidence.check import check_evidence
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from tests.simulation.corridor import SimulatedCorridor
 from tests.simulation.node import Node
+from tests.support.ledger.policies import policy_text
 
 
 def kept(node: Node, suffix: str) -> list[Path]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from tests.simulation.evidence import kept
 from tests.simulation.simulation import Simulation, simulate
 from tests.support.commands import run_command
+from tests.support.ledger.policies import policy_text
 
 SHAPE = "kz-kgd:2 cn-gacc:2"
 

@@ -17,10 +17,10 @@ from unittest.mock import patch
 from comity._nodes.setup.provisioning import rehearsal_network
 
 HOST = "127.0.0.1"
-PORTS_A_NETWORK = 16
+PORTS_A_NETWORK = 32
 # A block has one port that marks it as taken, then single ports, then rows of consecutive ports.
 _BLOCK_PORTS = 1300
-_ROWS = 32
+_ROWS = 20
 # Chromium refuses to connect to port 10080.
 _BLOCKS = range(10_100, rehearsal_network.FREE_PORT_RANGE[0] - _BLOCK_PORTS + 1, _BLOCK_PORTS)
 

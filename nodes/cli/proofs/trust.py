@@ -31,7 +31,7 @@ from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import majority_option, read_small_file, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -53,7 +53,7 @@ def trust() -> None:
 @trust.command("create")
 @click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
 @click.option("--authority", required=True, metavar="NAME", help="Your authority: its log key must have signed.")
-@click.option("--majority", is_flag=True, help="Require more than half of each authority's validators, not only one.")
+@majority_option
 @click.option("--further", is_flag=True, help="Also require the extra cosigners that both authorities agree on.")
 @click.option("--out", required=True, type=_FILE, help="File to write, such as kz-kgd.trust.")
 @_JSON

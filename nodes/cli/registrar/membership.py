@@ -42,6 +42,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
+from click.core import ParameterSource
 
 from comity._api.runtime.proxies import is_loopback
 from comity._ledger.atomic_files import replace_file, write_new_file
@@ -70,7 +71,7 @@ from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.following import authority_of, present_trust
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import KEY, private_key
-from comity._nodes.cli.offline import read_policy, read_small_file
+from comity._nodes.cli.offline import majority_option, read_policy, read_small_file
 from comity._nodes.cli.registrar.handover import check_signers, handover_steps, pending_lines
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
@@ -512,7 +513,7 @@ def _authority_of(genesis: Genesis, policy: bytes) -> str | None:
 @_CHANGES
 @click.option("--authority", metavar="NAME", help="Write the policy of this authority, with its log key.")
 @click.option("--policy", "known", type=_FILE, help="Instead of --authority: an old policy file to bring up to date.")
-@click.option("--majority", is_flag=True, help="Require more than half of each authority's validators, not only one.")
+@majority_option
 @click.option("--out", type=_FILE, help="File to write it to; printed if not given.")
 def policy(
     genesis_path: Path,
@@ -532,8 +533,7 @@ def policy(
     number of validators of each side. The signed changes may come from any gateway or archive, but the genesis record
     must come from a source that you trust.
 
-    With --majority, a dishonest authority cannot make two histories final. But if an authority has only two validators,
-    nothing becomes final while one of them is offline.
+    With --any-validator, a dishonest authority could make two histories verify.
     """
     from comity._ledger.tlog.policy_succession import succeeding_policies
     from comity._nodes.config import ConfigError
@@ -541,9 +541,10 @@ def policy(
 
     if (authority is None) == (known is None):
         _stop("expected one of --authority and --policy", EXIT_USAGE)
-    if known is not None and majority:
+    if known is not None and click.get_current_context().get_parameter_source("majority") != ParameterSource.DEFAULT:
         _stop(
-            "--majority needs --authority: with --policy, the new file requires as many validators as the old one",
+            "--majority and --any-validator need --authority: with --policy, the new file requires as many validators "
+            "as the old one",
             EXIT_USAGE,
         )
     genesis = _genesis(genesis_path)

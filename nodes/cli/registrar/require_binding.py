@@ -3,9 +3,9 @@
 ### Require binding to this ledger
 
 Comity's programs [bind](docs/reference/formats.md#binding-to-a-ledger) statements and read tokens to one ledger. An
-unbound statement is valid wherever its key is enrolled. If the network was not founded with `bound_roles=all`, forbid
-unbound statements role by role: propose `comity governance require-binding` for `customs`, `declarant`, `truck` and
-other roles, and finally for `all`. To allow a role again, propose another value of `bound_roles`.
+unbound statement is valid wherever its key is enrolled. A new network refuses them. If an older one does not, forbid
+them role by role: propose `comity governance require-binding` for `customs`, `declarant`, `truck` and other roles, and
+finally for `all`. To allow a role again, propose another value of `bound_roles`.
 
 - Wait until a role's programs bind, or their queued statements will be rejected.
   `comity_statements_without_ledger_total` and `comity_gateway_tokens_without_ledger_total` should stay constant for

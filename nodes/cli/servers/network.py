@@ -10,7 +10,6 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import replace
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
@@ -23,6 +22,7 @@ from comity._ledger.errors import LedgerError
 from comity._nodes.cli.corridor import corridor_lines, corridor_option, warn_of_corridor
 from comity._nodes.cli.help.group import OrderedGroup
 from comity._nodes.cli.keys import token_option
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values, with_required_values
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity._nodes.setup.certificate_evidence import FOUNDING_NOTE
 from comity._nodes.shell_commands import command
@@ -36,16 +36,11 @@ if TYPE_CHECKING:
 _AUTHORITIES = ("kz-kgd:KZ", "cn-gacc:CN")
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _FOLDER = click.Path(path_type=Path, file_okay=False)
-_MAJORITY = click.option(
-    "--majority",
-    is_flag=True,
-    help="An entry is final only when more than half of each authority's validators have cosigned it.",
-)
 _PRODUCTION = click.option(
     "--production",
     is_flag=True,
-    help="The settings for real goods: --majority, bound_roles=all, named_decisions=1, and gateways that serve metrics "
-    "and refuse unbound tokens.",
+    help="Also make the checks that a rehearsal may skip: that a route is agreed, and that no side has only one "
+    "validator.",
 )
 _PARAMETER = click.option(
     "--parameter",
@@ -94,7 +89,11 @@ def network() -> None:
     help="An authority and its ISO 3166 country; repeat for each.",
 )
 @click.option(
-    "--validators", default=2, show_default=True, type=click.IntRange(1, 9), help="Validators of each authority."
+    "--validators",
+    default=DEFAULT_VALIDATORS,
+    show_default=True,
+    type=click.IntRange(1, 9),
+    help="Validators of each authority. More than half of them must cosign.",
 )
 @click.option(
     "--gateways",
@@ -121,7 +120,6 @@ def network() -> None:
 )
 @_CORRIDOR
 @_PRODUCTION
-@_MAJORITY
 @_PARAMETER
 @_CONTRACT
 @_JSON
@@ -136,7 +134,6 @@ def network_init(
     plaintext: bool,
     base_port: int | None,
     witness: str | None,
-    majority: bool,
     parameters: tuple[str, ...],
     contracts: tuple[str, ...],
     as_json: bool,
@@ -167,11 +164,9 @@ def network_init(
             plaintext=plaintext,
             base_port=base_port,
             witness=witness,
-            majority=majority,
             contracts=contracts_of(contracts),
             parameters=_parameters(parameters, corridor, contracts),
             documents=documents,
-            production=production,
         )
     except ConfigError as error:
         _usage_error(str(error))
@@ -205,7 +200,6 @@ def network_trial(directory: Path, owner: int | None) -> None:
 
 
 def _warn(genesis: Genesis, production: bool) -> None:
-    from comity._nodes.config.production import MIN_VALIDATORS
     from comity._nodes.setup.provisioning.founding_corridor import founding_warnings
 
     for line in founding_warnings(genesis):
@@ -213,9 +207,11 @@ def _warn(genesis: Genesis, production: bool) -> None:
     if production:
         _warn_without_routes(genesis.parameters)
     for each in genesis.authorities:
-        if production and len(each.validators) < MIN_VALIDATORS:
+        count = len(each.validators)
+        # One validator is the usual choice for a rehearsal, but two look safer than they are.
+        if count < DEFAULT_VALIDATORS and (production or count > 1):
             click.echo(
-                f"warning: {each.name} needs {MIN_VALIDATORS} validators, or one restart stops the border", err=True
+                f"warning: {each.name} needs {DEFAULT_VALIDATORS} validators, or one restart stops the border", err=True
             )
 
 
@@ -298,7 +294,6 @@ def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
 def _parameters(texts: tuple[str, ...], corridor: Corridor | None, contracts: tuple[str, ...]) -> dict[str, int | str]:
     from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
     from comity._ledger.errors import Misuse
-    from comity._nodes.config.founding_parameters import with_recommended_values
     from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
 
     values: dict[str, int | str] = {} if corridor is None else {"corridor": corridor.text()}
@@ -315,7 +310,7 @@ def _parameters(texts: tuple[str, ...], corridor: Corridor | None, contracts: tu
     wrong = find_contradiction(lambda name: values.get(name, PARAMETERS[name].default))
     if wrong is not None:
         _usage_error(f"--parameter: {wrong}")
-    return with_recommended_values(values, contracts_of(contracts))
+    return with_required_values(with_recommended_values(values, contracts_of(contracts)))
 
 
 # --- two real authorities --------------------------------------------------------------------------------------------
@@ -394,13 +389,11 @@ def network_part(
 )
 @_CORRIDOR
 @_PRODUCTION
-@_MAJORITY
 @_PARAMETER
 @_CONTRACT
 def network_terms(
     file: Path,
     origin: str,
-    majority: bool,
     parameters: tuple[str, ...],
     contracts: tuple[str, ...],
     corridor: Corridor | None = None,
@@ -413,17 +406,14 @@ def network_terms(
     from comity._ledger.errors import LedgerError
     from comity._nodes.cli.keys import write_new
     from comity._nodes.config import ConfigError
-    from comity._nodes.config.production import with_production_values
     from comity._nodes.setup.provisioning.founding_documents import NetworkTerms, parse_terms
     from comity._nodes.setup.provisioning.rehearsal_network import contracts_of
 
     try:
         now_ms = time.time_ns() // 1_000_000
         terms = NetworkTerms(
-            origin, now_ms, majority, contracts_of(contracts), _parameters(parameters, corridor, contracts)
+            origin, now_ms, contracts_of(contracts), _parameters(parameters, corridor, contracts), production
         )
-        if production:
-            terms = replace(terms, majority=True, parameters=with_production_values(terms.parameters), production=True)
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
@@ -552,16 +542,13 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
     from comity._contracts.corridors.in_force import corridor_of
 
     terms = agreement.terms
-    cosigners = "more than half of the validators" if terms.majority else "any one validator"
     begins = datetime.fromtimestamp(terms.time_ms / 1000, UTC).isoformat(" ", "seconds").removesuffix("+00:00")
     click.echo(f"{terms.origin}, from {begins} UTC")
-    click.echo(f"  final with {cosigners} of each authority")
+    click.echo("  final with more than half of the validators of each authority")
     click.echo(f"  contracts  {', '.join(f'{name} {version}' for name, version in sorted(terms.contracts.items()))}")
-    if terms.production:
-        click.echo("  gateways serve metrics, and refuse unbound tokens")
     click.echo(f"  {FOUNDING_NOTE}")
     changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()) if name != "corridor")
-    click.echo(f"  parameters {changed or 'all default'}")
+    click.echo(f"  parameters {changed}")
     for line in corridor_lines(corridor_of(terms.parameters)):
         click.echo(f"  {line}")
     for part in agreement.parts:
@@ -580,7 +567,7 @@ def _agreement_json(agreement: Agreement) -> dict[str, Any]:
     return {
         "origin": terms.origin,
         "time_ms": terms.time_ms,
-        "majority": terms.majority,
+        "majority": True,
         "production": terms.production,
         "contracts": terms.contracts,
         "parameters": terms.parameters,

@@ -15,8 +15,6 @@ documents = [
 
 The demo issues each listed document before the release, for this export and its whole net mass, and the other side's
 officer recognises it. A plant's approval covers many exports, so the declarant attaches it to this one with `present`.
-
-With `production_rules = true` in `[scenario]`, every statement must name its ledger, and every decision its version.
 """
 
 from __future__ import annotations

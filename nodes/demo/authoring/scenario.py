@@ -291,7 +291,6 @@ class Scenario:
     proposals: tuple[Proposal, ...] = ()
     every_row: bool = False  # the run must use every row of every table
     contracts: tuple[str, ...] = ()  # such as `escort:2`, to use that version instead of the newest
-    production_rules: bool = False  # statements must name their ledger, and decisions their version
 
     @property
     def records_findings(self) -> bool:

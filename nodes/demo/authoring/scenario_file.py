@@ -114,7 +114,6 @@ class _Reader:
         if name and not _NAME.fullmatch(name):
             head.fault("name", f"expected lower-case letters, digits and hyphens, got {name!r}")
         every_row, contracts = head.flag("every_row"), head.texts("contracts")
-        production_rules = head.flag("production_rules")
         if any(character.isspace() or character == "+" for character in origin):
             head.fault("origin", f"expected a name without spaces or plus signs, got {origin!r}")
         head.end()
@@ -165,7 +164,6 @@ class _Reader:
             proposals=proposals,
             every_row=every_row,
             contracts=contracts,
-            production_rules=production_rules,
         )
 
     # -- values that several tables use

@@ -15,7 +15,6 @@ from comity._api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
-from comity._nodes.config.production import with_production_values
 from comity._nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
 from comity._nodes.demo.authoring.tares import tare_stories
 from comity._nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
@@ -88,17 +87,16 @@ async def run_online(run: DemoRun) -> Network:
     return network
 
 
-def make_network(run: DemoRun, *, production: bool = False) -> Network:
+def make_network(run: DemoRun) -> Network:
     with run.steps.step("network", "Keys, certificates and genesis of two authorities") as step:
-        parameters = run.scenario.parameters
         network = init_network(
             run.places.work / "network",
             origin=run.scenario.origin,
             authorities=[(authority.name, authority.country) for authority in run.scenario.authorities],
-            parameters=with_production_values(parameters) if run.scenario.production_rules else parameters,
+            validators_per_authority=2,  # fewer than a real side, to save memory: the outage stops all of them anyway
+            parameters=run.scenario.parameters,
             contracts=contracts_of(run.scenario.contracts),
             documents=True,
-            production=production,
         )
         run.places.policies.mkdir()
         for authority in network.authorities:

@@ -1,1 +1,1 @@
-"""The scenario `farm-goods`: the pilot's freight, with production settings. Every firm and number is made up."""
+"""The scenario `farm-goods`: the pilot's freight. Every firm and number is made up."""

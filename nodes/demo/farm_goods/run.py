@@ -36,7 +36,7 @@ def farm_goods_scenario() -> Scenario:
 
 
 async def run_farm_goods(run: DemoRun) -> Network:
-    return await play_program(run, _tell, production=True)
+    return await play_program(run, _tell)
 
 
 async def _tell(run: DemoRun, running: RunningNetwork) -> None:

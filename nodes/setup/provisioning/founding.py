@@ -263,10 +263,7 @@ class FoundingCeremony:
         ]
         peers = [Peer(each.name, part.name, each.address) for part in agreement.parts for each in part.validators]
         network = replace(self.network, origin=agreement.terms.origin)
-        ports = _metrics_ports(network) if agreement.terms.production else None
-        files = setting_files(
-            network, agreement.genesis, parties, peers, majority=agreement.terms.majority, metrics_ports=ports
-        )
+        files = setting_files(network, agreement.genesis, parties, peers, _metrics_ports(network))
         others = [part for part in agreement.parts if part.name != self.part.name]
         files |= {network.directory / _OTHER_PARTS / f"{part.name}{PART_SUFFIX}": part.text() for part in others}
         if copy_from is None:

@@ -44,13 +44,16 @@ from comity._ledger.tlog.note import (
     parse_note,
     parse_vkey,
 )
+from comity._nodes.config.founding_parameters import required_values_refusal
 from comity._nodes.setup.provisioning.document_exchange import GATEWAY_URL
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
 from comity._nodes.setup.provisioning.rehearsal_network import MAX_NODES_PER_AUTHORITY
 from comity._nodes.validator.transport.certificates import check_ca
 
 PART_HEADER = "comity network part v1"
+_MAJORITY = "cosigners majority"
 _PRODUCTION = "gateways production"
+_WRITE_AGAIN = "write the terms again with `comity network terms` of this release"
 TERMS_HEADER = "comity network terms v1"
 AGREEMENT_HEADER = "comity network agreement v1"
 MAX_PART_BYTES = 32 * 1024
@@ -247,10 +250,9 @@ class NetworkTerms:
 
     origin: str
     time_ms: int
-    majority: bool  # finality needs more than half of each authority's validators, instead of any one
     contracts: dict[str, int]
     parameters: dict[str, int | str]  # only those that differ from their defaults
-    production: bool = False  # gateways serve metrics, and refuse unbound tokens
+    production: bool = False  # for real goods, so `agree` also makes the checks that a rehearsal may skip
 
     def text(self) -> str:
         """Return the canonical text."""
@@ -258,7 +260,7 @@ class NetworkTerms:
             TERMS_HEADER,
             f"origin {self.origin}",
             f"time {self.time_ms}",
-            f"cosigners {'majority' if self.majority else 'any'}",
+            _MAJORITY,
             *([_PRODUCTION] if self.production else []),
             *(f"contract {name} {version}" for name, version in sorted(self.contracts.items())),
             *(f"parameter {name} {value}" for name, value in sorted(self.parameters.items())),
@@ -283,6 +285,8 @@ def parse_terms(data: bytes) -> NetworkTerms:
     origin = _field(lines[1], "origin", _bad_terms)
     if not is_key_name(origin):
         raise _bad_terms(f"origin: expected a name without spaces or plus signs, got {origin[:80]!r}")
+    if lines[3] != _MAJORITY:
+        raise _bad_terms(f"expected the line {_MAJORITY!r}, got {lines[3][:80]!r}: {_WRITE_AGAIN}")
     contracts: dict[str, int] = {}
     parameters: dict[str, int | str] = {}
     for line in lines[4:]:
@@ -297,7 +301,6 @@ def parse_terms(data: bytes) -> NetworkTerms:
     terms = NetworkTerms(
         origin,
         parse_decimal(_field(lines[2], "time", _bad_terms), "time of the terms", MAX_TIME_MS),
-        lines[3] == "cosigners majority",
         contracts,
         parameters,
         _PRODUCTION in lines,
@@ -308,6 +311,8 @@ def parse_terms(data: bytes) -> NetworkTerms:
     wrong = wrong or corridor_refusal(parameters, contracts)
     if wrong is not None:
         raise _bad_terms(wrong)
+    if (wrong := required_values_refusal(parameters)) is not None:
+        raise _bad_terms(f"{wrong}: {_WRITE_AGAIN}, and do not set it")
     return terms
 
 

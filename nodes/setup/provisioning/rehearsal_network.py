@@ -51,8 +51,8 @@ from comity._ledger.tlog.membership import MembershipRegister, Role
 from comity._ledger.tlog.note import NoteSigner
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.config import Address, ConfigError, parse_address
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, required_values_refusal, with_required_values
 from comity._nodes.config.gateway_rules import check_shared_storage, default_tls
-from comity._nodes.config.production import METRICS_HOST, with_production_values
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity._nodes.setup.provisioning.founding_corridor import corridor_refusal
@@ -80,6 +80,10 @@ ROLES_WITH_KEYS = ("registrar", "officer", "system")
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 _COUNTRY = re.compile(r"[A-Z]{2}")
 MAX_NODES_PER_AUTHORITY = 9
+# Metrics have no protection, and a gateway's own address is public.
+_METRICS_HOST = "127.0.0.1"
+# So many of a side's validators get their ports before its gateways, whose ports thus do not depend on any further one.
+_VALIDATORS_BEFORE_GATEWAYS = 2
 NEUTRAL_COUNTRY = "ZZ"  # user-assigned in ISO 3166, so it names no country
 
 
@@ -197,7 +201,7 @@ def init_network(
     *,
     origin: str,
     authorities: Sequence[tuple[str, str]],
-    validators_per_authority: int = 2,
+    validators_per_authority: int = DEFAULT_VALIDATORS,
     gateways_per_authority: int = 1,
     host: str = "127.0.0.1",
     listen_host: str | None = None,
@@ -206,10 +210,8 @@ def init_network(
     contracts: Mapping[str, int] | None = None,
     time_ms: int | None = None,
     witness: str | None = None,
-    majority: bool = False,
     plaintext: bool = False,
     documents: bool = False,
-    production: bool = False,
 ) -> Network:
     """Create a network in an empty or absent directory. On ConfigError, nothing has been written.
 
@@ -218,15 +220,11 @@ def init_network(
       they then listen on `listen_host`, or on all interfaces.
     - `base_port`: the first of consecutive ports. By default, free ports are chosen.
     - `witness`: a neutral party that gets one validator, which votes but does not cosign.
-    - `majority`: the policies require cosignatures from more than half of each authority's validators.
     - `plaintext`: the gateways serve plain HTTP even beyond loopback.
     - `documents`: the gateways copy each other's attachments, and have their authority's envelope key. The registrars
       then
       send `document_statements`.
-    - `production`: the settings for real goods, which include `majority`.
     """
-    if production:
-        majority, parameters = True, with_production_values(dict(parameters or {}))
     root = Path(directory).resolve()
     _check(root, origin, authorities, validators_per_authority, gateways_per_authority)
     if witness is not None and (not _NAME.fullmatch(witness) or witness in dict(authorities)):
@@ -241,7 +239,7 @@ def init_network(
         origin=origin,
         time_ms=time.time_ns() // 1_000_000 if time_ms is None else time_ms,
         authorities=tuple(authority.genesis for authority in made),
-        parameters=dict(parameters or {}),
+        parameters=with_required_values(parameters or {}),
         contracts=dict(contracts if contracts is not None else newest_contracts()),
         witnesses=()
         if witness is None or neutral is None
@@ -249,22 +247,26 @@ def init_network(
     )
 
     refusal = corridor_refusal(genesis.parameters, genesis.contracts, [country for _, country in authorities])
+    refusal = refusal or required_values_refusal(genesis.parameters)
     if refusal is not None:
         raise ConfigError(refusal)
 
     def addresses(name: str, count: int) -> list[Address]:
         return [Address(host.format(name=name), next(ports)) for _ in range(count)]
 
-    validators, gateways = [], []
+    early: dict[str, list[Address]] = {}
+    gateways = []
     for authority in made:
-        validators += [
-            network_validator(root, name, authority.name, *addresses(name, 3)) for name in authority.cosigner_keys
-        ]
+        early |= {name: addresses(name, 3) for name in islice(authority.cosigner_keys, _VALIDATORS_BEFORE_GATEWAYS)}
         for number in range(1, gateways_per_authority + 1):
             name = f"{authority.name}-gateway-{number}"
             gateways.append(network_gateway(root, name, authority.name, *addresses(name, 2)))
-    for each in genesis.witnesses:
-        validators.append(network_validator(root, each.name, each.party, *addresses(each.name, 3)))
+    validators = [
+        network_validator(root, name, authority.name, *(early.get(name) or addresses(name, 3)))
+        for authority in made
+        for name in authority.cosigner_keys
+    ]
+    validators += [network_validator(root, one.name, one.party, *addresses(one.name, 3)) for one in genesis.witnesses]
     network = Network(
         root,
         origin,
@@ -285,8 +287,7 @@ def init_network(
         files |= validator_keys(node.config.parent, node.name, neutral)
     parties = [Party(each.name, each.country, each.ca.certificate_pem) for each in made]
     peers = [Peer(each.name, each.authority, str(each.peer_address)) for each in validators]
-    metrics_ports = {each.name: next(ports) for each in gateways} if production else None
-    files |= setting_files(network, genesis, parties, peers, majority=majority, metrics_ports=metrics_ports)
+    files |= setting_files(network, genesis, parties, peers, {each.name: next(ports) for each in gateways})
     if documents:
         files = _with_documents(files, network, {each.name: each.ca_certificate for each in parties})
     write_files(files | {root / "network.toml": network_toml(network)})
@@ -361,20 +362,21 @@ def setting_files(
     genesis: Genesis,
     parties: Sequence[Party],
     peers: Sequence[Peer],
-    *,
-    majority: bool,
-    metrics_ports: Mapping[str, int] | None = None,
+    metrics_ports: Mapping[str, int],
 ) -> FileContents:
     """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
-    configuration. With `metrics_ports`, by gateway, the gateways get the settings for production.
+    configuration. `metrics_ports` has a port for each gateway.
     """
     raw = genesis.encode()
-    policies = {each.name: policy_text(genesis, each.name, majority=majority) for each in genesis.authorities}
+    voters = MembershipRegister.of_genesis(genesis).of(Role.VOTER)
+    policies = {each.name: policy_of_members(genesis, each.name, voters, majority=True) for each in genesis.authorities}
+    trust_files = {name: TrustFile(genesis, name, majority=True).encode() for name in policies}
+    # With one validator a side, a plain policy cannot say that a majority is meant once others have joined.
+    is_plain_enough = any(len(each.validators) > 1 for each in genesis.authorities)
+    of_validators: Mapping[str, str | bytes] = policies if is_plain_enough else trust_files
     files: FileContents = {network.genesis: raw}
     files |= {network.directory / "policy" / f"{name}.policy": text for name, text in policies.items()}
-    files |= {
-        network.directory / "policy" / f"{name}.trust": TrustFile(genesis, name, majority).encode() for name in policies
-    }
+    files |= {network.directory / "policy" / f"{name}.trust": data for name, data in trust_files.items()}
     neutral = {
         each.party: Party(each.party, NEUTRAL_COUNTRY, certificates.certificate_pem(each.ca_certificate))
         for each in genesis.witnesses
@@ -384,7 +386,7 @@ def setting_files(
         around = NetworkDescription(
             network.origin,
             raw,
-            policies.get(validator.authority, next(iter(policies.values()))),
+            of_validators.get(validator.authority, next(iter(of_validators.values()))),
             (*parties, own) if own else tuple(parties),
             tuple(peers),
         )
@@ -401,9 +403,7 @@ def setting_files(
             gateways=[each.name for each in network.gateways if each.authority == validator.authority],
             signs=() if own else ("cosigner", "log"),
         )
-    chosen = {certificate_evidence.SETTING: True}
-    if metrics_ports:
-        chosen["unbound_tokens"] = False
+    chosen = {certificate_evidence.SETTING: True, "unbound_tokens": False}
     for gateway in network.gateways:
         files |= gateway_settings(
             gateway.config.parent,
@@ -417,7 +417,7 @@ def setting_files(
             ],
             policy=policies[gateway.authority],
             chosen={"": chosen | network.tls_settings(gateway)},
-            metrics=Address(METRICS_HOST, metrics_ports[gateway.name]) if metrics_ports else None,
+            metrics=Address(_METRICS_HOST, metrics_ports[gateway.name]),
         )
     return files
 
@@ -505,13 +505,6 @@ def free_ports(base_port: int | None, host: str) -> Iterator[int]:
                 ) from error
         yield port
     raise ConfigError(f"no free port between {low} and {high} on {host}")
-
-
-def policy_text(genesis: Genesis, authority: str, *, majority: bool = False) -> str:
-    """Return the policy text for this authority's verifiers, as of genesis."""
-    return policy_of_members(
-        genesis, authority, MembershipRegister.of_genesis(genesis).of(Role.VOTER), majority=majority
-    )
 
 
 def check_node_name(name: str) -> None:

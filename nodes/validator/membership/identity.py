@@ -62,6 +62,8 @@ class ValidatorIdentity:
     further_keys: tuple[SubtreeCosigner, ...] = ()
     # The key history of the policy file, if that is a trust file.
     key_history: KeyHistory | None = None
+    # Whether that trust file asks for a majority. `policy` cannot show this while each side has one validator.
+    majority: bool = False
 
     @property
     def log_keys(self) -> tuple[NoteSigner, ...]:
@@ -134,6 +136,7 @@ def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
         membership=Membership(configuration_of(registers[0])),
         notes=notes,
         further_policy=further_policy,
+        majority=trust is not None and trust.majority,
         further_keys=further_keys,
         key_history=None if trust is None else trust.history,
     )

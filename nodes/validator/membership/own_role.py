@@ -194,7 +194,7 @@ class MembershipView:
         names = [authority.name for authority in self._identity.genesis.authorities]
         # A witness has no log key; any authority's will do.
         authority = self._config.authority if self._config.authority in names else names[0]
-        return authority, requires_several_cosigners(self._identity.policy)
+        return authority, self._identity.majority or requires_several_cosigners(self._identity.policy)
 
     def policies_of_snapshots(self) -> list[Policy]:
         """Return the policies under which a snapshot may be final: the current one, then one per known later change.

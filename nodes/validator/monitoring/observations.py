@@ -20,7 +20,7 @@ from comity._contracts.queries.terminal_gaps import Gap
 from comity._contracts.registry.terminal_steps import steps_required_key
 from comity._contracts.release_history import current_release, first_release, has_version, release_number
 from comity._ledger.errors import LedgerError
-from comity._nodes.config import production
+from comity._nodes.config import founding_parameters
 from comity._nodes.validator.indexes.set_aside import parts_lacking
 from comity._nodes.validator.machine.ledger_clock import rejoining_time_s
 from comity._nodes.validator.monitoring.sources import StatusSources
@@ -216,7 +216,7 @@ def _lax_settings(sources: StatusSources) -> Iterator[Observation]:
         cause = "if its only key for membership changes is lost, no validator of either side can be replaced"
         yield Observation("single_membership_key", sources.config.authority, cause)
     with suppress(LedgerError, UnreadableRecord):
-        for name, (wanted, code) in production.PARAMETERS.items():
+        for name, (wanted, code) in founding_parameters.REQUIRED.items():
             if (value := parameter_value(sources.chain.state.get, name)) != wanted:
                 yield Observation(code, "", f"the parameter {name} is {value}, and should be {wanted}")
         authority, gaps = sources.config.authority, sources.expiry.counted().terminal_gaps

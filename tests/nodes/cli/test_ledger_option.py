@@ -7,10 +7,10 @@ from comity._ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhe
 from comity._ledger.statement import parse_statement
 from comity._ledger.tlog.trust import TrustFile
 from comity._nodes.cli.registrar.require_binding import extended_roles
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from tests.support.commands import run_command
 from tests.support.contracts.governing import parameter
 from tests.support.harnesses.memory_validators import MemoryValidators
+from tests.support.ledger.policies import policy_text
 from tests.support.nodes.two_ledgers import signed
 
 GENESIS = MemoryValidators().genesis

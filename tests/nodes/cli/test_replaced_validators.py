@@ -145,7 +145,7 @@ def test_an_old_policy_file_is_updated_to_accept_the_new_validators(replacement:
     chain = replacement.exchanged.world.chain
     checkpoint = verify_checkpoint(replacement.exchanged.note(), parse_policy(out.read_bytes()))
     assert checkpoint == Checkpoint(ORIGIN, chain.size, chain.root)
-    for wrong in (("--authority", "kz-kgd"), ("--majority",)):
+    for wrong in (("--authority", "kz-kgd"), ("--majority",), ("--any-validator",)):
         assert run_command("membership", "policy", *replacement.options, *wrong, *options).exit_code == EXIT_USAGE
     assert run_command("membership", "policy", *options).exit_code == EXIT_USAGE
 

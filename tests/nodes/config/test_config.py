@@ -96,6 +96,7 @@ def test_a_gateway_needs_a_validator(files: tuple[Path, Path]) -> None:
 
 def test_a_gateway_serves_metrics_where_its_file_says_and_otherwise_nowhere(files: tuple[Path, Path]) -> None:
     path = files[1]
+    path.write_text(path.read_text().replace('metrics = "127.0.0.1:25022"\n', ""))
     assert load_gateway_config(path).metrics_port is None
     path.write_text(path.read_text().replace("[listen]\n", '[listen]\nmetrics = "127.0.0.2:9100"\n'))
     config = load_gateway_config(path)

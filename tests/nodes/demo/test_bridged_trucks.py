@@ -14,7 +14,7 @@ from comity._nodes.demo.up import demonstration
 @pytest.mark.processes
 @pytest.mark.skipif(mosquitto_program() is None, reason="mosquitto is not installed: apt-get install mosquitto")
 async def test_a_truck_crosses_on_its_fleets_reports(tmp_path: Path) -> None:
-    async with demonstration(tmp_path, TrafficTiming(step_s=0.5, patience_s=5), bridged=True) as started:
+    async with demonstration(tmp_path, TrafficTiming(step_s=0.5, patience_s=5), bridged=True, validators=1) as started:
         truck = next(iter(started.scenario.trucks.values()))
         trip = Trip(started.traffic, truck, 7_000_000, 0)
         await trip.take()

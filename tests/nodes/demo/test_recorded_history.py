@@ -3,8 +3,6 @@
 from comity._contracts.catalogue import read_record
 from comity._contracts.escort.special_cases import GENERAL_FORMS
 from comity._ledger.statement import parse_statement
-from comity._ledger.tlog.entry import Genesis
-from comity._nodes.config import production
 from comity._nodes.demo import up
 from comity._nodes.demo.authoring.lots import id_of
 
@@ -27,7 +25,7 @@ async def test_two_weeks_of_history_have_disputes_that_are_settled_at_their_own_
         assert (await history.record("", "movements", mrn))["balance"]["basis"] == "weighed"
 
 
-async def test_the_history_has_a_sealed_lot_with_documents_and_keeps_the_lax_parameters(tmp_path):
+async def test_the_history_has_a_sealed_lot_with_documents(tmp_path):
     scenario = up.load_scenario(up.shipped_scenario())
     network = up._network(tmp_path, scenario, 1)
     history = await up._record_history(scenario, up._keys(tmp_path, network, scenario), network)
@@ -38,4 +36,3 @@ async def test_the_history_has_a_sealed_lot_with_documents_and_keeps_the_lax_par
     for document in scenario.declarations[ucr].documents:
         record_type, record = read_record("document", history._state[f"document/{id_of(scenario, document)}"])
         assert len(record_type.view(record)["write_offs"]) == 2, document
-    assert Genesis.decode(network.genesis.read_bytes()).parameters.keys().isdisjoint(production.PARAMETERS)

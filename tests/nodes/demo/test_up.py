@@ -51,7 +51,7 @@ async def test_the_registrar_bypasses_the_proxy(monkeypatch: pytest.MonkeyPatch)
 
 @pytest.mark.parametrize(
     ("options", "expected"),
-    [([], [2, "traffic", "clerks"]), (["--no-clerks", "--validators", "1"], [1, "traffic"])],
+    [([], [3, "traffic", "clerks"]), (["--no-clerks", "--validators", "1"], [1, "traffic"])],
 )
 def test_the_clerks_can_be_left_out_and_the_traffic_goes_on(monkeypatch, options, expected):
     started = []

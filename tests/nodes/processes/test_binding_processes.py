@@ -96,7 +96,9 @@ def replay(url, network, folder):
 @pytest.mark.processes
 async def test_nothing_of_a_rehearsal_with_the_same_keys_is_valid_on_the_live_network(tmp_path):
     async with (
-        running(tmp_path / "border", validators_per_authority=1, parameters={"effect_lead_blocks": 1}) as processes,
+        running(
+            tmp_path / "border", older=True, validators_per_authority=1, parameters={"effect_lead_blocks": 1}
+        ) as processes,
         gateway_of(processes, "kz-kgd") as url,
     ):
         await asyncio.to_thread(replay, url, processes.network, tmp_path)

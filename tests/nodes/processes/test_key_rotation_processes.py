@@ -36,7 +36,7 @@ from tests.support.harnesses.validator_processes import (
     ValidatorClient,
     accepted,
     all_final,
-    make_network,
+    make_older_network,
     until,
     wait_ready,
 )
@@ -55,7 +55,7 @@ class RotatingBorder(OperatedNetwork):
 
     def __init__(self, directory: Path, *, validators_per_authority: int = 1) -> None:
         options: dict[str, Any] = {"parameters": {"effect_lead_blocks": 2}}
-        super().__init__(make_network(directory, validators_per_authority=validators_per_authority, **options))
+        super().__init__(make_older_network(directory, validators_per_authority=validators_per_authority, **options))
         self.genesis = Genesis.decode(self.network.genesis.read_bytes())
         now = datetime.datetime.now(datetime.UTC)
         self.ca = certificates.create_authority("kz-kgd", "KZ", now)

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.processes
 async def test_one_of_three_offline_is_tolerated_and_two_stop_finality_and_are_named(
     tmp_path: Path,
 ) -> None:
-    async with running(tmp_path / "net", validators_per_authority=3, majority=True) as processes:
+    async with running(tmp_path / "net") as processes:
         network = processes.network
         assert requires_several_cosigners(parse_policy(network.authorities[0].policy.read_bytes()))
         signer = Signer(network)

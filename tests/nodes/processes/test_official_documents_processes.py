@@ -7,13 +7,13 @@ from importlib.resources import files
 import httpx
 import pytest
 
-from comity._api.client.http import Client, TokenSigner
+from comity._api.client.http import Client
 from comity._api.documents.formats.sps.reader import read_certificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._nodes.setup.provisioning.rehearsal_network import contracts_of, document_statements
 from tests.nodes.people_support import People
 from tests.support.commands import run_command
-from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
+from tests.support.harnesses.validator_processes import gateway_of, running
 from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
@@ -65,7 +65,7 @@ class Desk:
             self.people.say(client, "declaration.lodge", "kz/agro", "KZ-WHEAT-1", lodged)
 
     def client(self, name):
-        return Client(self.urls[name[:2]], signer=TokenSigner(self.people.keys[name], participant=name, origin=ORIGIN))
+        return self.people.client(self.urls[name[:2]], name)
 
     def run(self, line, status=0):
         words = line.split() if isinstance(line, str) else line
@@ -104,7 +104,7 @@ def require_issue_and_recognise(desk, folder):
 
 def check_before_lodging(desk):
     def ask(name, **content):
-        signer = TokenSigner(desk.people.keys[name], participant=name, origin=ORIGIN)
+        signer = desk.people.tokens(desk.urls[name[:2]], name)
         draft = {"home": "kz-kgd", "partner": "cn-gacc", "declarant": "kz/agro", "content": {**CONTENT, **content}}
         headers = {"authorization": f"Bearer {signer.token()}"}
         return httpx.post(

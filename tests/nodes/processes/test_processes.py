@@ -54,11 +54,11 @@ async def leader_of(processes: ValidatorProcesses, name: str) -> str:
 
 
 async def test_statements_become_final_and_can_be_queried(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", validators_per_authority=1) as processes:
         network = processes.network
         signer = Signer(network)
         statements = [signer.enrol() for _ in range(40)]
-        async with ValidatorClient(network, "kz-kgd-1") as client, ValidatorClient(network, "cn-gacc-2") as partner:
+        async with ValidatorClient(network, "kz-kgd-1") as client, ValidatorClient(network, "cn-gacc-1") as partner:
             await check_submission(client, partner, processes, statements)
             await check_proofs(client, processes, statements)
             await check_reading(client, statements)
@@ -154,14 +154,14 @@ async def check_bad_statements(client: ValidatorClient, signer: Signer, good: St
 
 
 async def test_without_one_authority_nothing_is_committed_and_everybody_says_which(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", validators_per_authority=1) as processes:
         network = processes.network
         signer = Signer(network)
         before, during = [signer.enrol() for _ in range(5)], [signer.enrol() for _ in range(5)]
         async with ValidatorClient(network, "kz-kgd-1") as client:
             await client.submit([statement.raw for statement in before])
             await all_final(network, "kz-kgd-1", [statement.id for statement in before])
-            processes.kill("cn-gacc-1", "cn-gacc-2")
+            processes.kill("cn-gacc-1")
 
             async def named() -> bool:
                 status = await client.status()
@@ -174,16 +174,16 @@ async def test_without_one_authority_nothing_is_committed_and_everybody_says_whi
             assert all(list(result.refused.missing_authorities) == ["cn-gacc"] for result in results)
             assert all(result.refused.retry_after_ms for result in results)
             assert (await client.status()).size == size
-            status, text = await asyncio.to_thread(http, processes, "kz-kgd-2", "/readyz")
+            status, text = await asyncio.to_thread(http, processes, "kz-kgd-1", "/readyz")
             assert status == 503
             assert "waiting for cn-gacc" in text
 
-            processes.start("cn-gacc-1", "cn-gacc-2")
+            processes.start("cn-gacc-1")
             await wait_ready(network, processes.running)
             # The devices send again; what was on its way already happens once all the same.
             again = await client.submit([statement.raw for statement in during])
             assert {result.WhichOneof("outcome") for result in again} == {"accepted"}
-            for name in ("kz-kgd-2", "cn-gacc-1", "cn-gacc-2"):
+            for name in ("kz-kgd-1", "cn-gacc-1"):
                 await all_final(network, name, [statement.id for statement in before + during])
             entries = (await client.stub.GetEntries(validator_pb2.EntriesQuery(limit=1000))).entries
             raws = [entry.raw for entry in entries]
@@ -247,18 +247,18 @@ async def test_killed_at_any_moment_a_validator_starts_from_its_disk_and_signs_t
 
 
 async def test_after_large_blocks_without_subscribers_the_first_list_has_every_record(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", validators_per_authority=1) as processes:
         network, signer = processes.network, Signer(processes.network)
         sent = [signer.enrol() for _ in range(2 * SLICE_RECORDS + 1)]
         async with ValidatorClient(network, "kz-kgd-1") as client:
             await submit_until_accepted(client, sent)
-        for name in ("kz-kgd-1", "cn-gacc-2"):
+        for name in ("kz-kgd-1", "cn-gacc-1"):
             await all_final(network, name, [statement.id for statement in sent])
-        processes.kill("cn-gacc-2")
-        processes.start("cn-gacc-2")
-        await wait_ready(network, ["cn-gacc-2"])
+        processes.kill("cn-gacc-1")
+        processes.start("cn-gacc-1")
+        await wait_ready(network, ["cn-gacc-1"])
         facets = [validator_pb2.Facet(values=values) for values in ([ALL], ["truck"], [])]
-        for name in ("kz-kgd-1", "cn-gacc-2"):
+        for name in ("kz-kgd-1", "cn-gacc-1"):
             async with ValidatorClient(network, name) as client:
                 reply = await client.stub.List(validator_pb2.ListedQuery(list=PARTICIPANTS, facets=facets))
                 assert [each.key for each in reply.records] == sorted(f"registry/{each.sub}" for each in sent)

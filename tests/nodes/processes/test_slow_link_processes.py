@@ -37,6 +37,7 @@ from tests.support.harnesses.validator_processes import (
     all_final,
     gateway_of,
     make_network,
+    required_binding,
     until,
 )
 from tests.support.load.linked_network import LinkedNetwork
@@ -67,16 +68,27 @@ async def lodge_forty(processes: ValidatorProcesses) -> None:
     await all_final(processes.network, f"{KZ}-1", [leaf_hash(raw) for raw in raws])
 
 
-def signed(key, issuer, kind, subject, payload):
+def signed(processes, key, issuer, kind, subject, payload):
     cti = secrets.token_bytes(16)
-    return sign_statement(key, kind=kind, iss=issuer, sub=subject, iat_s=int(time.time()), cti=cti, payload=payload)
+    return sign_statement(
+        key,
+        kind=kind,
+        iss=issuer,
+        sub=subject,
+        iat_s=int(time.time()),
+        cti=cti,
+        payload=payload,
+        genesis_sha256=required_binding(processes.network),
+    )
 
 
 async def enrol(processes, side, name, key, role):
     registrar = Signer(processes.network, side)
     payload = {"key": key.public.cose_key, "roles": [role]}
     async with ValidatorClient(processes.network, f"{side}-1") as client:
-        id_ = await accepted(client, signed(registrar.key, registrar.issuer, "registry.enrol", name, payload))
+        id_ = await accepted(
+            client, signed(processes, registrar.key, registrar.issuer, "registry.enrol", name, payload)
+        )
     await all_final(processes.network, f"{side}-1", [id_])
 
 
@@ -97,9 +109,11 @@ async def lodge_999_items(processes, url, home, partner):
     keys = {side: EnvelopePrivateKey.generate().public for side in (KZ, CN)}
     content = large.content(chars=300) | {"origin": home[:2].upper(), "destination": partner[:2].upper()}
     sealed = seal_content(ucr, content, ["goods/0/value"], keys)
-    lodged = signed(key, name, "declaration.lodge", ucr, {"home": home, "partner": partner, "content": sealed.content})
+    lodged = signed(
+        processes, key, name, "declaration.lodge", ucr, {"home": home, "partner": partner, "content": sealed.content}
+    )
     files = {GOODS.media_type: sealed.goods.encode(), ENVELOPE.media_type: sealed.envelope.encode()}
-    async with AsyncClient(url, signer=TokenSigner(key, participant=name, origin=ORIGIN)) as client:
+    async with AsyncClient(url, signer=TokenSigner(key, participant=name, origin=ORIGIN, authority=home)) as client:
         for media_type, data in files.items():
             await client.put_attachment(media_type, data)
         await client.submit(lodged.raw, wait="final")
@@ -113,7 +127,7 @@ async def large_declarations_cross_both_ways(processes, urls):
     for side, (lodged, files) in lodgings.items():
         assert len(lodged.raw) < 2000 < 500_000 < len(files[0])
         registrar = Signer(processes.network, side)
-        signer = TokenSigner(registrar.key, participant=registrar.issuer, origin=ORIGIN)
+        signer = TokenSigner(registrar.key, participant=registrar.issuer, origin=ORIGIN, authority=side)
         async with AsyncClient(urls[side], signer=signer) as client:
             for data in files:
                 digest = sha256(data).hexdigest()
@@ -137,7 +151,7 @@ async def check_what_operators_see(processes: ValidatorProcesses, url: str) -> N
 
 @pytest.mark.processes
 async def test_a_network_works_over_a_slow_one_way_link_that_drops_its_connections(tmp_path: Path) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_network(tmp_path / "net", validators_per_authority=2)
     with SlowLink(200, 2_000_000) as link:
         link.connect(processes.network, dialling=[KZ])
         for validator in processes.network.validators:

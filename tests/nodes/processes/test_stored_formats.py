@@ -112,7 +112,8 @@ def use_network(registrars, out):
     assert registrars.versions("kz-kgd").items() >= default_versions().items()
 
     trust = out / "kz-kgd.trust"
-    run_command("trust", "create", "--genesis", network.genesis, "--authority", "kz-kgd", "--out", trust, status=0)
+    options = ("--genesis", network.genesis, "--authority", "kz-kgd", "--any-validator")
+    run_command("trust", "create", *options, "--out", trust, status=0)
     post = PostAfterDemo(network, urls["kz-kgd"], trust)
     new_trip = post.trip(TripScript.declare(post), "discharged")
     assert post.verdict(new_trip) == "yes"

@@ -25,7 +25,7 @@ from tests.nodes.validator.membership.operators import Operators, promote, remov
 from tests.support.commands import run_command
 from tests.support.contracts import corridor as c
 from tests.support.contracts import tales
-from tests.support.harnesses.validator_processes import make_network, start_gateway, wait_ready
+from tests.support.harnesses.validator_processes import make_older_network, start_gateway, wait_ready
 from tests.support.waiting import PATIENCE_S, wait_until
 
 pytestmark = pytest.mark.processes
@@ -56,7 +56,7 @@ class AgeingNetwork:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         contracts = {"registry": 3, "declaration": 2, "escort": 2, "governance": 3}
-        self.processes = make_network(
+        self.processes = make_older_network(
             directory / "net", validators_per_authority=1, parameters={"effect_lead_blocks": 1}, contracts=contracts
         )
         self.operators = Operators(self.processes)

@@ -23,7 +23,7 @@ from comity._contracts.kernel.working_set import WorkingSet
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.statement import sign_statement
-from comity._nodes.setup.provisioning.rehearsal_network import Network, policy_text
+from comity._nodes.setup.provisioning.rehearsal_network import Network
 from tests.nodes import under_way
 from tests.nodes.governed_execution_support import GovernedCorridor, _archive
 from tests.nodes.under_way import AFTER, BEFORE, Line, UpgradeStory
@@ -32,6 +32,7 @@ from tests.support.contracts import corridor as c
 from tests.support.contracts import large
 from tests.support.harnesses.signed_chain import registrar_of
 from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
+from tests.support.ledger.policies import policy_text
 
 
 class LedgerOfOldVersions(GovernedCorridor):
@@ -129,7 +130,7 @@ def agree(network: Network, url: str) -> None:
 @pytest.mark.processes
 async def test_both_authorities_change_all_versions_on_a_running_network_with_work_under_way(tmp_path: Path) -> None:
     options = {"contracts": BEFORE, "parameters": {"effect_lead_blocks": 1}}
-    async with running(tmp_path / "net", validators_per_authority=1, **options) as processes:
+    async with running(tmp_path / "net", older=True, validators_per_authority=1, **options) as processes:
         network = processes.network
         async with gateway_of(processes, "kz-kgd") as url:
             people = People(network, url)

@@ -29,7 +29,7 @@ from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity._ledger.tlog.note import NoteSignature, NoteSigner
 from comity._ledger.tlog.policy import Policy, parse_policy
-from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts, policy_text
+from comity._nodes.setup.provisioning.rehearsal_network import newest_contracts
 from comity._nodes.validator.execution.executor import BlockProcessor
 from comity._nodes.validator.execution.signature_checks import SignatureChecker
 from comity._nodes.validator.finality.cosigning import INTENT_KEY, Cosigner, FinalityTracker, SigningIntent
@@ -37,6 +37,7 @@ from comity._nodes.validator.indexes.block_indexes import Indexes
 from comity._nodes.validator.indexes.log_index import LogIndex
 from comity._nodes.validator.indexes.record_index import RecordIndex
 from comity._nodes.validator.metrics import Metrics
+from tests.support.ledger.policies import policy_text
 
 ORIGIN = "comity.example/test"
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))

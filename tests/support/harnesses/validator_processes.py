@@ -33,9 +33,12 @@ import httpx
 
 from comity._api.proto import validator_pb2, validator_pb2_grpc
 from comity._ledger.algorithms import EDDSA, PrivateKey
+from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.statement import Statement, sign_statement
+from comity._ledger.tlog.entry import Genesis
 from comity._nodes.setup.provisioning.rehearsal_network import Network, NetworkValidator, init_network
 from tests.support import waiting
+from tests.support.nodes.older_founding import rewrite_as_older
 from tests.support.nodes.second_gateway import with_second_gateway
 from tests.support.plugins import contained_errors
 from tests.support.waiting import PATIENCE_S
@@ -144,8 +147,16 @@ class ValidatorProcesses:
 
 
 def make_network(directory: Path, *, second_gateway_of: str = "", **options: Any) -> ValidatorProcesses:
+    """Found a network with three validators a side. A test that starts them and stops none should ask for one."""
     network = init_network(directory, origin=ORIGIN, authorities=AUTHORITIES, **options)
     return ValidatorProcesses(with_second_gateway(network, second_gateway_of) if second_gateway_of else network)
+
+
+def make_older_network(directory: Path, **options: Any) -> ValidatorProcesses:
+    """Found a network as releases up to 0.13.0 did by default: two validators a side, of which one must cosign."""
+    processes = make_network(directory, **{"validators_per_authority": 2} | options)
+    rewrite_as_older(processes.network)
+    return processes
 
 
 class ValidatorClient:
@@ -266,11 +277,17 @@ async def all_final(network: Network, name: str, ids: Sequence[bytes], *, timeou
         return result
 
 
+def required_binding(network: Network) -> bytes | None:
+    """Return the hash that statements must name, or None: the first releases refuse a statement that names one."""
+    raw = network.genesis.read_bytes()
+    return genesis_sha256_of(raw) if "bound_roles" in Genesis.decode(raw).parameters else None
+
+
 class Signer:
     """An authority's registrar. It signs truck enrolments, each of which the contracts accept once."""
 
-    def __init__(self, network: Network, authority: str = "kz-kgd", genesis_sha256: bytes | None = None) -> None:
-        self._genesis_sha256 = genesis_sha256
+    def __init__(self, network: Network, authority: str = "kz-kgd") -> None:
+        self.genesis_sha256 = required_binding(network)
         entry = next(each for each in network.authorities if each.name == authority)
         self.key = PrivateKey.from_pem(entry.key("registrar").read_bytes())
         self.issuer = f"{authority}/registrar"
@@ -286,14 +303,14 @@ class Signer:
             iat_s=int(time.time()),
             cti=secrets.token_bytes(16),
             payload={"key": truck.public.cose_key, "roles": ["truck"]},
-            genesis_sha256=self._genesis_sha256,
+            genesis_sha256=self.genesis_sha256,
         )
 
 
 @contextlib.asynccontextmanager
-async def running(directory: Path, **options: Any) -> AsyncIterator[ValidatorProcesses]:
-    """A network, up and ready; killed at the end."""
-    processes = make_network(directory, **options)
+async def running(directory: Path, *, older: bool = False, **options: Any) -> AsyncIterator[ValidatorProcesses]:
+    """A network, up and ready; killed at the end. With `older`, it is that of `make_older_network`."""
+    processes = (make_older_network if older else make_network)(directory, **options)
     processes.start()
     try:
         # A neutral party has no gateway, and nobody else may ask its witness.

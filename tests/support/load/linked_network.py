@@ -40,10 +40,8 @@ COSE = "Content-Type: application/cose\r\n"
 class LinkedNetwork:
     """A running network of one release, and the load generator's view of it."""
 
-    def __init__(self, network: Network, *, binds: bool = False) -> None:
+    def __init__(self, network: Network) -> None:
         self.network = network
-        # Early releases refuse a statement that names its ledger, and production settings require that.
-        self._genesis_sha256 = sha256(network.genesis.read_bytes()).digest() if binds else None
         self.gateways: dict[str, Address] = {each.authority: each.http_address for each in network.gateways}
         self.acknowledged: set[str] = set()
 
@@ -76,7 +74,7 @@ class LinkedNetwork:
         return str(document.get("state") or document.get("code") or answer.status)
 
     async def small(self, authority: str, per_s: int, seconds: float) -> Latencies:
-        signer = Signer(self.network, authority, self._genesis_sha256)
+        signer = Signer(self.network, authority)
         return await self.send(authority, [signer.enrol().raw for _ in range(int(per_s * seconds))], per_s)
 
     async def declarations(self, home: str, count: int) -> list[bytes]:
@@ -94,7 +92,7 @@ class LinkedNetwork:
                 iat_s=int(time.time()),
                 cti=cti,
                 payload=payload,
-                genesis_sha256=self._genesis_sha256,
+                genesis_sha256=signer.genesis_sha256,
             )
 
         enrolment = {"key": key.public.cose_key, "roles": ["declarant"]}
@@ -113,8 +111,8 @@ async def running(
 ) -> AsyncIterator[LinkedNetwork]:
     """Run the validators and gateways of a release, or of this checkout. `configure` may change their files first."""
     options = shape.init_options()
-    if shape != REHEARSAL:
-        options["base_port"] = None  # it needs more than one row of `free_base_port`
+    if program is not None:
+        options["majority"] = True  # earlier releases have it only on request
     network = await asyncio.to_thread(network_made_by, program, directory, contracts, **options)
     configure(network)
     processes, gateways = ValidatorProcesses(network), []
@@ -129,7 +127,7 @@ async def running(
         await wait_ready(network, processes.running, timeout_s=READY_S)
         for name in shape.down(network):
             processes.kill(name)
-        ledger = LinkedNetwork(network, binds=shape.production)
+        ledger = LinkedNetwork(network)
         for authority in ledger.gateways:
 
             async def answers(authority: str = authority) -> bool:

@@ -32,7 +32,8 @@ class MeteredExecutor(BlockExecutor):
         self.now_ms = time.time_ns() // 1_000_000
         self.written_bytes = 0
         self._serials = itertools.count()
-        self._keys = {"kz-kgd/registrar": Signer(network).key}
+        registrar = Signer(network)
+        self._keys, self._genesis_sha256 = {registrar.issuer: registrar.key}, registrar.genesis_sha256
         self._write = self.store.write
         self.store.write = self._count_and_write
         for name, role in ROLES.items():
@@ -49,7 +50,13 @@ class MeteredExecutor(BlockExecutor):
 
     def sign(self, kind, signer, subject, payload):
         fields = {"kind": kind, "iss": signer, "sub": subject, "iat_s": self.now_ms // 1000}
-        return sign_statement(self._keys[signer], **fields, cti=next(self._serials).to_bytes(16), payload=payload)
+        return sign_statement(
+            self._keys[signer],
+            **fields,
+            cti=next(self._serials).to_bytes(16),
+            payload=payload,
+            genesis_sha256=self._genesis_sha256,
+        )
 
     def accept(self, statements):
         self.now_ms += 50

@@ -105,7 +105,7 @@ def terminals(folder, page=PAGE, more_options=()):
 def practice_network(folder, full_size):
     """Do what every guide asks of its reader first: follow `docs/start/practice.md`.
 
-    Second validators and live trucks cost much processor time, so only a network of `full_size` has them.
+    Further validators and live trucks cost much processor time, so only a network of `full_size` has them.
     """
     with terminals(folder, PRACTICE, () if full_size else _SMALL) as reader:
         reader.follow(PRACTICE)

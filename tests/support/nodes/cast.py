@@ -10,7 +10,7 @@ from typing import Any
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.statement import Statement, sign_statement
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.validator_processes import ValidatorClient, ValidatorProcesses, all_final
+from tests.support.harnesses.validator_processes import ValidatorClient, ValidatorProcesses, all_final, required_binding
 
 
 class Cast:
@@ -32,6 +32,7 @@ class Cast:
             iat_s=int(time.time()),
             cti=secrets.token_bytes(16),
             payload=payload,
+            genesis_sha256=required_binding(self.network),
         )
 
     async def play(self, *statements: Statement) -> None:

@@ -59,7 +59,7 @@ class LiveBorder(TripScript):
 async def production_network(folder):
     """Yield the arguments of a `LiveBorder`."""
     async with (
-        running(folder, validators_per_authority=1, production=True, documents=True) as processes,
+        running(folder, validators_per_authority=1, documents=True) as processes,
         gateway_of(processes, "kz-kgd") as kazakh,
         gateway_of(processes, "cn-gacc") as chinese,
     ):

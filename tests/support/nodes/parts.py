@@ -7,6 +7,7 @@ from functools import cache
 
 from comity._ledger.tlog.membership import Member, Role
 from comity._ledger.tlog.note import NoteSigner, decode_base64
+from comity._nodes.config.founding_parameters import with_required_values
 from comity._nodes.setup.provisioning.founding_documents import AuthorityPart, NetworkTerms, sign_part
 from comity._nodes.setup.provisioning.rehearsal_network import AuthorityKeys
 from comity._nodes.validator.transport.certificates import certificate_der, create_authority
@@ -15,7 +16,7 @@ from tests.support.paths import TESTS
 
 GOLDEN = TESTS / "nodes" / "golden.part"
 _CONTRACTS = {"declaration": 1, "escort": 2, "governance": 2, "registry": 2}
-TERMS = NetworkTerms(corridor.ORIGIN, corridor.TIME_S * 1000, False, _CONTRACTS, {"offer_lapse_s": 3600})
+TERMS = NetworkTerms(corridor.ORIGIN, corridor.TIME_S * 1000, _CONTRACTS, with_required_values({"offer_lapse_s": 3600}))
 COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN", "kg-gts": "KG"}
 
 

@@ -37,7 +37,7 @@ def recall_at_two_gateways(processes, urls, second_url):
 
 async def test_a_recall_is_started_at_one_gateway_and_settled_at_another(tmp_path, shared):
     sizes = {"validators_per_authority": 1, "second_gateway_of": "kz-kgd"}
-    async with running(tmp_path / "net", production=True, documents=True, **sizes) as processes:
+    async with running(tmp_path / "net", documents=True, **sizes) as processes:
         for gateway in processes.network.gateways:
             if gateway.authority == "kz-kgd":
                 configure_sharing(gateway.config, shared)

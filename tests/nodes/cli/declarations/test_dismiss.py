@@ -12,23 +12,28 @@ from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.statement import sign_statement
 from tests.support.commands import assert_refused, run_command
 from tests.support.contracts import corridor as c
-from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, running
+from tests.support.harnesses.validator_processes import ORIGIN, gateway_of, required_binding, running
 
 REGISTRAR, OFFICER, LOOPING, HONEST = "kz-kgd/registrar", "kz-kgd/officer", "kz/declarant/loop", "kz/declarant/agro"
 LODGING = {"home": "kz-kgd", "partner": "cn-gacc", "content": c.content()}
 FLOOD = 130  # more than one page and one batch
 
 
-def dismiss_flood(url, authority):
+def dismiss_flood(url, network):
+    authority, ledger = network.authorities[0], required_binding(network)
     keys = {
         f"kz-kgd/{role}": PrivateKey.from_pem(authority.key(role).read_bytes()) for role in ("registrar", "officer")
     }
     keys |= {name: PrivateKey.generate(EDDSA) for name in (LOOPING, HONEST)}
-    client = Client(url, signer=TokenSigner(keys[OFFICER], participant=OFFICER, origin=ORIGIN))
+    client = Client(
+        url, signer=TokenSigner(keys[OFFICER], participant=OFFICER, origin=ORIGIN, authority=authority.name)
+    )
 
     def signed(kind, iss, sub, payload):
         now_s, cti = int(time.time()), secrets.token_bytes(16)
-        return sign_statement(keys[iss], kind=kind, iss=iss, sub=sub, iat_s=now_s, cti=cti, payload=payload).raw
+        return sign_statement(
+            keys[iss], kind=kind, iss=iss, sub=sub, iat_s=now_s, cti=cti, payload=payload, genesis_sha256=ledger
+        ).raw
 
     def send(*statement):
         client.submit(signed(*statement), wait="final")
@@ -72,4 +77,4 @@ def dismiss_flood(url, authority):
 @pytest.mark.processes
 async def test_one_command_ends_the_open_work_of_a_suspended_declarant_and_of_nobody_else(tmp_path):
     async with running(tmp_path, validators_per_authority=1) as processes, gateway_of(processes, "kz-kgd") as url:
-        await asyncio.to_thread(dismiss_flood, url, processes.network.authorities[0])
+        await asyncio.to_thread(dismiss_flood, url, processes.network)

@@ -43,8 +43,16 @@ def archive(tmp_path: Path) -> Path:
 @pytest.fixture
 def trust(tmp_path: Path) -> Path:
     (tmp_path / "genesis.cbor").write_bytes(three_periods()[0].book.genesis.encode())
-    run("trust", "create", "--genesis", tmp_path / "genesis.cbor", "--authority", KZ, "--out", tmp_path / "kz.trust")
+    options = ("--genesis", tmp_path / "genesis.cbor", "--authority", KZ, "--any-validator")
+    run("trust", "create", *options, "--out", tmp_path / "kz.trust")
     return tmp_path / "kz.trust"
+
+
+def test_a_new_trust_file_requires_a_majority_unless_it_is_asked_for_less(trust, tmp_path):
+    run("trust", "create", "--genesis", tmp_path / "genesis.cbor", "--authority", KZ, "--out", tmp_path / "new.trust")
+
+    assert b"\nquorum majority\n" in (tmp_path / "new.trust").read_bytes()
+    assert b"\nquorum any\n" in trust.read_bytes()
 
 
 def test_create_overwrites_nothing_and_names_the_authorities(trust, tmp_path):

@@ -28,10 +28,7 @@ def exchanged(tmp_path: Path) -> Path:
         assert made.exit_code == EXIT_OK, made.output
         Path(json.loads(made.output)["part"]).rename(tmp_path / f"{name}.part")
         (folder / f"{name}.part").write_bytes((tmp_path / f"{name}.part").read_bytes())
-    assert (
-        run_command("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN, "--majority").exit_code
-        == EXIT_OK
-    )
+    assert run_command("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN).exit_code == EXIT_OK
     return tmp_path
 
 

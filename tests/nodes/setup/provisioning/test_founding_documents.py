@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.tlog.note import NoteSigner, format_note, parse_note
+from comity._nodes.config.founding_parameters import with_required_values
 from comity._nodes.setup.provisioning.founding_documents import (
     MAX_PART_BYTES,
     MAX_TERMS_BYTES,
@@ -127,9 +128,11 @@ def test_in_the_genesis_record_an_authority_is_what_a_rehearsal_would_make_of_it
     ),
 )
 def test_terms_are_read_as_they_were_written_or_not_at_all(
-    time_ms: int, majority: bool, parameters: dict[str, int | str]
+    time_ms: int, production: bool, parameters: dict[str, int | str]
 ) -> None:
-    terms = NetworkTerms("comity.example/Бахты", time_ms, majority, newest_contracts(), parameters)
+    terms = NetworkTerms(
+        "comity.example/Бахты", time_ms, newest_contracts(), with_required_values(parameters), production
+    )
     try:
         found = parse_terms(terms.text().encode())
     except Malformed:  # a value out of its limits
@@ -141,7 +144,9 @@ def test_terms_are_read_as_they_were_written_or_not_at_all(
     ("before", "after", "match"),
     [
         ("origin comity", "origin com ity", "without spaces"),
-        ("cosigners any", "cosigners one", "canonical"),
+        ("cosigners majority", "cosigners any", "expected the line 'cosigners majority'.*write the terms again"),
+        ("parameter bound_roles all\n", "", "every new network has all, got none.*write the terms again"),
+        ("parameter named_decisions 1", "parameter named_decisions 0", "every new network has 1, got 0"),
         ("contract escort 2", "contract escort 2\ncontract escort 2", "canonical"),
         ("contract escort 2", "contract escort 999", "both sides need a release that has it"),
         ("contract escort", "contract \x1b[2Jescort", "both sides need a release"),
@@ -149,7 +154,7 @@ def test_terms_are_read_as_they_were_written_or_not_at_all(
         ("parameter offer_lapse_s 3600", "parameter offer_lapse_s 1", "expected 10 to"),
         ("parameter offer_lapse_s 3600", "parameter lapse 1", "this release knows"),
         ("parameter offer_lapse_s 3600", "parameter iat_skew_soft_s 86400\nparameter iat_skew_hard_s 60", "canonical"),
-        ("parameter offer_lapse_s 3600", "parameter iat_skew_hard_s 60", "iat_skew_soft_s: expected at most"),
+        ("parameter named", "parameter iat_skew_hard_s 60\nparameter named", "iat_skew_soft_s: expected at most"),
         ("parameter offer_lapse_s 3600", "parameter posts KZ/BAKHTY  CNBKT", "posts"),
         ("parameter offer_lapse_s 3600", "price 1", "expected 'contract NAME VERSION'"),
         ("time ", "time -", "canonical decimal"),
@@ -231,7 +236,7 @@ def test_any_difference_changes_the_fingerprint() -> None:
             (TERMS, CN.part),
             (TERMS, moved),
             (TERMS, Side("cn-gacc", "CN", "cn.example").part),
-            (replace(TERMS, majority=True), CN.part),
+            (replace(TERMS, production=True), CN.part),
             (replace(TERMS, time_ms=TERMS.time_ms + 1), CN.part),
             (replace(TERMS, parameters={}), CN.part),
         )

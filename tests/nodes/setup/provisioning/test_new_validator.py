@@ -21,10 +21,10 @@ def _container_network(directory: Path) -> Network:
     )
 
 
-def _make(network: Network, directory: Path, like_address: Address | None, host: str = "kz-kgd-3") -> Path:
+def _make(network: Network, directory: Path, like_address: Address | None, host: str = "kz-kgd-4") -> Path:
     made = make_new_validator(
         directory,
-        name="kz-kgd-3",
+        name="kz-kgd-4",
         like=load_validator_config(network.validators[0].config),
         authority_directory=network.authorities[0].directory,
         addresses=ValidatorAddresses(host, 7100, 7101, 7102, "0.0.0.0"),
@@ -35,7 +35,7 @@ def _make(network: Network, directory: Path, like_address: Address | None, host:
 
 def test_a_newcomer_is_configured_with_the_public_addresses_of_its_peers(tmp_path: Path) -> None:
     network = _container_network(tmp_path / "net")
-    config = _make(network, tmp_path / "kz-kgd-3", network.validators[0].peer_address)
+    config = _make(network, tmp_path / "kz-kgd-4", network.validators[0].peer_address)
     peers = {peer.name: peer.address for peer in load_validator_config(config).peers}
     assert peers == {validator.name: validator.peer_address for validator in network.validators}
 
@@ -43,13 +43,13 @@ def test_a_newcomer_is_configured_with_the_public_addresses_of_its_peers(tmp_pat
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "0.0.0.0"])
 def test_a_loopback_address_for_a_newcomer_is_refused_if_its_peers_are_remote(tmp_path: Path, host: str) -> None:
     network = _container_network(tmp_path / "net")
-    with pytest.raises(ConfigError, match=r"kz-kgd-3 would be at .*:7100, where nobody finds it: .* --host ADDRESS"):
-        _make(network, tmp_path / "kz-kgd-3", network.validators[0].peer_address, host)
-    assert not (tmp_path / "kz-kgd-3").exists()
+    with pytest.raises(ConfigError, match=r"kz-kgd-4 would be at .*:7100, where nobody finds it: .* --host ADDRESS"):
+        _make(network, tmp_path / "kz-kgd-4", network.validators[0].peer_address, host)
+    assert not (tmp_path / "kz-kgd-4").exists()
 
 
 def test_the_address_of_a_validator_that_listens_everywhere_must_be_given(tmp_path: Path) -> None:
     network = _container_network(tmp_path / "net")
     with pytest.raises(ConfigError, match=r"listens on 0\.0\.0\.0:7000: expected the address"):
-        _make(network, tmp_path / "kz-kgd-3", None)
-    assert not (tmp_path / "kz-kgd-3").exists()
+        _make(network, tmp_path / "kz-kgd-4", None)
+    assert not (tmp_path / "kz-kgd-4").exists()

@@ -61,12 +61,13 @@ def test_each_policy_needs_both_sides_and_trusts_its_own_log_key(network: Networ
         assert [log.key.public_key for log in policy.logs] == [entry.log_key]
         assert not policy.quorum_met_by(["kz-kgd-1", "kz-kgd-2"])
         assert not policy.quorum_met_by(["cn-gacc-1", "cn-gacc-2"])
-        assert policy.quorum_met_by(["kz-kgd-2", "cn-gacc-1"])
+        assert not policy.quorum_met_by(["kz-kgd-1", "kz-kgd-2", "cn-gacc-1"])
+        assert policy.quorum_met_by(["kz-kgd-2", "kz-kgd-3", "cn-gacc-1", "cn-gacc-3"])
 
 
 def test_private_keys_are_for_their_owner_only(network: Network) -> None:
     keys = list(network.directory.rglob("*.key"))
-    assert len(keys) == 2 * 5 + 4 * 3 + 2
+    assert len(keys) == 2 * 5 + 6 * 3 + 2
     for key in keys:
         assert stat.S_IMODE(key.stat().st_mode) == 0o600, key
 
@@ -105,7 +106,23 @@ def test_ports_do_not_repeat(tmp_path: Path) -> None:
             for address in (validator.peer_address, validator.service_address, validator.http_address)
         ]
         ports += [address.port for gateway in made.gateways for address in (gateway.http_address, gateway.grpc_address)]
-        assert len(set(ports)) == len(ports) == 16
+        assert len(set(ports)) == len(ports) == 22
+
+
+@pytest.mark.parametrize("validators", [2, 3, 5])
+def test_further_validators_do_not_move_the_gateways_ports(tmp_path: Path, validators: int) -> None:
+    made = init_network(
+        tmp_path, origin="a.example/b", authorities=AUTHORITIES, base_port=7000, validators_per_authority=validators
+    )
+
+    assert [each.http_address.port for each in made.gateways] == [7006, 7014]
+
+
+def test_a_network_requires_bound_statements_and_tokens_and_named_decisions(network: Network) -> None:
+    parameters = Genesis.decode(network.genesis.read_bytes()).parameters
+
+    assert parameters == {"bound_roles": "all", "named_decisions": 1}
+    assert not any(load_gateway_config(each.config).unbound_tokens for each in network.gateways)
 
 
 def test_nodes_can_be_called_by_their_own_names(tmp_path: Path) -> None:
@@ -114,7 +131,13 @@ def test_nodes_can_be_called_by_their_own_names(tmp_path: Path) -> None:
     )
     config = load_validator_config(made.validators[0].config)
     assert config.peer_address.host == "0.0.0.0"
-    assert {peer.address.host for peer in config.peers} == {"kz-kgd-2", "cn-gacc-1", "cn-gacc-2"}
+    assert {peer.address.host for peer in config.peers} == {
+        "kz-kgd-2",
+        "kz-kgd-3",
+        "cn-gacc-1",
+        "cn-gacc-2",
+        "cn-gacc-3",
+    }
 
 
 @pytest.mark.parametrize(
@@ -128,6 +151,8 @@ def test_nodes_can_be_called_by_their_own_names(tmp_path: Path) -> None:
         ({"origin": "has space"}, "origin"),
         ({"origin": "plus+sign"}, "origin"),
         ({"validators_per_authority": 0}, "validators_per_authority"),
+        ({"parameters": {"bound_roles": "truck"}}, "bound_roles: every new network has all, got truck"),
+        ({"parameters": {"named_decisions": 0}}, "named_decisions: every new network has 1, got 0"),
         ({"base_port": 65_530}, "not enough ports"),
     ],
 )
@@ -158,7 +183,7 @@ def test_another_validators_cosigner_key_is_refused(fresh: Network) -> None:
 
 
 def test_another_authoritys_log_key_is_refused(fresh: Network) -> None:
-    copy(fresh.validators[2].config.parent / "log.key", fresh.validators[0].config.parent / "log.key")
+    copy(fresh.validators[-1].config.parent / "log.key", fresh.validators[0].config.parent / "log.key")
     with pytest.raises(ConfigError, match=r"log\.key"):
         load_identity(load_validator_config(fresh.validators[0].config))
 
@@ -179,7 +204,7 @@ def test_a_policy_that_one_side_alone_satisfies_is_refused(fresh: Network) -> No
 
 def test_a_peer_that_the_genesis_record_does_not_name_is_refused(fresh: Network) -> None:
     path = fresh.validators[0].config
-    path.write_text(path.read_text().replace('"cn-gacc-2"', '"cn-gacc-3"'))
+    path.write_text(path.read_text().replace('"cn-gacc-2"', '"cn-gacc-4"'))
     with pytest.raises(ConfigError, match="peers"):
         load_identity(load_validator_config(path))
 
@@ -249,7 +274,7 @@ def test_the_next_log_key_must_be_new_and_not_the_other_sides(fresh: Network) ->
     copy(home / "log.key", home / "next.key")
     with pytest.raises(ConfigError, match="is the same key"):
         load_identity(load_validator_config(config))
-    copy(fresh.validators[2].config.parent / "log.key", home / "next.key")
+    copy(fresh.validators[-1].config.parent / "log.key", home / "next.key")
     with pytest.raises(ConfigError, match="is the log key of another authority"):
         load_identity(load_validator_config(config))
     (home / "next.key").write_bytes(NoteSigner.generate().to_pem())
@@ -267,7 +292,7 @@ def test_a_newcomer_is_configured_with_the_newest_ca_of_the_existing_validator(f
         file.write(pem)
     made = make_new_validator(
         tmp_path / "new",
-        name="kz-kgd-3",
+        name="kz-kgd-4",
         like=like,
         authority_directory=fresh.authorities[0].directory,
         addresses=ValidatorAddresses("127.0.0.1", 24_900, 24_901, 24_902, "127.0.0.1"),
@@ -277,14 +302,12 @@ def test_a_newcomer_is_configured_with_the_newest_ca_of_the_existing_validator(f
     assert bytes.fromhex(digest) in load_identity(load_validator_config(made.config)).cas["cn-gacc"]
 
 
-def test_a_network_can_require_a_majority_of_each_side_from_genesis(tmp_path: Path) -> None:
+def test_a_network_requires_a_majority_of_each_side_from_genesis(tmp_path: Path) -> None:
     made = init_network(
         tmp_path / "net",
         origin="comity.example/test",
         authorities=AUTHORITIES,
-        validators_per_authority=3,
         base_port=21_200,
-        majority=True,
         witness="un-observer",
     )
     files = [authority.policy for authority in made.authorities]

@@ -11,12 +11,12 @@ import pytest
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.membership import MembershipRegister, Role
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.finality.cosignature_broadcast import LATE_S, CosignatureBroadcaster
 from comity._nodes.validator.finality.cosigning import FinalityTracker, SignedCheckpoint
 from comity._nodes.validator.membership.own_role import MembershipView
 from comity._nodes.validator.storage.rollback_detector import RollbackDetector
 from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
+from tests.support.ledger.policies import policy_text
 
 WORLD = MemoryValidators()
 ROOT = bytes(range(32))

@@ -12,7 +12,6 @@ from comity._ledger.tlog.cosignature import cosign
 from comity._ledger.tlog.membership import Member, MembershipRegister, Role
 from comity._ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity._ledger.tlog.policy import parse_policy
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.finality.cosigning import (
     EARLY_MAX_SIZES,
     ConflictingSignature,
@@ -21,6 +20,7 @@ from comity._nodes.validator.finality.cosigning import (
     SigningIntent,
 )
 from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidators
+from tests.support.ledger.policies import policy_text
 
 WORLD = MemoryValidators()
 ROOT = bytes(range(32))

@@ -13,7 +13,6 @@ from comity._ledger.store.interface import StoreUnavailable
 from comity._ledger.tlog.checkpoint import Checkpoint
 from comity._ledger.tlog.membership import Member, MembershipRegister, Role
 from comity._ledger.tlog.note import NoteSigner
-from comity._nodes.setup.provisioning.rehearsal_network import policy_text
 from comity._nodes.validator.execution.executor import ExecutedBlock
 from comity._nodes.validator.finality.cosigning import FinalityTracker
 from comity._nodes.validator.finality.divergence import DivergenceMonitor
@@ -22,6 +21,7 @@ from comity._nodes.validator.machine.data_files import DataFiles
 from comity._nodes.validator.metrics import Metrics
 from tests.nodes.validator.execution.executor_support import block, run
 from tests.support.harnesses.memory_validators import ORIGIN, MemoryValidator, MemoryValidators
+from tests.support.ledger.policies import policy_text
 
 WORLD = MemoryValidators()
 LIE = bytes(32)

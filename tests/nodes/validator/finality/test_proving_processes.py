@@ -37,11 +37,13 @@ def failing(found: Verification) -> str:
 
 @pytest.mark.processes
 async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None:
-    async with running(tmp_path) as processes, gateway_of(processes, "kz-kgd") as url:
+    async with running(tmp_path, validators_per_authority=1) as processes, gateway_of(processes, "kz-kgd") as url:
         cast = Cast(processes)
         statements = await cast.start_a_movement()
         network = processes.network
-        signer = TokenSigner(cast.keys["kz-kgd/officer"], participant="kz-kgd/officer", origin=network.origin)
+        signer = TokenSigner(
+            cast.keys["kz-kgd/officer"], participant="kz-kgd/officer", origin=network.origin, authority="kz-kgd"
+        )
         async with AsyncClient(url, signer=signer, retry=Retry(attempts=1)) as client:
             await _receipts(client, network, statements[-1])
             await _status_proofs(client, network)
@@ -51,7 +53,7 @@ async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None
             await cast.play(suspend)
             await _after_a_suspension(client, network)
             await asyncio.to_thread(_no_longer_current, tmp_path, url)
-            processes.kill("cn-gacc-1", "cn-gacc-2")
+            processes.kill("cn-gacc-1")
             await _without_the_other_authority(client, network, statements)
 
 

@@ -45,7 +45,7 @@ async def check_that_it_serves(
 
 
 async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", older=True) as processes:
         operators = Operators(processes)
         signer = Signer(processes.network)
         async with ValidatorClient(processes.network, "kz-kgd-1") as client:
@@ -111,10 +111,10 @@ async def test_a_neutral_witness_keeps_the_majority_and_represents_no_authority(
 
 
 async def test_what_one_authority_alone_has_signed_is_refused_by_every_validator(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", validators_per_authority=1) as processes:
         operators = Operators(processes)
         step = operators.make("kz-kgd-3", like="kz-kgd-1").step
-        for validator in processes.network.validators[:4]:
+        for validator in processes.network.validators[:2]:
             for signed, missing in (("kz-kgd", "cn-gacc"), ("cn-gacc", "kz-kgd")):
                 reply = await operators.submit(validator.name, operators.sign([step], signed))
                 assert (reply.state, reply.code) == ("refused", "signature_missing")
@@ -123,7 +123,7 @@ async def test_what_one_authority_alone_has_signed_is_refused_by_every_validator
             note = operators.sign([step], "kz-kgd")
             reply = await operators.submit(validator.name, note + note.splitlines(keepends=True)[-1])
             assert reply.state == "refused"
-        for validator in processes.network.validators[:4]:
+        for validator in processes.network.validators[:2]:
             report = await operators.membership(validator.name)
             assert (report.number, list(report.changes)) == (0, [])
             events = processes.events(validator.name)
@@ -139,7 +139,7 @@ async def test_a_linearizable_read_over_http_has_what_was_just_acknowledged_else
         async with ValidatorClient(network, "kz-kgd-1") as client, gateway_of(processes, "cn-gacc") as url:
             authority = next(each for each in network.authorities if each.name == "cn-gacc")
             key = PrivateKey.from_pem(authority.key("registrar").read_bytes())
-            token = TokenSigner(key, participant="cn-gacc/registrar", origin=network.origin)
+            token = TokenSigner(key, participant="cn-gacc/registrar", origin=network.origin, authority="cn-gacc")
             async with httpx.AsyncClient(base_url=url, timeout=PATIENCE_S) as http:
 
                 async def read(path: str, consistency: str) -> httpx.Response:

@@ -166,7 +166,7 @@ async def check_archive(operators: Operators, directory: Path, altered: str) -> 
 
 
 async def test_two_and_two_grow_to_three_and_three_and_back_under_load(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", older=True) as processes:
         operators = Operators(processes)
         first = [each.name for each in processes.network.validators]
         async with Load(processes, first).going_on() as load:
@@ -193,7 +193,7 @@ async def test_two_and_two_grow_to_three_and_three_and_back_under_load(tmp_path:
 
 
 async def test_a_validator_that_is_dead_is_replaced_by_another_identity(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", older=True) as processes:
         operators = Operators(processes)
         dead = "cn-gacc-2"
         async with Load(processes, ["kz-kgd-1", "kz-kgd-2"]).going_on() as load:
@@ -215,7 +215,7 @@ async def test_a_validator_that_is_dead_is_replaced_by_another_identity(tmp_path
 
 
 async def test_all_are_killed_while_a_joint_change_waits_for_the_other_authority(tmp_path: Path) -> None:
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", older=True) as processes:
         operators = Operators(processes)
         network = processes.network
         side, other = await leading_side(processes)
@@ -257,7 +257,7 @@ async def test_a_power_cut_at_any_moment_of_a_joint_change_loses_nothing_and_end
     tmp_path: Path,
 ) -> None:
     chance = random.Random(20261122)
-    async with running(tmp_path / "net") as processes:
+    async with running(tmp_path / "net", older=True) as processes:
         operators = Operators(processes)
         await join(operators, "kz-kgd-3", "kz-kgd-1", through="kz-kgd-1")
         voters = ("kz-kgd-3", "kz-kgd-2")

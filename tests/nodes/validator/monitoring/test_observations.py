@@ -10,14 +10,16 @@ from comity._nodes.proto import peer_pb2
 from comity._nodes.validator.lifecycle import Validator
 from comity._nodes.validator.membership.identity import load_identity
 from comity._nodes.validator.monitoring.observations import impairments, observe
-from tests.support.harnesses.validator_processes import make_network
+from tests.support.harnesses.validator_processes import make_network, make_older_network
 
 PEERS = ("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")
 
 
 @pytest.fixture
 async def validator(tmp_path, monkeypatch):
-    config = load_validator_config(make_network(tmp_path / "n").network.validators[0].config)
+    config = load_validator_config(
+        make_network(tmp_path / "n", validators_per_authority=2).network.validators[0].config
+    )
     validator = Validator(config, load_identity(config))
     monkeypatch.setattr(validator.transport, "reachable", lambda _: True)
     yield validator
@@ -63,16 +65,32 @@ async def test_an_officers_key_only_warns_and_names_nobody(validator, monkeypatc
     assert "aigerim" not in f"{status.state}{status.conditions}"
 
 
-@pytest.mark.parametrize("production", [False, True])
-async def test_a_network_is_advised_unless_it_was_founded_for_production(tmp_path, production):
-    config = load_validator_config(make_network(tmp_path / "n", production=production).network.validators[0].config)
+def status_of(processes):
+    config = load_validator_config(processes.network.validators[0].config)
     validator = Validator(config, load_identity(config))
     status = validator.report.status()
     validator.stores.ledger.close()
-    advice = [each.code for each in status.conditions if each.severity == "advice"]
-    advice.remove("single_membership_key")  # a deputy can be added only after the founding
-    assert advice == ([] if production else ["single_cosigner", "binding_optional", "decisions_unnamed"])
-    assert [each.cosigners_needed for each in status.authorities] == [2 if production else 1] * 2
+    return status
+
+
+def advice_in(status):
+    # A deputy can be added only after the founding.
+    return [each.code for each in status.conditions if each.severity == "advice" and "membership" not in each.code]
+
+
+@pytest.mark.parametrize(("validators", "needed"), [(1, 1), (2, 2), (3, 2)])
+async def test_a_new_network_needs_no_advice_on_its_settings(tmp_path, validators, needed):
+    status = status_of(make_network(tmp_path, validators_per_authority=validators))
+
+    assert advice_in(status) == []
+    assert [each.cosigners_needed for each in status.authorities] == [needed, needed]
+
+
+async def test_an_older_network_keeps_its_settings_and_is_advised(tmp_path):
+    status = status_of(make_older_network(tmp_path))
+
+    assert advice_in(status) == ["single_cosigner", "binding_optional", "decisions_unnamed"]
+    assert [each.cosigners_needed for each in status.authorities] == [1, 1]
 
 
 async def test_an_authority_is_advised_until_a_second_key_may_sign_membership_changes(validator, monkeypatch):

@@ -20,7 +20,7 @@ from tests.support.harnesses.validator_processes import (
     Signer,
     ValidatorClient,
     all_final,
-    make_network,
+    make_older_network,
     until,
     wait_indexed,
     wait_ready,
@@ -54,7 +54,7 @@ async def has_ended(process_id: int) -> bool:
 
 
 async def test_a_validator_that_was_offline_too_long_catches_up_by_snapshot_and_cosigns(tmp_path: Path) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_older_network(tmp_path / "net")
     network = processes.network
     keep_a_short_order(processes)
     with processes.validator("kz-kgd-2").config.open("a") as file:
@@ -106,7 +106,7 @@ def listening(pid: int) -> int:
 async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repaired_from_peers_and_cosigns(
     tmp_path: Path,
 ) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_older_network(tmp_path / "net")
     network, lost = processes.network, "kz-kgd-2"
     keep_a_short_order(processes)
     signer = Signer(network)
@@ -151,7 +151,7 @@ async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repair
 async def test_a_new_validator_killed_during_download_and_installation_still_catches_up(
     tmp_path: Path,
 ) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_older_network(tmp_path / "net")
     network = processes.network
     newcomer = "cn-gacc-2"
     data = make_long_ledger(network, "kz-kgd-1", ENTRIES, ENTRIES, lambda _: None)
@@ -186,7 +186,7 @@ async def test_a_new_validator_killed_during_download_and_installation_still_cat
 
 
 async def test_an_authority_recovers_before_its_new_validator_has_the_old_entries(tmp_path: Path) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_older_network(tmp_path / "net")
     network, signer = processes.network, Signer(processes.network)
     keep_a_short_order(processes)
     processes.start()

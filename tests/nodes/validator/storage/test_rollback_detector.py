@@ -24,7 +24,7 @@ from tests.support.harnesses.validator_processes import (
     Signer,
     ValidatorClient,
     all_final,
-    make_network,
+    make_older_network,
     until,
     wait_ready,
 )
@@ -87,7 +87,7 @@ def test_a_peer_is_shown_the_newest_cosignature_that_it_reported() -> None:
 async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does_not_start_there_again(
     tmp_path: Path, copied: str
 ) -> None:
-    processes = make_network(tmp_path / "net")
+    processes = make_older_network(tmp_path / "net")
     network, signer = processes.network, Signer(processes.network)
     data, older = processes.validator(PEER).config.parent / "data", tmp_path / "older"
     if copied == "before the first start":

@@ -44,7 +44,9 @@ VERSIONS = {"protocol_lowest": SUPPORTED_VERSIONS.lowest, "protocol_highest": SU
 
 @pytest.fixture(scope="module")
 def network(tmp_path_factory: pytest.TempPathFactory) -> Network:
-    return init_network(tmp_path_factory.mktemp("peers") / "net", origin=ORIGIN, authorities=AUTHORITIES)
+    return init_network(
+        tmp_path_factory.mktemp("peers") / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=2
+    )
 
 
 class Ends:

@@ -69,7 +69,7 @@ def query() -> peer_pb2.Envelope:
 
 @contextlib.asynccontextmanager
 async def pair(folder: Path, link: SlowLink, dialling=None, *, cn_dials: bool = True) -> AsyncIterator[Pair]:
-    network = init_network(folder / "net", origin=ORIGIN, authorities=AUTHORITIES)
+    network = init_network(folder / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=2)
     made = Pair()
     with link:
         link.connect(network, dialling)
