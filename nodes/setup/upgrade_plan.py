@@ -6,7 +6,8 @@ because the first steps are taken before the gateway's.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain
 from math import ceil
@@ -15,7 +16,9 @@ from typing import Any, Literal
 from comity._api.protocol.activation import activation_obstacles, announced_releases, versions_in
 from comity._api.protocol.required_versions import missing_versions, versions_in_force
 from comity._contracts.catalogue import CONTRACTS, EXAMPLES, newest_versions
+from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.release_history import current_release, previous_release, release_number, versions_of
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, REQUIRED
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.shell_commands import command
 
@@ -26,18 +29,42 @@ LISTS_VERSION = 20
 _REBUILD_S_PER_ENTRY = 0.000183
 # From this version on, an approved proposal gets its blocks even without traffic.
 _GOVERNANCE_WITH_IDLE_BLOCKS = 5
+# By parameter: the rule that it stands for, and what must be true before it is in force.
+_RULES = {
+    "bound_roles": (
+        "Statements and read tokens must name this ledger",
+        "First check that the metrics comity_statements_without_ledger_total and "
+        "comity_gateway_tokens_without_ledger_total have stopped growing: programs that do not bind will be refused.",
+    ),
+    "named_decisions": (
+        "Decisions must name their version",
+        "First check that your programs name it: a release or a control without it will be rejected.",
+    ),
+}
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    action: Literal["install", "propose", "approve", "wait", "none"]
+    action: Literal["install", "propose", "approve", "configure", "wait", "none"]
     text: str
     node: str | None = None
     command: str | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class SettingChange:
+    """Advice about one file. If `is_refused`, the program of this release does not start until it is followed."""
+
+    source: str
+    text: str
+    is_refused: bool = False
+
+
 class UpgradePlan:
-    """`signing` has the options with which this side's registrar signs."""
+    """`signing` has the options with which this side's registrar signs.
+
+    `parameters` has the governed values in force, and `settings` what was found in this side's files.
+    """
 
     def __init__(
         self,
@@ -45,9 +72,12 @@ class UpgradePlan:
         membership: Mapping[str, Any],
         governance: Mapping[str, Any],
         signing: list[str],
+        *,
+        parameters: Mapping[str, int | str],
+        settings: Sequence[SettingChange],
     ) -> None:
         self._status, self._membership, self._governance, self._signing = status, membership, governance, signing
-        self._own = status["authority"]
+        self._own, self._settings = status["authority"], settings
         self.release = current_release()
         releases = announced_releases(status)
         # In the order in which to upgrade them: those that are down anyway, the leader last, and then the gateway.
@@ -85,6 +115,8 @@ class UpgradePlan:
             )
         self._outdated = [each for each in self.nodes if release_number(each["release"]) < release_number(self.release)]
         self.contracts = self._changes_to(newest_versions())
+        # The next step towards each rule that new networks have, and this ledger lacks.
+        self.missing_rules = [*self._requiring_parameters(parameters), *self._adopting_majority()]
 
     def _changes_to(self, versions: Mapping[str, int]) -> list[dict[str, Any]]:
         in_force = self._in_force
@@ -108,7 +140,14 @@ class UpgradePlan:
 
     def next_step(self) -> Step:
         return next(
-            chain(self._outgrown(), self._skipping(), self._preparing(), self._installing(), self._completing())
+            chain(
+                self._outgrown(),
+                self._skipping(),
+                self._preparing(),
+                self._configuring(),
+                self._installing(),
+                self._completing(),
+            )
         )
 
     def _outgrown(self) -> Iterator[Step]:
@@ -126,6 +165,7 @@ class UpgradePlan:
         if self.contracts:
             warning = "Upgrade your other gateways, auditors and connectors first: after this, nobody can go back."
             yield from self._activating(self.contracts, self.release, warning)
+        yield from sorted(self.missing_rules, key=lambda step: step.action == "wait")
         # An open proposal comes last, so that it cannot hold up the upgrade to this release.
         for each in self._governance["open"]:
             for needs in _unknown_versions(each):
@@ -156,6 +196,13 @@ class UpgradePlan:
         previous = previous_release()
         reason = f"Install nothing before that: {self.release} needs the contract versions of {previous}."
         yield from self._activating(self._changes_to(versions_of(previous)), previous, reason)
+
+    def _configuring(self) -> Iterator[Step]:
+        for each in self._settings:
+            if each.is_refused:
+                yield Step(
+                    "configure", f"Correct a file that release {self.release} refuses. {each.source}: {each.text}"
+                )
 
     def _installing(self) -> Iterator[Step]:
         outdated = self._outdated
@@ -188,33 +235,79 @@ class UpgradePlan:
             yield Step("wait", "Wait until the last change of keys is signed. comity status says what is missing.")
 
     def _activating(self, contracts: list[dict[str, Any]], release: str, warning: str) -> Iterator[Step]:
-        governance, height = self._governance, self._status["height"]
-        if not governance["authorities"]:
+        if not self._governance["authorities"]:
             yield Step("none", "This network has no governance, so its contracts cannot change.")
-        for each in governance["approved"]:
-            if versions_in(each["changes"]):
-                left = max(1, each["effect_height"] - height)
+        yield from self._awaiting(lambda changes: bool(versions_in(changes)))
+        for contract in contracts:
+            yield from (Step("wait", f"Wait: {each}.") for each in contract["obstacles"])
+        wanted = [(each["name"], each["from"], each["to"]) for each in contracts]
+        yield from self._approving(lambda change: _version_change(change) in wanted, warning)
+        options = [word for name, _, to in wanted for word in ("--contract", f"{name}={to}")]
+        proposal, title = self._new_proposal("upgrade"), f"The contracts of release {release}"
+        line = command("governance", "propose", proposal, *self._signing, "--title", title, *options)
+        yield Step("propose", f"Have your registrar propose the new versions. {warning}", command=line)
+
+    def _awaiting(self, is_wanted: Callable[[Any], bool]) -> Iterator[Step]:
+        """Yield a step for each approved proposal whose changes `is_wanted` accepts."""
+        for each in self._governance["approved"]:
+            if is_wanted(each["changes"]):
+                left = max(1, each["effect_height"] - self._status["height"])
                 text = f"Wait: {each['id']} is approved, and takes effect in {left} blocks."
                 if self._in_force["governance"] < _GOVERNANCE_WITH_IDLE_BLOCKS:
                     text += " Only statements make blocks: without traffic, propose something else and withdraw it."
                 yield Step("wait", text)
-        for contract in contracts:
-            yield from (Step("wait", f"Wait: {each}.") for each in contract["obstacles"])
-        wanted = [(each["name"], each["from"], each["to"]) for each in contracts]
+
+    def _approving(self, is_wanted: Callable[[Any], bool], warning: str) -> Iterator[Step]:
         # A proposal that also changes something else is not recommended for signing as if it were the upgrade.
-        proposals = [
-            each for each in governance["open"] if all(_version_change(one) in wanted for one in each["changes"])
-        ]
+        proposals = [each for each in self._governance["open"] if all(map(is_wanted, each["changes"]))]
         for each in proposals:
             if all(approval["authority"] != self._own for approval in each["approvals"]):
                 line = command("governance", "approve", each["id"], *self._signing, "--proposal", each["proposal"])
                 yield Step("approve", f"Have your registrar approve {each['id']}. {warning}", command=line)
         for each in proposals:
             yield Step("wait", f"Wait until the other side has approved {each['id']}. Its own plan has the command.")
-        options = [word for name, _, to in wanted for word in ("--contract", f"{name}={to}")]
-        proposal, title = f"{self._own}/upgrade-{height}", f"The contracts of release {release}"
-        line = command("governance", "propose", proposal, *self._signing, "--title", title, *options)
-        yield Step("propose", f"Have your registrar propose the new versions. {warning}", command=line)
+
+    def _new_proposal(self, topic: str) -> str:
+        return f"{self._own}/{topic}-{self._status['height']}"
+
+    def _requiring_parameters(self, parameters: Mapping[str, int | str]) -> Iterator[Step]:
+        for name, (wanted, _) in REQUIRED.items():
+            contract, version = PARAMETERS[name].since or ("governance", 1)
+            if parameters.get(name, wanted) != wanted and self._in_force.get(contract, 0) >= version:
+                yield next(self._requiring(name, parameters[name], wanted))
+
+    def _requiring(self, name: str, present: int | str, wanted: int | str) -> Iterator[Step]:
+        def is_wanted(change: Mapping[str, Any]) -> bool:
+            fields = change.get("parameter") or {}
+            return (fields.get("name"), fields.get("from"), fields.get("to")) == (name, present, wanted)
+
+        title, caution = _RULES[name]
+        yield from self._awaiting(lambda changes: any(map(is_wanted, changes)))
+        yield from self._approving(is_wanted, f"{title}. {caution}")
+        proposal = self._new_proposal(name.replace("_", "-"))
+        line = command(
+            "governance", "propose", proposal, *self._signing, "--title", title, "--parameter", f"{name}={wanted}"
+        )
+        yield Step("propose", f"Have your registrar propose this rule: {title}. {caution}", command=line)
+
+    def _adopting_majority(self) -> Iterator[Step]:
+        """Yield a step while any of our validators is content with one cosigner a side, once a majority is bearable."""
+        if all(each["code"] != "single_cosigner" for each in self._status.get("conditions", ())):
+            return
+        voters = Counter(each["party"] for each in self._membership["members"] if each["role"] == "voter")
+        if any(voters[each["name"]] < DEFAULT_VALIDATORS for each in self._status["authorities"]):
+            self.notes.append(
+                "One validator of each side can make an entry final, so a dishonest authority could get two histories "
+                f"final. Once each side has {DEFAULT_VALIDATORS} validators, this plan shows how to require a majority."
+            )
+            return
+        # A validator follows later changes of members and keys by itself, so the first day's file is enough.
+        create = ("trust", "create", "--genesis", "genesis.cbor", "--authority", self._own, "--out", "majority.trust")
+        text = (
+            "Require a majority of each side's validators, on the same day as the other side. Run this in the folder "
+            "of each of your validators, to replace its policy. Restart them in turn, or apply and roll out."
+        )
+        yield Step("configure", text, command=f"{command(*create)} && mv majority.trust network.policy")
 
 
 def _unknown_versions(proposal: Mapping[str, Any]) -> Iterator[str]:

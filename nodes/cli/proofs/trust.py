@@ -143,6 +143,9 @@ def update(
                 accept_further="".join(accept_further.lower().split()),
             )
         except Untrue as error:
+            if error.code == "steps_withheld" and before.majority:
+                older = "If the ledger's validators do not require a majority, create the file with --any-validator"
+                stop(f"{location}: {error}. {older}", EXIT_FAILED)
             if error.code not in ("trust_fork", "signer_replaced"):
                 raise
             stop(f"{location}: {error}\n{_save_evidence(out or file, before, source)}", EXIT_FAILED)

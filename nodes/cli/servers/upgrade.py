@@ -3,12 +3,22 @@
 from __future__ import annotations
 
 import json
+import textwrap
 from dataclasses import asdict
+from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
+from comity._nodes.cli.offline import stop
+from comity._nodes.exit_status import EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity._nodes.setup.upgrade_plan import SettingChange, Step
+
+_NOT_CHECKED = "not checked. Add your installation's file to this command, or the files of your programs."
 
 
 @click.group(cls=OrderedGroup)
@@ -17,18 +27,23 @@ def upgrade() -> None:
 
 
 @upgrade.command("plan")
+@click.argument("files", nargs=-1, metavar="[FILE]...", type=click.Path(path_type=Path, exists=True, dir_okay=False))
 @gateway_option()
 @click.option("--as", "registrar", metavar="ID", help="Your registrar, for the printed command. Default: the founder.")
 @click.option(
     "--key", default="REGISTRAR_KEY", metavar="FILE", help="Its key, for the printed command. It is not read."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the plan as JSON.")
-def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
+def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
     """Show each side's releases, the contract versions that could be activated, and your next step.
 
     Run it from the new release, with a gateway of your own authority, and again after each step. It changes nothing.
     A restart can take a few seconds to show.
-    With --json, `next.action` is install, propose, approve, wait or none.
+
+    FILE is your installation's file, or that of a gateway, a lane or a connector. The plan names each setting that this
+    release refuses or reads in a new way. It also names the rules of new networks that your ledger lacks.
+
+    With --json, `next.action` is install, propose, approve, configure, wait or none.
 
     Exit status: 0 success, 2 usage error, 3 the gateway or its validators are unavailable.
     """
@@ -36,13 +51,17 @@ def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> N
 
     with open_client(gateway) as client:
         membership, governance, status = client.membership(), client.governance(), client.status()
+        in_force = client.parameters()["parameters"] if governance["authorities"] else ()
     signing = ["--gateway", gateway, "--as", registrar or f"{status['authority']}/registrar", "--key", key]
-    plan = UpgradePlan(status, membership, governance, signing)
+    parameters = {each["name"]: each["value"] for each in in_force}
+    settings = _setting_changes(files, status["origin"]) if files else []
+    plan = UpgradePlan(status, membership, governance, signing, parameters=parameters, settings=settings)
     step = plan.next_step()
     if as_json:
         document = {"release": plan.release, "nodes": plan.nodes, "contracts": plan.contracts, "next": asdict(step)}
         document |= {"rebuild_s": dict.fromkeys(plan.rebuilding, plan.full_rebuild_s), "warnings": plan.warnings}
-        document["notes"] = plan.notes
+        document |= {"notes": plan.notes, "missing_rules": [*map(asdict, plan.missing_rules)]}
+        document["settings"] = [*map(asdict, settings)] if files else None
         click.echo(json.dumps(document, indent=2))
         return
     click.echo(f"Upgrade of {status['authority']} to release {plan.release}\n\nReleases:")
@@ -61,4 +80,25 @@ def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> N
         click.echo(
             "\n    ".join((f"  {each['name']} {each['from'] or 'none'} -> {each['to']}: {verdict}", *each["obstacles"]))
         )
-    click.echo(f"\nNext: {step.text}" + (f"\n  {step.command}" if step.command else ""))
+    click.echo("\nSettings:" if settings else f"\nSettings: {'nothing to change' if files else _NOT_CHECKED}")
+    for change in settings:
+        click.echo(f"  {change.source}: {change.text}")
+    if plan.missing_rules:
+        click.echo("\nRules that this ledger lacks:")
+    for rule in plan.missing_rules:
+        click.echo(textwrap.indent(_text_of(rule), "  "))
+    click.echo(f"\nNext: {_text_of(step)}")
+
+
+def _text_of(step: Step) -> str:
+    return step.text + (f"\n  {step.command}" if step.command else "")
+
+
+def _setting_changes(files: tuple[Path, ...], origin: str) -> list[SettingChange]:
+    from comity._nodes.config import ConfigError
+    from comity._nodes.setup.upgrade_settings import changes_in
+
+    try:
+        return [change for file in files for change in changes_in(file, origin)]
+    except ConfigError as error:
+        stop(str(error), EXIT_USAGE)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, MutableMapping
+from collections.abc import Callable, Mapping, MutableMapping
 from contextlib import suppress
 from copy import deepcopy
 from pathlib import Path
@@ -67,15 +67,25 @@ def merged_file(content: bytes, wanted: Mapping[str, Any], earlier: Mapping[str,
     return tomlkit.dumps(values).encode()
 
 
+def reader_of(name: str) -> Callable[[str | Path], Any]:
+    """Return the function that loads a program's file, given its usual name, such as `lane.toml`."""
+    reader: Callable[[str | Path], Any] = resolve_name(f"comity._nodes.config.{_READERS[name]}")
+    return reader
+
+
+def fault_in(file: Path, error: ConfigError) -> str:
+    """Return a reader's message without the file's path and line, which mean nothing to the user if it is a draft."""
+    return re.sub(rf"^{re.escape(str(file))}(, line \d+)?: ", "", str(error)).replace(f"{file.parent}/", "")
+
+
 def check_file(config: Path, content: bytes, source: object) -> None:
     """Raise ConfigError unless the program would accept `content` as its file `config`, which is left as it is."""
     with NamedTemporaryFile(dir=config.parent.resolve(), prefix=".", suffix=".toml") as draft:
         Path(draft.name).write_bytes(content)
         try:
-            resolve_name(f"comity._nodes.config.{_READERS[config.name]}")(draft.name)
+            reader_of(config.name)(draft.name)
         except ConfigError as error:
-            fault = re.sub(rf"^{re.escape(draft.name)}(, line \d+)?: ", "", str(error))
-            raise ConfigError(f"{source}: {fault.replace(f'{config.parent}/', '')}") from error
+            raise ConfigError(f"{source}: {fault_in(Path(draft.name), error)}") from error
 
 
 def check_files(config: str, files: Mapping[str, bytes], source: object) -> None:

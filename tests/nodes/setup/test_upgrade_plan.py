@@ -7,7 +7,7 @@ import pytest
 from comity._api.protocol.activation import activation_obstacles, missing_companions
 from comity._contracts.catalogue import CONTRACTS, default_versions
 from comity._contracts.release_history import PAST_RELEASES, current_release, first_release, release_number
-from comity._nodes.setup.upgrade_plan import LISTS_VERSION, UpgradePlan
+from comity._nodes.setup.upgrade_plan import LISTS_VERSION, SettingChange, UpgradePlan
 from comity._nodes.validator.indexes import state_lists
 from tests.support.releases.history import CONTRACTS as RECORDED
 from tests.support.releases.history import RELEASES
@@ -39,7 +39,12 @@ def status_of(releases, needed=1, down=()):
     }
 
 
-def next_step(down=(), proposed=(), by="b", contracts=None, status=None, governance=None, **releases):
+def plan_for(status, members, governance, parameters=None, settings=()):
+    more = {"parameters": parameters or {}, "settings": settings}
+    return UpgradePlan(status, {"members": members}, governance, [], **more)
+
+
+def network_plan(down=(), proposed=(), by="b", contracts=None, status=None, governance=None, more=None, **releases):
     releases = dict.fromkeys(("a1", "a2", "b1"), NEW) | releases
     members = [
         {"name": each, "party": each[0], "role": "voter", "reachable": each not in down, "leader": each == "a1"}
@@ -54,7 +59,11 @@ def next_step(down=(), proposed=(), by="b", contracts=None, status=None, governa
         * bool(proposed),
     }
     status = status_of(releases, down=down) | (status or {})
-    return UpgradePlan(status, {"members": members}, usual | (governance or {}), []).next_step()
+    return plan_for(status, members, usual | (governance or {}), **more or {})
+
+
+def next_step(**network):
+    return network_plan(**network).next_step()
 
 
 def step(**network):
@@ -151,13 +160,13 @@ def test_the_plan_ends_only_if_the_network_works_with_this_release(change, is_re
     contracts = [{"name": name, "version": to} for name, to in default_versions().items()]
     governance = {"authorities": ["a", "b"], "contracts": contracts, "approved": [], "open": []} | change
     status = status_of({"a1": NEW, "b1": NEW}) | {"ready": is_ready}
-    assert words in UpgradePlan(status, {"members": []}, governance, []).next_step().text
+    assert words in plan_for(status, [], governance).next_step().text
 
 
 def plan_of(release, **status):
     member = {"name": "a1", "party": "a", "role": "voter", "reachable": True, "leader": True}
     governance = {"contracts": [], "approved": []}
-    return UpgradePlan(status_of({"a1": release}) | status, {"members": [member]}, governance, [])
+    return plan_for(status_of({"a1": release}) | status, [member], governance)
 
 
 def test_the_plan_estimates_a_rebuild_of_the_lists():
@@ -173,7 +182,7 @@ def test_a_lane_is_upgraded_before_any_contract_is_proposed():
 
 @pytest.mark.parametrize("reported", [{}, {"certificate_evidence": False}, {"certificate_evidence": True}])
 def test_the_plan_says_what_evidence_would_reveal_until_it_is_on(reported):
-    plan = UpgradePlan(status_of({}) | reported, {"members": []}, {"contracts": []}, [])
+    plan = plan_for(status_of({}) | reported, [], {"contracts": []})
     is_explained = any("other carriers' trips" in note and "should agree first" in note for note in plan.notes)
     assert is_explained != reported.get("certificate_evidence", False)
 
@@ -192,3 +201,55 @@ def test_versions_that_belong_together_need_one_proposal(in_force, proposed, mis
     versions = zip(("declaration", "escort", "equipment"), in_force, strict=True)
     governance = {"contracts": [{"name": name, "version": version} for name, version in versions]}
     assert missing_companions(proposed, governance) == missing
+
+
+LAX = {"parameters": {"bound_roles": "none", "named_decisions": 0}}
+BINDING = {"parameter": {"name": "bound_roles", "from": "none", "to": "all"}}
+NEWEST = default_versions()
+SINGLE_COSIGNER = {"conditions": [{"code": "single_cosigner"}]}
+
+
+def test_both_proposals_that_an_older_ledger_lacks_are_given():
+    plan = network_plan(contracts=NEWEST, more=LAX)
+
+    assert [each.command.split()[-1] for each in plan.missing_rules] == ["bound_roles=all", "named_decisions=1"]
+    assert plan.next_step() == plan.missing_rules[0]
+
+
+@pytest.mark.parametrize(
+    ("network", "expected"),
+    [
+        ({"proposed": [BINDING]}, "approve"),
+        ({"proposed": [BINDING], "by": "a"}, "wait"),
+        ({"proposed": [BINDING, {"parameter": {"name": "corridor_m"}}]}, "propose"),
+        ({"governance": {"approved": [{"id": "b/1", "changes": [BINDING], "effect_height": 9}]}}, "wait"),
+    ],
+)
+def test_a_rule_that_is_under_way_is_not_proposed_again(network, expected):
+    assert network_plan(contracts=NEWEST, more=LAX, **network).missing_rules[0].action == expected
+
+
+def test_a_rule_that_waits_for_the_other_side_does_not_hold_up_the_next():
+    assert next_step(contracts=NEWEST, more=LAX, proposed=[BINDING], by="a").command.endswith("named_decisions=1")
+
+
+def test_a_rule_is_not_proposed_before_the_contract_version_that_applies_it():
+    (rule,) = network_plan(contracts={"declaration": 3}, more=LAX).missing_rules
+
+    assert rule.command.endswith("bound_roles=all")
+
+
+def test_the_policy_is_changed_only_once_each_side_has_three_validators():
+    two_and_three = network_plan(contracts=NEWEST, status=SINGLE_COSIGNER, b2=NEW, b3=NEW)
+    three_each = network_plan(contracts=NEWEST, status=SINGLE_COSIGNER, a3=NEW, b2=NEW, b3=NEW)
+
+    assert two_and_three.next_step().action == "none"
+    assert "Once each side has 3 validators" in two_and_three.notes[-1]
+    assert three_each.next_step().action == "configure"
+
+
+@pytest.mark.parametrize(("is_refused", "expected"), [(True, "configure"), (False, "install")])
+def test_nothing_is_installed_while_a_program_would_refuse_its_file(is_refused, expected):
+    settings = [SettingChange("connect.toml", "kinds: is missing", is_refused)]
+
+    assert next_step(a2=OLD, more={"settings": settings}).action == expected

@@ -1,0 +1,155 @@
+"""Finds the settings in an installation's or a program's file that this release refuses, or reads in a new way.
+
+Each program's own reader loads its file, so no rule is repeated here. A function for each kind of file then compares
+what the reader has made of it with what the file states.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any
+
+from comity._api.runtime.name_lookup import is_ip_address
+from comity._nodes.config import ConfigError
+from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program, load_installation
+from comity._nodes.config.table import parse_address, read_config
+from comity._nodes.setup.installation import programs
+from comity._nodes.setup.installation.plan import ADOPTED
+from comity._nodes.setup.installation.settings import fault_in, merged_file, reader_of, with_defaults
+from comity._nodes.setup.upgrade_plan import SettingChange
+
+if TYPE_CHECKING:
+    from comity._api.bridge.config import LaneConfig
+    from comity._api.connect.config import ConnectorConfig
+    from comity._api.gateway.config import GatewayConfig
+
+# What a file states, as TOML.
+Stated = Mapping[str, Any]
+
+
+def changes_in(path: Path, origin: str) -> list[SettingChange]:
+    """Return what to change in the file of an installation or a program. Raises ConfigError if it is not TOML."""
+    stated = read_config(path).rest()
+    if "machines" in stated:
+        return [*_installation(path, origin)]
+    kind = next((kind for kind in _KINDS if kind.keys & stated.keys()), _FLEET)
+    return [*_program(kind, path.resolve(), str(path))]
+
+
+def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
+    try:
+        site = load_installation(path)
+    except ConfigError as error:
+        yield SettingChange(str(path), fault_in(path.resolve(), error), is_refused=True)
+        return
+    for program in site.programs:
+        for kind in (each for each in _KINDS if each.stem == program.stem and each.advise):
+            yield from _installed_program(site, program, kind, origin, f"{path}: {program.kind}.{program.name}")
+
+
+def _lane(config: LaneConfig, stated: Stated) -> Iterator[str]:
+    for reader in stated["readings"]:
+        name = reader["name"]
+        if name in config.rules.required and "required" not in reader:
+            yield (
+                f"the barrier now stays shut until the reader {name} says yes. If it answers for every truck, give it "
+                "required = true. If it speaks only when it objects, give it required = false."
+            )
+        if name in config.rules.yes_needs_plate and "yes_needs_plate" not in reader:
+            yield (
+                f"a yes of the reader {name} now counts only with its plate. If it always sends one, give it "
+                "yes_needs_plate = true, and otherwise yes_needs_plate = false."
+            )
+    # Only the lane's own machine knows what a name resolves to there.
+    for key in (each for each in LANE_LISTENERS if each in stated):
+        host = parse_address(stated[key]).host
+        if not is_ip_address(host) and host != "localhost":
+            yield f"the lane no longer starts if {host} is its machine's own name. Give {key} an IP address."
+
+
+def _connector(config: ConnectorConfig, stated: Stated) -> Iterator[str]:
+    from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
+
+    for source in config.inputs:
+        if source.has_implied_kinds:
+            yield (
+                f"in.{source.name} now signs only what it is set up for, and other messages become dead letters. Add "
+                f"{kinds_line(source.kinds)}, with any other kinds that it gets. Import declarations and their "
+                f"receipts need {', '.join(sorted(IMPORT_KINDS))}."
+            )
+        if "declaration.lodge" in source.kinds and not source.encoding:
+            yield (
+                f"in.{source.name} now takes CSV files only in UTF-8. If it gets others, give it their encoding while "
+                "the connector is stopped for the upgrade, because the previous release refuses that setting."
+            )
+    if config.routine and "start" in config.routine.rules and "needs_attested_tare" not in stated["routine"]["start"]:
+        yield (
+            "an officer must now start each vehicle whose tare is not attested. First attest the fleet with comity "
+            "equipment import, and then give routine.start needs_attested_tare = true."
+        )
+
+
+def _gateway(config: GatewayConfig, _stated: Stated) -> Iterator[str]:
+    if config.unbound_tokens:
+        yield (
+            "it accepts read tokens that the other side's gateway could reuse. Once comity_gateway_unbound_tokens has "
+            "stopped growing, set unbound_tokens = false."
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class _FileKind:
+    """A file is of the first kind of whose `keys` it has any. `advise` gets it as loaded, and as stated."""
+
+    stem: str
+    keys: frozenset[str]
+    advise: Callable[[Any, Stated], Iterator[str]] | None = None
+
+
+_KINDS = (
+    _FileKind("lane", frozenset({"lane"}), _lane),
+    _FileKind("connect", frozenset({"in", "out", "routine", "tables"}), _connector),
+    _FileKind("validator", frozenset({"genesis"})),
+    _FileKind("gateway", frozenset({"validators"}), _gateway),
+)
+_FLEET = _FileKind("fleet", frozenset())
+
+
+def _program(kind: _FileKind, file: Path, source: str) -> Iterator[SettingChange]:
+    try:
+        config = reader_of(f"{kind.stem}.toml")(file)
+    except ConfigError as error:
+        yield SettingChange(source, fault_in(file, error), is_refused=True)
+        return
+    if kind.advise:
+        yield from (SettingChange(source, text) for text in kind.advise(config, read_config(file).rest()))
+
+
+def _installed_program(
+    site: Installation, program: Program, kind: _FileKind, origin: str, source: str
+) -> Iterator[SettingChange]:
+    """Check a draft of the file that `comity install apply` would write for a program."""
+    home, name = site.folder / program.folder, f"{program.stem}.toml"
+    has_file = (home / name).exists()
+    if not has_file and ((home / ADOPTED).exists() or program.kind == "gateways"):
+        advice = f"only the machine {program.machine} has its whole file, so ask for the plan there too, with {name}."
+        yield SettingChange(source, advice)
+        return
+    initial, managed = programs.settings_of(site, program, origin)
+    own = read_config(home / name).rest() if has_file else {}
+    settings = with_defaults(programs.source_settings(site, own, managed), initial)
+    # Links, so that no private key is copied.
+    links = {each.name: each for each in home.glob("*") if each.name != name} | {programs.TRUST_FILE: site.trust}
+    links |= {programs.GATEWAY_CA: site.gateway_ca} if site.gateway_ca else {}
+    with TemporaryDirectory() as folder:
+        draft = Path(folder).resolve()
+        for link, target in links.items():
+            (draft / link).symlink_to(target)
+        for file, content in programs.new_secrets(program).items():
+            if file not in links:
+                (draft / file).write_bytes(content)
+        (draft / name).write_bytes(merged_file(b"", settings, {}, source))
+        yield from _program(kind, draft / name, source)

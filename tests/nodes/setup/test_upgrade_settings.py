@@ -1,0 +1,135 @@
+"""The plan names each setting of a file that this release refuses, or reads in a new way."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from comity._nodes.config import ConfigError
+from comity._nodes.setup.upgrade_settings import changes_in
+from tests.nodes.setup.installation.desk_support import FILE, contents, founded_desk
+from tests.support.commands import run_command
+from tests.support.harnesses.validator_processes import make_network, make_older_network
+
+ORIGIN = "a.example/b"
+HEAD = 'gateway = "http://127.0.0.1:1"\npolicy = "t"\nkey = "k"\ndata = "data"\n'
+CONNECTOR = f'{HEAD}participant = "kz-kgd/system"\n'
+INPUT = '[in.broker]\nfolder = "in"\n'
+PORTAL = 'name = "portal", kind = "message", reads = ["plate", "answer"]'
+
+
+def lane(portal=f"{PORTAL}, required = true, yes_needs_plate = true", listen="10.0.0.1"):
+    return f"""{HEAD}participant = "kz/lane/exit"
+authority = "kz-kgd"
+log = "{ORIGIN}"
+lane = "exit"
+signs = ["arrive"]
+listen = "{listen}:8090"
+readings = [{{ name = "plates", kind = "vehicle" }}, {{ {portal} }}]
+barrier.url = "http://10.0.0.9/open"
+"""
+
+
+def found_in(folder, text):
+    (folder / "any-name.toml").write_text(text)
+    return changes_in(folder / "any-name.toml", ORIGIN)
+
+
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        (lane(f"{PORTAL}, yes_needs_plate = true"), "required = false"),
+        (lane(f"{PORTAL}, required = true"), "yes_needs_plate = false"),
+        (lane(listen="post"), "Give listen an IP address"),
+        (
+            f'{CONNECTOR}{INPUT}codes.P = "declaration.release"',
+            'in.broker now signs only what it is set up for, and other messages become dead letters. Add kinds = ["de',
+        ),
+        (f'{CONNECTOR}{INPUT}kinds = ["declaration.lodge"]', "in.broker now takes CSV files only in UTF-8"),
+        (f"{CONNECTOR}[routine.start]", "needs_attested_tare = true"),
+    ],
+)
+def test_a_default_that_has_changed_is_named(tmp_path, text, advice):
+    (change,) = found_in(tmp_path, text)
+
+    assert advice in change.text
+    assert not change.is_refused
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        lane(),
+        lane(f"{PORTAL}, required = false, yes_needs_plate = false"),
+        lane('name = "portal", kind = "message", reads = ["answer"], required = true'),
+        f'{CONNECTOR}{INPUT}kinds = ["declaration.lodge"]\nencoding = "utf-8"',
+        f'{CONNECTOR}{INPUT}kinds = ["declaration.release"]',
+        f"{CONNECTOR}[routine.start]\nneeds_attested_tare = false",
+        f"{CONNECTOR}[routine.clear]",
+    ],
+)
+def test_a_file_that_states_its_choices_needs_no_change(tmp_path, text):
+    assert found_in(tmp_path, text) == []
+
+
+def test_a_file_that_this_release_refuses_is_reported_with_its_readers_message(tmp_path):
+    (change,) = found_in(tmp_path, CONNECTOR + INPUT)
+
+    assert change.is_refused
+    assert change.text.startswith("in.broker.kinds: expected all that this input may sign")
+
+
+def test_a_file_that_is_not_toml_is_an_error(tmp_path):
+    with pytest.raises(ConfigError, match="is not TOML"):
+        found_in(tmp_path, "lane = ")
+
+
+def test_only_an_older_gateway_is_told_to_refuse_unbound_tokens(tmp_path):
+    older, new = make_older_network(tmp_path / "older").network, make_network(tmp_path / "new").network
+
+    (change,) = changes_in(older.gateways[0].config, ORIGIN)
+
+    assert "unbound_tokens = false" in change.text
+    assert changes_in(new.gateways[0].config, ORIGIN) == []
+    assert changes_in(older.validators[0].config, ORIGIN) == []
+
+
+@pytest.fixture
+def desk(tmp_path, monkeypatch):
+    founded_desk(tmp_path, monkeypatch)
+    run_command("install", "apply", FILE)
+
+
+@pytest.mark.usefixtures("desk")
+def test_an_installations_programs_are_checked_and_nothing_is_written():
+    FILE.write_text(FILE.read_text().replace("readings = [\n", f"readings = [\n{{ {PORTAL}, required = true }},\n", 1))
+    before = contents()
+
+    changes = {each.source: each.text for each in changes_in(FILE, ORIGIN)}
+
+    assert changes.keys() == {"ru-fts.toml: lanes.yard", "ru-fts.toml: connectors.system"}
+    assert "yes_needs_plate" in changes["ru-fts.toml: lanes.yard"]
+    assert "needs_attested_tare" in changes["ru-fts.toml: connectors.system"]
+    assert contents() == before
+
+
+@pytest.mark.usefixtures("desk")
+def test_an_installed_connector_that_would_not_start_is_reported():
+    FILE.write_text(FILE.read_text().replace("routine = {", 'in.broker.folder = "in"\nroutine = {'))
+
+    (change,) = changes_in(FILE, ORIGIN)
+
+    assert change.source == "ru-fts.toml: connectors.system"
+    assert change.is_refused
+
+
+@pytest.mark.usefixtures("desk")
+def test_the_plan_says_so_if_only_a_machine_has_a_programs_whole_file():
+    home = Path("ru-fts/lanes/exit")
+    shutil.rmtree(home)
+    home.mkdir()
+    (home / ".adopted").touch()
+
+    changes = {each.source: each.text for each in changes_in(FILE, ORIGIN)}
+
+    assert "only the machine post has its whole file" in changes["ru-fts.toml: lanes.exit"]
