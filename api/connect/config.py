@@ -133,7 +133,7 @@ class RoutineRule:
     receivers: tuple[str, ...] = ()
     yards: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the places of each firm's yards
     needs_named_carrier: bool = True
-    needs_attested_tare: bool = False
+    needs_attested_tare: bool = True
 
 
 @dataclass(frozen=True, slots=True)

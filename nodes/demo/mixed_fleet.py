@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from comity._nodes.demo.authoring.scenario import Goods, Scenario
+from comity._api.client.http import AsyncClient, NotFound
+from comity._contracts.equipment.subjects import escape_plate
+from comity._contracts.kernel.machine import OFFICER
+from comity._nodes.demo.authoring.scenario import Authority, Goods, Participant, Scenario
+from comity._nodes.demo.traffic import TARE_G, TrafficGenerator, trucks_in_turn
 
 # By the country in which they load: the tractor, its trailer, and whether it has a driver.
 _TRUCKS: Final = {
@@ -22,6 +28,8 @@ _TRUCKS: Final = {
         ("CN/新A94026", "CN/新A7351挂", False),
     ),
 }
+_CONTAINER_G: Final = 2_200_000
+_TRAILER_G: Final = 4_800_000
 _PRODUCE: Final = (
     Goods("070200", "Tomatoes, fresh", 20_400_000, 2_040),
     Goods("070960", "Peppers, sweet, fresh", 17_200_000, 1_720),
@@ -30,7 +38,10 @@ _PRODUCE: Final = (
 
 
 def with_mixed_fleet(scenario: Scenario) -> Scenario:
-    """Return the scenario with these plates on each side's first trucks, and with produce among China's exports."""
+    """Return the scenario with these plates on each side's first trucks, and with produce among China's exports.
+
+    Each side gets the second officer whom `attest_fleet` needs.
+    """
     trucks = dict(scenario.trucks)
     for country, plates in _TRUCKS.items():
         own = (truck for truck in scenario.trucks.values() if truck.id.startswith(f"{country.lower()}/"))
@@ -49,4 +60,34 @@ def with_mixed_fleet(scenario: Scenario) -> Scenario:
         )
         for goods in _PRODUCE
     }
-    return replace(scenario, trucks=trucks, declarations=scenario.declarations | produce)
+    officers = {
+        side.second_officer: Participant(side.second_officer, side.name, (OFFICER,), "EdDSA")
+        for side in scenario.authorities
+    }
+    return replace(
+        scenario,
+        trucks=trucks,
+        declarations=scenario.declarations | produce,
+        participants=scenario.participants | officers,
+    )
+
+
+async def attest_fleet(traffic: TrafficGenerator, clients: Mapping[str, AsyncClient]) -> None:
+    """Attest the vehicles of the traffic, so that connectors start them. Those left to visitors stay unattested."""
+    scenario = traffic.scenario
+
+    async def attest(side: Authority, plate: str, tare_g: int) -> None:
+        subject = escape_plate(plate)
+        try:
+            await clients[side.name].record("equipment", subject)
+        except NotFound:  # otherwise an earlier run or a visitor has entered it
+            for officer, event in ((side.officer, "register"), (side.second_officer, "attest")):
+                await traffic.say(officer, side.name, f"equipment.{event}", subject, {"tare_g": tare_g})
+
+    async with asyncio.TaskGroup() as attesting:
+        for truck in trucks_in_turn(scenario):
+            side, tractor_g = scenario.authority(scenario.participants[truck.id].authority), TARE_G - _CONTAINER_G
+            if truck.trailer:
+                attesting.create_task(attest(side, truck.trailer, _TRAILER_G))
+                tractor_g -= _TRAILER_G
+            attesting.create_task(attest(side, truck.vehicle, tractor_g))

@@ -89,7 +89,7 @@ class TripEnded(Exception):
     """A visitor's decision ended the trip early."""
 
 
-def _trucks_in_turn(scenario: Scenario) -> list[Truck]:
+def trucks_in_turn(scenario: Scenario) -> list[Truck]:
     """Return the trucks that the traffic may use.
 
     The sides alternate, so that trucks travel in both directions. A side with several leaves its last to visitors.
@@ -102,7 +102,7 @@ def _trucks_in_turn(scenario: Scenario) -> list[Truck]:
 
 def spare_trucks(scenario: Scenario) -> list[Truck]:
     """Return the trucks that the live traffic leaves to visitors."""
-    used = _trucks_in_turn(scenario)
+    used = trucks_in_turn(scenario)
     return [each for each in scenario.trucks.values() if each not in used]
 
 
@@ -168,7 +168,7 @@ class TrafficGenerator:
         return authority not in self._officers
 
     async def run(self) -> None:
-        mixed = _trucks_in_turn(self.scenario)
+        mixed = trucks_in_turn(self.scenario)
         left = await self._left_on_the_road()
         out = {trip.truck.id for trip in left}
         self._fleet |= out | {truck.id for truck in mixed[: self._pace.trucks]}

@@ -46,7 +46,7 @@ from comity._nodes.demo.contexts import key_file, write_contexts
 from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.endings import ending_signals, on_closed_output
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
-from comity._nodes.demo.mixed_fleet import with_mixed_fleet
+from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity._nodes.demo.pictures import copy_from, picture, upload_photo
 from comity._nodes.demo.practice_lot import without_agencies
@@ -189,6 +189,7 @@ async def demonstration(
         unfinished.pop_all()
         genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
         if _routine is not None and not obstacle and corridor_of(genesis.parameters).agreed:
+            await attest_fleet(traffic, clients)
             ending.enter_context(routine_steps(root, scenario, running, partial(_routine, traffic)))
             traffic._has_routine = True
         bridge_processes: tuple[NodeProcess, ...] = ()

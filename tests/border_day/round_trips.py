@@ -192,9 +192,9 @@ class RoundTrips(Day):
         if self.options & {"wet", "melting"} and ledger.now_ms >= self._weather_until_ms:
             declare_weather(ledger, 200)
             self._weather_until_ms = ledger.now_ms + 12 * 3_600_000
-        for part in ("plate", "trailer") if "tags" in self.options else ():
+        for part in ("plate", "trailer"):
             (plate,), own_kg = truck.marks[part], truck.tare_kg - CONTAINER_KG * len(truck.marks["containers"])
-            attest(ledger, plate, own_kg / 2, adopted=True, tag=_tag(plate))
+            attest(ledger, plate, own_kg / 2, adopted=True, **({"tag": _tag(plate)} if "tags" in self.options else {}))
 
     def _go_wrong(self, truck):
         if truck.fraud == "held":

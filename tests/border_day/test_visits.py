@@ -269,7 +269,10 @@ async def test_a_call_counts_although_nobody_signed_anything(p, gate):
     ("percent", "cause"), [(0, {("", "not_routine"): True}), (100, {("", "officers_share"): False})]
 )
 def test_a_routine_step_by_an_officer_counts_unless_it_was_their_share(p, percent, cause):
-    mrn, routine = trip(p, "sealed"), Routine({"start": RoutineRule(officer_percent=percent)}, b"secret")
+    mrn, routine = (
+        trip(p, "sealed"),
+        Routine({"start": RoutineRule(officer_percent=percent, needs_attested_tare=False)}, b"secret"),
+    )
 
     def referral(authority="kz-kgd", since_ms=0):
         return referral_of(routine, authority, p.movement(mrn), p.state, since_ms, p.now_ms)

@@ -67,10 +67,10 @@ container or a declaration with it. A truck whose holds the gateway cannot look 
 
 An officer must also start these trucks:
 
-- one with an implausible tare that is not [attested](docs/reference/readings.md#the-register-of-vehicles). That is
-  a tare above 22 t, plus 5 t for each container. It is also one that, without containers, is 2 t above or 3 t below the
-  lightest that this tractor and trailer have had;
-- with `needs_attested_tare = true`, every one whose tare is not attested;
+- one whose tare is not [attested](docs/reference/readings.md#the-register-of-vehicles). With
+  `needs_attested_tare = false` in `[routine.start]`, that applies only if the tare is implausible: above 22 t, plus 5 t
+  for each container, or, without containers, 2 t above or 3 t below the lightest that this tractor and trailer have
+  had. A carrier can then hide tonnes of goods by naming a new trailer;
 - one with a new container of [unusual tare](docs/reference/readings.md#containers);
 - one that customs *kept back* under an earlier plan, so that its carrier cannot evade a check with a new request. A
   truck counts as kept back if that plan never started, and has an open finding, a step that an officer undid, or an

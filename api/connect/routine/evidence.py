@@ -35,7 +35,7 @@ def check_tare(ctx: RecordContext, *, must_be_attested: bool) -> None:
     if is_tare_attested(draft):
         return
     if must_be_attested:
-        raise NotRoutineError("its tare is not attested, which `needs_attested_tare` requires")
+        raise NotRoutineError("its tare is not attested")
     if attested_sum_g(draft) is not None and tare_g is None:
         raise NotRoutineError("the vehicle is in the register, and has not been weighed in")
     if attested_sum_g(draft) is None and (gain_g := gain_over_lightest_g(draft)) >= _MAX_GAIN_OVER_LIGHTEST_G:

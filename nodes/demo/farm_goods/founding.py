@@ -74,9 +74,7 @@ async def prepare(corridor: Corridor) -> None:
 def connectors(corridor: Corridor) -> AbstractContextManager[None]:
     """Take both sides' routine steps, with the connector's own code. Its program would need the extra `connect`."""
     run = corridor.run
-    rule = RoutineRule(
-        receivers=CARRIERS, yards=dict.fromkeys(CARRIERS, tuple(YARD_PLACES.values())), needs_attested_tare=True
-    )
+    rule = RoutineRule(receivers=CARRIERS, yards=dict.fromkeys(CARRIERS, tuple(YARD_PLACES.values())))
     return routine_steps(run.places.work, run.scenario, corridor.running, lambda _side, _record: True, rule)
 
 

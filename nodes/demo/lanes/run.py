@@ -34,6 +34,7 @@ from comity._nodes.demo.lanes.trucks import (
     TERMINAL,
     YARD,
     Truck,
+    attest,
     declare,
     enrol,
     request_trip,
@@ -72,7 +73,7 @@ async def _tell(run: DemoRun, running: RunningNetwork) -> None:
         ) as step:
             step.detail = f"{await enrol(cast)} participants"
             lanes = await _start_programs(cast, stack, run.places.work)
-        with run.steps.step("requests", "The carrier's requests were planned, and its trucks weighed in") as step:
+        with run.steps.step("requests", "The carrier's trucks were attested, planned and weighed in") as step:
             trucks = await asyncio.gather(*(_requested(cast, run.scenario, n + 1) for n in range(len(_HONEST) + 1)))
             for truck in trucks:
                 await _pass(lanes[YARD], truck.marks | {"seals": []}, TARE_KG)
@@ -109,6 +110,7 @@ async def _start_programs(cast: Participants, stack: AsyncExitStack, work: Path)
 
 async def _requested(cast: Participants, scenario: Scenario, number: int) -> Truck:
     terms, marks = await declare(cast, scenario, number)
+    await attest(cast, marks)
     terms |= {"truck": SHUTTLES[number - 1]} if number <= len(SHUTTLES) else {"manned": True}
     return Truck(await request_trip(cast, f"OUT-{number}", {"departure": KZ, **terms}), marks)
 

@@ -37,11 +37,13 @@ ROUND_TRIP: Final = {
 YARD_PLACES: Final = {YARD: "KZ/ELEVATOR-1@46671000,82732000", TERMINAL: "CN/MILL-1@46698000,82818000"}
 SHUTTLES: Final = ("kz/truck/s-1", "kz/truck/s-2")
 TARE_KG, GOODS_KG = 17_000, 24_000
+_VEHICLES_KG: Final = {"plate": 8_000, "trailer": 6_800}  # the rest of the tare is the container
 _ROLES: Final = {
     **dict.fromkeys((KZ_SYSTEM, CN_SYSTEM), "customs.system"),
     **dict.fromkeys(ROUND_TRIP, "terminal"),
     **dict.fromkeys(SHUTTLES, "truck"),
-    f"{KZ}/officer": "customs.officer",  # only exports the archive
+    # They attest the fleet, and take no part in any trip.
+    **dict.fromkeys((f"{KZ}/officer", f"{KZ}/second-officer", f"{CN}/officer"), "customs.officer"),
     TRADER: "declarant",
     CARRIER: "carrier",
 }
@@ -101,6 +103,21 @@ async def declare(cast: Participants, scenario: Scenario, number: int) -> tuple[
     await cast.say(CN_SYSTEM, "declaration.recognise", ucr, recognition)
     terms = {"vehicle": plate, "trailer": trailer, "declarations": [ucr], "containers": [container]}
     return terms, {"plate": plate, "trailer": trailer, "containers": [container], "seals": [f"HS{number:08}"]}
+
+
+async def attest(cast: Participants, marks: dict[str, Any]) -> None:
+    """Have two officers attest a truck's tractor and trailer, and the other side adopt both entries."""
+    for officer, event in (
+        (f"{KZ}/officer", "register"),
+        (f"{KZ}/second-officer", "attest"),
+        (f"{CN}/officer", "adopt"),
+    ):
+        await asyncio.gather(
+            *(
+                cast.say(officer, f"equipment.{event}", marks[part], {"tare_g": kg * 1000})
+                for part, kg in _VEHICLES_KG.items()
+            )
+        )
 
 
 async def request_trip(cast: Participants, reference: str, terms: dict[str, Any]) -> str:

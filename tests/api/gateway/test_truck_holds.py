@@ -163,7 +163,7 @@ def test_a_truck_that_is_held_before_its_start_gets_no_routine_step(post, tmp_pa
     session.ledger.client._obstacles = lambda mrn: post.ask(f"movements/{mrn}/obstacles", KZ_SYSTEM)
     monkeypatch.setattr(clerk, "send_in_order", mock.Mock(return_value=[mock.Mock(clerk.Receipt, index=1)]))
     with closing(Store(tmp_path)) as store:
-        routine = clerk.RoutineClerk(Routine({"start": RoutineRule()}), session, store, id)
+        routine = clerk.RoutineClerk(Routine({"start": RoutineRule(needs_attested_tare=False)}), session, store, id)
         for event, payload, sent in (("incident", HOLD, 0), ("resume", {}, 1)):
             assert command(post, event, mrn, **payload)
             routine._send(f"escort/{mrn}", post.sign("start", mrn, KZ_SYSTEM))

@@ -114,8 +114,8 @@ GAPS = (
         "0 kg",
     ),
     Gap(
-        "A tare that is not attested. The certificate says so. Unless the connector has `needs_attested_tare`, a "
-        "registered tractor need only name a new trailer.",
+        "A tare that is not attested. The certificate says so. An officer must start the truck, unless the "
+        "connector has `needs_attested_tare = false`.",
         "a tare of up to 22,000 kg and 5,000 kg for each container, or 2,000 kg above the lightest trip; "
         "any with an officer's help or a connector's key",
         tare_kg=_unattested_kg,

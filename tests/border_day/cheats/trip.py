@@ -28,7 +28,9 @@ from tests.support.harnesses.memory_post import (
 TRACTOR_KG, TRAILER_KG, CONTAINER_KG = 8_000, 7_000, 2_200
 HEAVY_TRAILER_KG = 13_000
 ABSENT_CONTAINER = {"container": box(999_999), "type": "45G1", "tare_g": 4_200_000}
-_ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(receivers=tuple(side.carrier for side in SIDES.values()))))
+# The laxer setting, so that the search also covers the posts that choose it.
+_RULE = RoutineRule(receivers=tuple(side.carrier for side in SIDES.values()), needs_attested_tare=False)
+_ROUTINE = Routine(dict.fromkeys(ROUTINE_STEPS, _RULE))
 
 
 class Sighting(NamedTuple):

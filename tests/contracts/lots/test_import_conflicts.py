@@ -30,7 +30,7 @@ def test_corrected_figures_end_the_task(lot):
 
 
 def test_the_routine_clearance_waits_for_the_answer(lot):
-    rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule()))
+    rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_attested_tare=False)))
     judge = partial(RoutineJudge, rules, "kz-kgd", {"kz-kgd": "KZ", "cn-gacc": "CN"}, lot.post.state, lot.post.now_ms)
     key = f"declaration/{lot.ucr}"
     with pytest.raises(NotDueError, match="has yet to correct or confirm"):

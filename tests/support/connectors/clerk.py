@@ -21,7 +21,9 @@ class ClerkPost(MemoryPost):
 
     def __init__(self, store, restarts):
         super().__init__(8)
-        self.routine = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_named_carrier=False)), b"s", True)
+        self.routine = Routine(
+            dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_named_carrier=False, needs_attested_tare=False)), b"s", True
+        )
         self.system = KZ_SYSTEM
         self.store = store
         self._restarts = restarts

@@ -29,7 +29,7 @@ def verdict(post, mrn):
 
 def routine_obstacle(post, mrn):
     """Return why Kazakhstan's connector leaves a truck's next step to an officer, or None."""
-    rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule()))
+    rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_attested_tare=False)))
     judge = RoutineJudge(rules, "kz-kgd", {"kz-kgd": "KZ", "cn-gacc": "CN"}, post.state, post.now_ms)
     try:
         assert judge.next_step(f"escort/{mrn}", post.movement(mrn)) is not None

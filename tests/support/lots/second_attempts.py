@@ -223,7 +223,7 @@ class Story:
 
     def has_routine_step(self, trip):
         authority = {"sealed": "kz-kgd", "arrived": "cn-gacc"}.get(trip.stage)
-        rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule()))
+        rules = Routine(dict.fromkeys(ROUTINE_STEPS, RoutineRule(needs_attested_tare=False)))
         judge = RoutineJudge(rules, authority, {"kz-kgd": "KZ", "cn-gacc": "CN"}, self.post.state, self.post.now_ms)
         try:
             return judge.next_step(f"escort/{trip.mrn}", self.post.movement(trip.mrn)) is not None

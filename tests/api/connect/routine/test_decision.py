@@ -31,7 +31,8 @@ def p():
 
 
 def routine(steps=ROUTINE_STEPS, secret=b"s", **limits):
-    return Routine(dict.fromkeys(steps, RoutineRule(**limits)), secret)
+    """Most tests here are about other rules, so their vehicles need not be attested."""
+    return Routine(dict.fromkeys(steps, RoutineRule(**{"needs_attested_tare": False} | limits)), secret)
 
 
 def taken(p, key, who=KZ_SYSTEM, rules=None, others=(), unstarted=()):
@@ -249,11 +250,18 @@ def test_an_unattested_vehicle_is_compared_with_its_lightest_trip_and_not_its_la
             p.cross(mrn, tare + 30)
 
 
-def test_routine_starts_can_be_kept_to_attested_vehicles_however_heavy(p):
+def test_by_default_only_attested_vehicles_are_started_however_heavy(p):
     attest(p, "KZ/778ABC18", 24_000)
-    rules, heavy = routine(needs_attested_tare=True), p.trip(p.declare(), "sealed", 54, 24, vehicle="KZ/778ABC18")
+    rules, heavy = Routine({"start": RoutineRule()}), p.trip(p.declare(), "sealed", 54, 24, vehicle="KZ/778ABC18")
     assert taken(p, f"escort/{heavy}", rules=rules) == "escort.start"
     assert "not attested" in taken(p, f"escort/{p.trip(p.declare(), 'sealed')}", rules=rules)
+
+
+def test_by_default_an_attested_tractor_with_an_unregistered_trailer_needs_an_officer(p):
+    attest(p, "KZ/778ABC18", 8_000)
+    mrn = p.trip(p.declare(), "sealed", 51.9, 21.9, vehicle="KZ/778ABC18", trailer="KZ/52CTA18")
+
+    assert "not attested" in taken(p, f"escort/{mrn}", rules=Routine({"start": RoutineRule()}))
 
 
 def test_an_unusually_heavy_container_needs_an_officer_the_first_time(p):

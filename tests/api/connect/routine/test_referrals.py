@@ -17,7 +17,7 @@ from tests.support.harnesses.memory_post import KZ, KZ_SYSTEM
 
 @pytest.mark.parametrize(("first_ran_s", "count"), [(-60, 1), (60, 0)])
 def test_a_step_is_reported_once_unless_it_is_older_than_the_connector(tmp_path, monkeypatch, first_ran_s, count):
-    p, routine = LanePost(), Routine({"start": RoutineRule()})
+    p, routine = LanePost(), Routine({"start": RoutineRule(needs_attested_tare=False)})
     mrn = p.trip(p.declare(), "sealed")
     p.do("start", KZ, mrn)
     session = mock.Mock(me=p.participant(KZ_SYSTEM), ledger=mock.Mock(genesis_sha256=bytes(32)))

@@ -18,6 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import httpx
 import pytest
 
+from comity._ledger.algorithms import PrivateKey
 from comity._nodes.config.installation import load_installation
 from comity.client import ClientError, connect
 from tests.nodes.setup.installation.namespaces_support import Machine, create_switch, shell
@@ -164,7 +165,18 @@ class RoadDevices:
         with self.russia.connect("ru/amur-soy", self.russia.desk / "firm.key") as self.carrier:
             self._cross()
 
+    def attest(self, plate):
+        """The example has one officer, so enrol a second for this vehicle."""
+        russia, colleague, key = self.russia, f"ru-fts/officer-{plate.lower()}", PrivateKey.generate()
+        with russia.connect(russia.site.registrar, russia.site.registrar_key) as registrar:
+            registrar.enrolment(colleague).enrol(key=key.public.cose_key, roles=["customs.officer"])
+        with russia.connect("ru-fts/officer", russia.site.keys / "officer.key") as officer:
+            officer.equipment(f"RU/{plate}").register(tare_g=15_000_000)
+        with russia.connect(colleague, key) as officer:
+            officer.equipment(f"RU/{plate}").attest(tare_g=15_000_000)
+
     def plan(self, plate):
+        self.attest(plate)
         self.carrier.trip(f"TRIP-{plate}").request(
             vehicle=f"RU/{plate}", manned=True, empty=True, departure="ru-fts", receiver="cn/heihe-logistics"
         )
