@@ -58,7 +58,7 @@ def officers_screens(corridor: RunningDemo) -> dict[str, str]:
     ucr = scenes.lodge_wheat(corridor, f"KZ26-WHEAT-{corridor.serial()}", invoice)
     amended, controlled = (scenes.lodge_wheat(corridor, f"KZ26-{corridor.serial()}") for _ in range(2))
     scenes.request_new_price(corridor, amended)
-    scenes.say(corridor, f"{KZ}/officer", "declaration.control", controlled, {"control": "documentary"})
+    scenes.say(corridor, f"{KZ}/officer", "declaration.control", controlled, {"control": "documentary", "version": 1})
     certificate = scenes.issue_certificate(corridor, f"2026/{corridor.serial()}")
     there, missing = ["vehicle KZ/123ABC02", "photo"], ["seal HS0000184", "mass"]
     scenes.halt_lane(corridor, "7", why="incomplete", there=there, missing=missing)

@@ -108,7 +108,7 @@ def test_an_officer_corrects_sealed_values_in_the_same_editor(corridor, computer
     invoice = Document("invoice.pdf", "application/pdf", scenes.INVOICE)
     ucr = scenes.lodge_wheat(corridor, f"KZ26-CORRECT-{corridor.serial()}", invoice)
     before = opened_content(corridor, ucr)
-    say(corridor, f"{KZ}/officer", "declaration.control", ucr, {"control": "documentary"})
+    say(corridor, f"{KZ}/officer", "declaration.control", ucr, {"control": "documentary", "version": 1})
     page = computers.enter(corridor)
     go(page, address("sign", "declaration.control_result", ucr))
     page.check("[data-name=result][value=corrected]")
@@ -118,7 +118,7 @@ def test_an_officer_corrects_sealed_values_in_the_same_editor(corridor, computer
     before["goods"][0]["origin"] = "RU"
     assert opened_content(corridor, ucr) == before
 
-    say(corridor, f"{KZ}/officer", "declaration.release", ucr, {})
+    say(corridor, f"{KZ}/officer", "declaration.release", ucr, {"version": 2})
     go(page, address("sign", "declaration.correct", ucr))
     page.fill(cell(0, "value.amount"), "9000")
     give_reason(page, "data_error")

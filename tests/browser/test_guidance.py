@@ -79,7 +79,7 @@ def test_a_requested_change_is_answered_first_and_waits_visibly_for_a_check(comp
     expect(row_of(page, ucr)).to_contain_text(re.compile("Amendment requested.*Allow the change", re.S))
     go(page, address("declaration", ucr))
     expect(page.locator("#next-step .primary")).to_have_text("Allow the change")
-    say(corridor, f"{KZ}/officer", "declaration.control", ucr, {"control": "documentary"})
+    say(corridor, f"{KZ}/officer", "declaration.control", ucr, {"control": "documentary", "version": 1})
     expect(page.locator("#next-step")).to_contain_text("Allow the change: possible after")
     page.click("#next-step .primary[data-action='declaration.control_result']")
     page.locator("[data-name=result]").first.check()

@@ -33,8 +33,8 @@ def test_a_decision_names_the_version_and_amendment_that_its_form_opened_on(comp
         }
 
     go(page, address("sign", "declaration.release", ucr))
-    say(corridor, scenes.DECLARANT, "declaration.request_amendment", ucr, through("01"))
-    say(corridor, OFFICER, "declaration.accept_amendment", ucr, {})
+    request = say(corridor, scenes.DECLARANT, "declaration.request_amendment", ucr, through("01"))
+    say(corridor, OFFICER, "declaration.accept_amendment", ucr, {"amendment": bytes.fromhex(request)})
     expect(page.locator(".record-body")).to_contain_text("Version 2")
     page.click("[data-review]")
     expect(page.locator(".error-summary")).to_contain_text("has changed since you began")

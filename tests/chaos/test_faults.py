@@ -188,7 +188,9 @@ def test_a_longer_run_has_more_spare_machines_and_detects_when_they_run_out(tmp_
 def test_a_successor_replaces_the_lost_validator_at_the_gateway(tmp_path: Path) -> None:
     nothing = {name: Ability(name, False, "a test") for name in (SWITCH, DISKS, CLOCK)}
     cluster = Cluster(tmp_path, nothing, seed=1)
-    cluster.network = init_network(tmp_path / "network", origin="a.example/b", authorities=[("kz", "KZ"), ("cn", "CN")])
+    cluster.network = init_network(
+        tmp_path / "network", origin="a.example/b", authorities=[("kz", "KZ"), ("cn", "CN")], validators_per_authority=2
+    )
     for validator in cluster.network.validators:
         cluster._add_node(validator.name, "validator", validator.config)
     for gateway in cluster.network.gateways:

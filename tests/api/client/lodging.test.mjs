@@ -62,7 +62,8 @@ const amended = await exporter.lodge(content(8_000_00), amending);
 assert.equal((await (await restarted()).lodge(content(8_000_00), amending)).index, amended.index);
 await assert.rejects((await withoutEnvelopeKey()).lodge(content(9_000_00), amending), /cannot be compared/);
 await assert.rejects(exporter.lodge(content(9_000_00), amending), { outcome: "amendment_pending" });
-await customs.declaration(ucr).refuseAmendment({ reason: "no invoice" });
+const amendment = Uint8Array.from(Buffer.from(amended.statement.id, "hex"));
+await customs.declaration(ucr).refuseAmendment({ reason: "no invoice", amendment });
 await assert.rejects((await restarted()).lodge(content(8_000_00), amending), /refused or replaced/);
 
 // An officer corrects, with a sealed file.

@@ -65,6 +65,8 @@ def lodge(kz):
     run("envelope", "seal", "--payload", "lodge.json", "--hide", "all", *about, *written)
     run(
         "sign",
+        "--ledger",
+        "border/genesis.cbor",
         *DECLARANT,
         "--kind",
         "declaration.lodge",

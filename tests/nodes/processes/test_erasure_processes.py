@@ -120,7 +120,20 @@ def say(kind: str, who: tuple[str, ...], gateway: str, payload: dict[str, Any] |
     elif payload is not None:
         given = ("--payload", str(payload))
     Path("said.cose").unlink(missing_ok=True)
-    must("sign", *who, "--kind", kind, "--about", UCR, *given, "--open", "--out", "said.cose")
+    must(
+        "sign",
+        *who,
+        "--kind",
+        kind,
+        "--about",
+        UCR,
+        *given,
+        "--open",
+        "--ledger",
+        "border/genesis.cbor",
+        "--out",
+        "said.cose",
+    )
     must("submit", "said.cose", "--open", "--gateway", gateway, "--wait", "final")
 
 
@@ -150,8 +163,8 @@ def tell_the_story(kz: str, cn: str) -> None:
     say("declaration.accept", SYSTEM, kz, {"number": "55301/221126/0000001"})
     for version in (2, 3):
         say_sealed("declaration.request_amendment", DECLARANT, kz, version, reason="another scale")
-        say("declaration.accept_amendment", SYSTEM, kz)
-    say("declaration.release", SYSTEM, kz)
+        must("declaration", "accept-amendment", UCR, "--gateway", kz, *SYSTEM)
+    say("declaration.release", SYSTEM, kz, {"version": 3})
     say_sealed("declaration.correct", SYSTEM, kz, 4, reason=f"weighed by {NAMED_OPENLY}")
     must("attachment", "mirror", "--from", kz, "--to", cn, *CN_SYSTEM, "--position", "border/mirrored")
 

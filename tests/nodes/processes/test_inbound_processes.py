@@ -72,7 +72,15 @@ def lodge_and_accept(side, gateways):
     for event, payload in (("register", {}), ("accept", {"number": number})):
         Path("payload.json").write_text(json.dumps(payload))
         statement = ("--kind", f"declaration.{event}", "--about", ucr, "--out", f"{side}-{event}.cose")
-        run("sign", *system(side, gateways)[2:], *statement, "--payload", "payload.json")
+        run(
+            "sign",
+            *system(side, gateways)[2:],
+            *statement,
+            "--payload",
+            "payload.json",
+            "--ledger",
+            "border/genesis.cbor",
+        )
         run("submit", f"{side}-{event}.cose", "--gateway", gateways[side])
 
 

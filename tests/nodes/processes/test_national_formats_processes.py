@@ -107,7 +107,7 @@ def check_amendment_and_archive(url):
     def decide(event, payload):
         Path(f"{event}.json").write_text(json.dumps(payload), encoding="utf-8")
         about = ("--kind", f"declaration.{event}", "--about", wheat_ucr(), "--payload", f"{event}.json")
-        run("sign", *OFFICER, *about, "--out", f"{event}.cose")
+        run("sign", *OFFICER, *about, "--ledger", "border/genesis.cbor", "--out", f"{event}.cose")
         run("submit", f"{event}.cose", "--gateway", url, "--wait", "final")
 
     decide("register", {})

@@ -22,7 +22,9 @@ async def test_a_truck_crosses_and_both_sides_audit_the_archive_offline(tmp_path
         async with gateway_of(processes, china.name) as url:
             cast = Cast(processes)
             statements = await cast.start_a_movement()
-            signer = TokenSigner(cast.keys[REGISTRAR], participant=REGISTRAR, origin=network.origin, authority="kz-kgd")
+            signer = TokenSigner(
+                cast.keys[REGISTRAR], participant=REGISTRAR, origin=network.origin, authority=china.name
+            )
             async with AsyncClient(url, signer=signer) as client:
                 for _, event, issuer, payload in corridor.ESCORT_STEPS[4:]:
                     if event != "position":  # their samples have fixed dates

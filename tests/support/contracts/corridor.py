@@ -357,6 +357,10 @@ DECLARATION_STEPS: tuple[tuple[str, str, dict[str, Any]], ...] = (
     ("release", "kz-kgd/officer", {}),
     ("recognise", "cn-gacc/officer", decision(number=make_cn_number(1))),
 )
+# The same for a network that requires a decision to name its version, as every new one does.
+NAMED_DECLARATION_STEPS = [
+    (event, who, {"version": 1} if event == "release" else payload) for event, who, payload in DECLARATION_STEPS
+]
 ESCORT_STEPS: tuple[tuple[str, str, str, dict[str, Any]], ...] = (
     # the state it leads to, event, issuer, payload
     ("planned", "plan", "kz-kgd/system", plan()),

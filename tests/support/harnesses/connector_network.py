@@ -157,7 +157,7 @@ class ConnectorNetwork:
         box, mrn, seal = c.make_container(serial), c.make_mrn(serial), f"HS{serial:08}"
         ucr, number, chinese_number = self.lodged(containers=[box])
         numbers = {"accept": {"number": number}, "recognise": {"number": chinese_number}}
-        for event, who, payload in c.DECLARATION_STEPS[1:]:
+        for event, who, payload in c.NAMED_DECLARATION_STEPS[1:]:
             self.say(f"declaration.{event}", who, ucr, payload | numbers.get(event, {}))
         for _, event, who, given in c.ESCORT_STEPS:
             seals = [{"id": seal, "class": "H", "container": box}] if event == "seal" else c.readings(seal)

@@ -143,13 +143,11 @@ def make_final(network: Network, chain: Chain) -> None:
     time_s = (chain.genesis.time_ms if last is None else last.time_ms) // 1000
     lines = []
     for authority in network.authorities:
-        validator = next(each for each in network.validators if each.authority == authority.name)
-        config = load_validator_config(validator.config)
-        if config.log_key is None or config.cosigner_key is None:
-            raise ValueError(f"{validator.name} has no keys to cosign with")
-        lines.append(log_signature(NoteSigner.from_pem(config.log_key.read_bytes()), checkpoint))
-        key = NoteSigner.from_pem(config.cosigner_key.read_bytes())
-        lines.append(cosign(key, validator.name, checkpoint, time_s))
+        own = [each for each in network.validators if each.authority == authority.name]
+        lines.append(log_signature(NoteSigner.from_pem(authority.key("log").read_bytes()), checkpoint))
+        for validator in own[: len(own) // 2 + 1]:
+            key = NoteSigner.from_pem(validator.config.with_name("cosigner.key").read_bytes())
+            lines.append(cosign(key, validator.name, checkpoint, time_s))
     chain.put_cosigned(chain.size, format_note(Note(checkpoint_body(checkpoint), tuple(lines))))
 
 

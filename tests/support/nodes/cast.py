@@ -51,7 +51,9 @@ class Cast:
             )
             for name, (by, roles) in c.CAST.items()
         ]
-        declaring = [self.sign(f"declaration.{event}", by, c.UCR, what) for event, by, what in c.DECLARATION_STEPS]
+        declaring = [
+            self.sign(f"declaration.{event}", by, c.UCR, what) for event, by, what in c.NAMED_DECLARATION_STEPS
+        ]
         escorting = [self.sign(f"escort.{event}", by, c.MRN, what) for _, event, by, what in c.ESCORT_STEPS[:4]]
         statements = [*enrolments, *declaring, *escorting]
         await self.play(*statements)

@@ -53,7 +53,7 @@ def dismiss_flood(url, network):
         for n in (0, 1):
             send("declaration.register", OFFICER, f"L{n}", {})
             send("declaration.accept", OFFICER, f"L{n}", {"number": f"57608/011125/000000{n + 1}"})
-        send("declaration.release", OFFICER, "L0", {})
+        send("declaration.release", OFFICER, "L0", {"version": 1})
         send("declaration.request_amendment", LOOPING, "L0", {"content": c.content(), "reason": "again"})
         send("declaration.request_invalidation", LOOPING, "L0", {"reason": "again"})
         before = statuses()

@@ -55,7 +55,8 @@ def test_a_new_trust_file_requires_a_majority_unless_it_is_asked_for_less(trust,
     assert b"\nquorum any\n" in trust.read_bytes()
 
 
-def test_an_update_from_a_ledger_without_a_majority_names_the_option(trust, archive):
+def test_an_update_from_a_ledger_without_a_majority_names_the_option(trust, tmp_path):
+    archive = Periods().export(tmp_path / "archive")
     trust.write_bytes(trust.read_bytes().replace(b"quorum any", b"quorum majority"))
 
     assert "--any-validator" in run("trust", "update", trust, "--from", archive, status=1)

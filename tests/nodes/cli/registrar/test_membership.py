@@ -39,7 +39,9 @@ class Office:
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
-        self.network: Network = init_network(directory / "net", origin="comity.example/test", authorities=AUTHORITIES)
+        self.network: Network = init_network(
+            directory / "net", origin="comity.example/test", authorities=AUTHORITIES, validators_per_authority=2
+        )
         self.genesis_path = self.network.genesis
         self.genesis = Genesis.decode(self.genesis_path.read_bytes())
         self.keys = {

@@ -171,9 +171,9 @@ class RoadDevices:
         with russia.connect(russia.site.registrar, russia.site.registrar_key) as registrar:
             registrar.enrolment(colleague).enrol(key=key.public.cose_key, roles=["customs.officer"])
         with russia.connect("ru-fts/officer", russia.site.keys / "officer.key") as officer:
-            officer.equipment(f"RU/{plate}").register(tare_g=15_000_000)
+            officer.submit("equipment.register", f"RU/{plate}", {"tare_g": 15_000_000})
         with russia.connect(colleague, key) as officer:
-            officer.equipment(f"RU/{plate}").attest(tare_g=15_000_000)
+            officer.submit("equipment.attest", f"RU/{plate}", {"tare_g": 15_000_000})
 
     def plan(self, plate):
         self.attest(plate)

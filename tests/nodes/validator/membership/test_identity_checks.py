@@ -17,12 +17,12 @@ from comity._nodes.validator.membership.member_policy import policy_of_members
 from comity._nodes.validator.transport.certificates import certificate_sha256
 from tests.nodes.validator.membership.operators import Operators
 from tests.nodes.validator.membership.roster_support import Log
-from tests.support.harnesses.validator_processes import make_network
+from tests.support.harnesses.validator_processes import make_older_network
 
 
 @pytest.fixture(scope="module")
 def operators(tmp_path_factory):
-    return Operators(make_network(tmp_path_factory.mktemp("identity") / "net", validators_per_authority=1))
+    return Operators(make_older_network(tmp_path_factory.mktemp("identity") / "net", validators_per_authority=1))
 
 
 @pytest.fixture(scope="module")
@@ -131,7 +131,7 @@ def test_the_policy_must_require_both_authorities(ours, file_with, quorum, reaso
 
 
 def test_a_trust_file_brings_its_changes_and_its_history(ours, operators, monkeypatch):
-    trust = SimpleNamespace(changes=(operators.sign([Log().add()]),), history=b"history")
+    trust = SimpleNamespace(changes=(operators.sign([Log().add()]),), history=b"history", majority=False)
     monkeypatch.setattr(loading, "_policy", lambda *_: (parse_policy(ours.policy.read_bytes()), trust))
     identity = load(ours)
     assert identity.notes == trust.changes

@@ -17,9 +17,7 @@ PEERS = ("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")
 
 @pytest.fixture
 async def validator(tmp_path, monkeypatch):
-    config = load_validator_config(
-        make_network(tmp_path / "n", validators_per_authority=2).network.validators[0].config
-    )
+    config = load_validator_config(make_older_network(tmp_path / "n").network.validators[0].config)
     validator = Validator(config, load_identity(config))
     monkeypatch.setattr(validator.transport, "reachable", lambda _: True)
     yield validator

@@ -57,6 +57,7 @@ from tests.support.ledger.archives import flip, naive_root, write_tiles
 from tests.support.load.micro import InProcessLedger
 from tests.support.load.processes import AUTHORITIES, ORIGIN
 from tests.support.load.workload import Workload
+from tests.support.nodes.older_founding import rewrite_as_older
 
 BLOCK_STATEMENTS = 7
 
@@ -90,7 +91,8 @@ class ArchivedNetwork:
 @pytest.fixture(scope="module")
 def corridor(tmp_path_factory: pytest.TempPathFactory) -> ArchivedNetwork:
     directory = tmp_path_factory.mktemp("corridor")
-    network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
+    network = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=2)
+    rewrite_as_older(network)
     workload = Workload(network, 8, seed=3)
     ledger = InProcessLedger(network, directory / "store")
     waves = [*workload.enrolments(), *workload.to_their_places(), workload.rounds(23)]
