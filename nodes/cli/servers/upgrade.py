@@ -58,7 +58,12 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
     plan = UpgradePlan(status, membership, governance, signing, parameters=parameters, settings=settings)
     step = plan.next_step()
     if as_json:
-        document = {"release": plan.release, "nodes": plan.nodes, "contracts": plan.contracts, "next": asdict(step)}
+        document: dict[str, object] = {
+            "release": plan.release,
+            "nodes": plan.nodes,
+            "contracts": plan.contracts,
+            "next": asdict(step),
+        }
         document |= {"rebuild_s": dict.fromkeys(plan.rebuilding, plan.full_rebuild_s), "warnings": plan.warnings}
         document |= {"notes": plan.notes, "missing_rules": [*map(asdict, plan.missing_rules)]}
         document["settings"] = [*map(asdict, settings)] if files else None

@@ -42,6 +42,21 @@ def test_production_warns_unless_a_route_is_agreed(tmp_path, has_file):
         assert ("connectors plan no trips" in result.stderr) != has_file
 
 
+@pytest.mark.parametrize(
+    ("options", "is_warned"),
+    [
+        ((), False),
+        (("--validators", 2), True),
+        (("--validators", 1), False),
+        (("--validators", 1, "--production"), True),
+    ],
+)
+def test_a_founding_warns_of_two_validators_a_side_and_for_production_also_of_one(tmp_path, options, is_warned):
+    result = run_command("network", "init", tmp_path / "border", *options, status=0)
+
+    assert ("needs 3 validators" in result.stderr) == is_warned
+
+
 def test_only_a_corridor_may_be_longer_than_a_proposal_can_state(tmp_path):
     posts = " ".join(f"KZ/POST-{number:011}" for number in range(60))
     result = init(tmp_path, "--parameter", f"posts=CNBKT {posts}")
