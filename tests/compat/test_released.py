@@ -170,11 +170,11 @@ def test_a_lost_name_member_or_argument_is_reported():
 
 
 def test_a_changed_command_line_is_reported():
-    assert list(broken_command_lines("comity upgrade plan", ["[--json=]", "[--lost]", "FILE"])) == [
-        "comity upgrade plan --json takes another number of values",
-        "comity upgrade plan --lost is gone",
-        "comity upgrade plan --gateway is required",
-        "comity upgrade plan takes fewer arguments",
+    assert list(broken_command_lines("comity governance list", ["[--json=]", "[--lost]", "FILE"])) == [
+        "comity governance list --json takes another number of values",
+        "comity governance list --lost is gone",
+        "comity governance list --gateway is required",
+        "comity governance list takes fewer arguments",
     ]
 
 

@@ -26,7 +26,7 @@ class People:
             for role in ("registrar", "officer")
         }
         self.keys[DECLARANT] = PrivateKey.generate(EDDSA)
-        self._genesis_sha256 = required_binding(network)
+        self.genesis_sha256 = required_binding(network)
         self._authorities = {f"http://{each.http_address}": each.authority for each in network.gateways}
 
     def client(self, url: str, name: str) -> Client:
@@ -44,7 +44,7 @@ class People:
             iat_s=int(time.time()),
             cti=secrets.token_bytes(16),
             payload=payload,
-            genesis_sha256=self._genesis_sha256,
+            genesis_sha256=self.genesis_sha256,
         )
         client.submit(statement.raw, wait="final")
 

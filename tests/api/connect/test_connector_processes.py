@@ -90,7 +90,8 @@ def test_a_single_window_lodges_and_amends_and_the_partner_gets_each_version_ope
     window.drop("1.xml", WHEAT.replace(b"8745.00", b"9100.00"))
     window.drop("2.json", decision("register", ucr))
     window.once()
-    window.drop("3.json", decision("accept_amendment", ucr, number=number))
+    request = {"hex": world.record(ucr)["amendment"]["statement"]}
+    window.drop("3.json", decision("accept_amendment", ucr, number=number, amendment=request))
     window.once()
     world.seen_everywhere(world.size() - 1)
     wait_until(lambda: not china.once()["events"]["waiting"], "the envelopes at the other gateway")

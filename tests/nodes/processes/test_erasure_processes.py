@@ -11,6 +11,7 @@ import asyncio
 import base64
 import gzip
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -163,7 +164,9 @@ def tell_the_story(kz: str, cn: str) -> None:
     say("declaration.accept", SYSTEM, kz, {"number": "55301/221126/0000001"})
     for version in (2, 3):
         say_sealed("declaration.request_amendment", DECLARANT, kz, version, reason="another scale")
-        must("declaration", "accept-amendment", UCR, "--gateway", kz, *SYSTEM)
+        shown = must("declaration", "show", UCR, "--gateway", kz, *SYSTEM)
+        request = re.search(r"(?m)^ *amendment.statement: (\w+)$", shown)[1]
+        must("declaration", "accept-amendment", UCR, "--amendment", request, "--gateway", kz, *SYSTEM)
     say("declaration.release", SYSTEM, kz, {"version": 3})
     say_sealed("declaration.correct", SYSTEM, kz, 4, reason=f"weighed by {NAMED_OPENLY}")
     must("attachment", "mirror", "--from", kz, "--to", cn, *CN_SYSTEM, "--position", "border/mirrored")

@@ -36,8 +36,6 @@ comity governance propose cn-gacc/31 $CN --title "a wider corridor" --parameter 
 comity governance reject cn-gacc/31 $KZ --reason "the road has a fence"
 comity governance propose cn-gacc/32 $CN --title "a little wider" --parameter corridor_m=3000
 comity governance withdraw cn-gacc/32 $CN --reason "asked again after the survey"
-comity governance require-binding kz-kgd/2026-binding customs $KZ
-comity governance approve kz-kgd/2026-binding $CN
 comity governance propose kz-kgd/2026-015 $KZ --title "the agreement" --legal-basis "Smart Customs pilot;4;2025-07-01"
 comity governance approve kz-kgd/2026-015 $CN
 comity governance propose cn-gacc/33 $CN --title "decided at once" --parameter leg_limit_s=172800 --out proposal.cose

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import shlex
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -116,7 +117,8 @@ def check_amendment_and_archive(url):
     assert amended["state"] == "final"
     online = ("--gateway", url, *OFFICER, *POLICY, "--envelope-key", "kz-envelope.key")
     assert ">8745<" in draft(*online)["draft"]
-    decide("accept_amendment", {})
+    request = sha256(b"\0" + Path("lodged/amended.cose").read_bytes()).hexdigest()
+    decide("accept_amendment", {"amendment": {"hex": request}})
     assert ">9000.1<" in draft(*online)["draft"]
     run("export", "archive", "--gateway", url, *OFFICER, *POLICY)
     offline = ("archive", *POLICY, "--envelope-key", "cn-envelope.key", "--attachment", "lodged/amended.envelope")

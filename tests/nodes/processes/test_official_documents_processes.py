@@ -106,7 +106,7 @@ def check_before_lodging(desk):
     def ask(name, **content):
         signer = desk.people.tokens(desk.urls[name[:2]], name)
         draft = {"home": "kz-kgd", "partner": "cn-gacc", "declarant": "kz/agro", "content": {**CONTENT, **content}}
-        headers = {"authorization": f"Bearer {signer.token()}"}
+        headers = {"authorization": f"Bearer {signer.token(desk.people.genesis_sha256)}"}
         return httpx.post(
             f"{desk.urls['kz']}/v1/document-checks", json=draft, headers=headers, trust_env=False, timeout=PATIENCE_S
         )

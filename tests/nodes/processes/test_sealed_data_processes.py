@@ -26,8 +26,7 @@ envelope publish-key --gateway CN_GATEWAY --authority cn-gacc --as cn-gacc/regis
 envelope seal --payload lodge.json --about KZ26-000001 --hide consignee --hide value --hide documents/0 --gateway \
     KZ_GATEWAY --policy border/policy/kz-kgd.policy --as kz/declarant/agro --key declarant.key --out lodge.cbor \
     --envelope lodge.envelope --openings lodge.openings
-sign --ledger border/genesis.cbor \
---as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000001 --payload lodge.cbor \
+sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000001 --payload lodge.cbor \
     --ledger border/genesis.cbor --open --out lodge.cose
 attachment put lodge.envelope --kind envelope --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
 submit lodge.cose --open --gateway KZ_GATEWAY
@@ -44,8 +43,7 @@ document openings KZ26-000001 --gateway KZ_GATEWAY --as kz-kgd/registrar --key \
     border/authorities/kz-kgd/registrar.key
 attachment mirror --from KZ_GATEWAY --to CN_GATEWAY --as cn-gacc/system --key cn-system.key --position mirrored
 goods split --payload parcels.json --about KZ26-000002 --out parcels.cbor --list parcels.goods
-sign --ledger border/genesis.cbor \
---as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000002 --payload \
+sign --as kz/declarant/agro --key declarant.key --kind declaration.lodge --about KZ26-000002 --payload \
     parcels.cbor --ledger border/genesis.cbor --open --out parcels.cose
 attachment put parcels.goods --kind goods --gateway KZ_GATEWAY --as kz/declarant/agro --key declarant.key
 submit parcels.cose --open --gateway KZ_GATEWAY
@@ -55,8 +53,7 @@ disclosure new --statement lodge.cose --proof lodge.tlog-proof --openings lodge.
 disclosure verify consignee.disclosure --policy border/policy/kz-kgd.policy
 telemetry new fixes.jsonl --out drive.batch --payload drive.cbor
 attachment put drive.batch --kind telemetry --gateway KZ_GATEWAY --as kz/truck/t-001 --key truck.key
-sign --ledger border/genesis.cbor \
---as kz/truck/t-001 --key truck.key --kind escort.position --about 26KZ000000000001J9 --payload drive.cbor \
+sign --as kz/truck/t-001 --key truck.key --kind escort.position --about 26KZ000000000001J9 --payload drive.cbor \
     --ledger border/genesis.cbor --out drive.cose
 telemetry verify drive.batch --statement drive.cose
 erase KZ26-000001 --list --gateway KZ_GATEWAY --as kz-kgd/registrar --key border/authorities/kz-kgd/registrar.key

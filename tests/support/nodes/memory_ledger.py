@@ -51,7 +51,7 @@ def make_genesis(scenario: Scenario, keys: dict[str, PrivateKey]) -> Genesis:
         origin=scenario.origin,
         time_ms=time.time_ns() // 1_000_000 - 1,
         authorities=tuple(authorities),
-        parameters=scenario.parameters,
+        parameters={"named_decisions": 1, **scenario.parameters},
         contracts=contracts_of(scenario.contracts),
     )
 

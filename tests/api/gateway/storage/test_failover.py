@@ -17,7 +17,7 @@ from tests.api.gateway.storage.seaweed_support import configure_sharing
 from tests.support.browser.console import Computers, browsing, go, settled
 from tests.support.contracts import corridor as c
 from tests.support.contracts.samples import wheat
-from tests.support.harnesses.validator_processes import make_network, start_gateway
+from tests.support.harnesses.validator_processes import make_older_network, start_gateway
 from tests.support.ports import free_port
 from tests.support.waiting import PATIENCE_S, wait_until
 
@@ -83,7 +83,7 @@ class GatewayProcess:
 @pytest.fixture
 def border(tmp_path, shared):
     """The network's description, the two gateways, and the load balancer's URL."""
-    processes = make_network(tmp_path / "border", validators_per_authority=1, second_gateway_of=KZ, documents=True)
+    processes = make_older_network(tmp_path / "border", validators_per_authority=1, second_gateway_of=KZ, documents=True)
     with ExitStack() as stack:
         stack.callback(lambda: processes.kill(*processes.running))
         gateways = []
