@@ -166,7 +166,8 @@ def tell_the_story(kz: str, cn: str) -> None:
         say_sealed("declaration.request_amendment", DECLARANT, kz, version, reason="another scale")
         shown = must("declaration", "show", UCR, "--gateway", kz, *SYSTEM)
         request = re.search(r"(?m)^ *amendment.statement: (\w+)$", shown)[1]
-        must("declaration", "accept-amendment", UCR, "--amendment", request, "--gateway", kz, *SYSTEM)
+        named = ("--amendment", request, "--version", str(version - 1))
+        must("declaration", "accept-amendment", UCR, *named, "--gateway", kz, *SYSTEM)
     say("declaration.release", SYSTEM, kz, {"version": 3})
     say_sealed("declaration.correct", SYSTEM, kz, 4, reason=f"weighed by {NAMED_OPENLY}")
     must("attachment", "mirror", "--from", kz, "--to", cn, *CN_SYSTEM, "--position", "border/mirrored")
