@@ -41,6 +41,19 @@ _RULES = {
         "First check that your programs name it: a release or a control without it will be rejected.",
     ),
 }
+_TERMINAL_CONDITIONS = ("terminals_unrestricted", "yards_without_place")
+# By what a terminal lacks: the advice, and the command without its subject.
+_TERMINAL_REMEDIES = {
+    "steps": (
+        "has no steps. Is it a yard or a customs lane? Give each step that it signs, and only to customs also control.",
+        ("assign-steps", "--step", "STEP"),
+    ),
+    "place": (
+        "is a yard that can sign for other yards' trucks. First name its own place in new plans, as with "
+        "routine.plan.yards, and then assign it. If it belongs to customs, add the step control instead.",
+        ("assign-post", "--post", "PLACE"),
+    ),
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +77,7 @@ class UpgradePlan:
     """`signing` has the options with which this side's registrar signs.
 
     `parameters` has the governed values in force, and `settings` what was found in this side's files.
+    `terminals` is the gateway's list of incomplete terminals, or None if it could not be asked.
     """
 
     def __init__(
@@ -75,6 +89,7 @@ class UpgradePlan:
         *,
         parameters: Mapping[str, int | str],
         settings: Sequence[SettingChange],
+        terminals: Mapping[str, Any] | None,
     ) -> None:
         self._status, self._membership, self._governance, self._signing = status, membership, governance, signing
         self._own, self._settings = status["authority"], settings
@@ -117,6 +132,7 @@ class UpgradePlan:
         self.contracts = self._changes_to(newest_versions())
         # The next step towards each rule that new networks have, and this ledger lacks.
         self.missing_rules = [*self._requiring_parameters(parameters), *self._adopting_majority()]
+        self.terminal_steps = [*self._completing_terminals(terminals)]
 
     def _changes_to(self, versions: Mapping[str, int]) -> list[dict[str, Any]]:
         in_force = self._in_force
@@ -165,7 +181,7 @@ class UpgradePlan:
         if self.contracts:
             warning = "Upgrade your other gateways, auditors and connectors first: after this, nobody can go back."
             yield from self._activating(self.contracts, self.release, warning)
-        yield from sorted(self.missing_rules, key=lambda step: step.action == "wait")
+        yield from sorted([*self.missing_rules, *self.terminal_steps], key=lambda step: step.action == "wait")
         # An open proposal comes last, so that it cannot hold up the upgrade to this release.
         for each in self._governance["open"]:
             for needs in _unknown_versions(each):
@@ -289,6 +305,23 @@ class UpgradePlan:
             "governance", "propose", proposal, *self._signing, "--title", title, "--parameter", f"{name}={wanted}"
         )
         yield Step("propose", f"Have your registrar propose this rule: {title}. {caution}", command=line)
+
+    def _completing_terminals(self, gaps: Mapping[str, Any] | None) -> Iterator[Step]:
+        if gaps is None:
+            conditions = self._status.get("conditions", ())
+            if causes := [each["cause"] for each in conditions if each["code"] in _TERMINAL_CONDITIONS]:
+                listing = "Once your gateway has this release, ask for the plan with your registrar's --key file"
+                yield Step("configure", f"{'; '.join(causes)}. {listing}, or open the registrar's screen.")
+            return
+        for each in gaps["terminals"]:
+            text, words = _TERMINAL_REMEDIES[each["lacks"]]
+            line = command("participant", words[0], each["id"], *words[1:], "--reason", "upgrade", *self._signing)
+            yield Step("configure", f"{each['id']} {text}", command=line)
+        if gaps["require_steps"]:
+            line = command("participant", "require-steps", gaps["require_steps"], "--reason", "upgrade", *self._signing)
+            yield Step(
+                "configure", "Have the contracts require steps of your terminals. That stops none.", command=line
+            )
 
     def _adopting_majority(self) -> Iterator[Step]:
         """Yield a step while any of our validators is content with one cosigner a side, once a majority is bearable."""

@@ -6,8 +6,9 @@ what the reader has made of it with what the file states.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
@@ -17,8 +18,9 @@ from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program, load_installation
 from comity._nodes.config.table import parse_address, read_config
 from comity._nodes.setup.installation import programs
-from comity._nodes.setup.installation.plan import ADOPTED
+from comity._nodes.setup.installation.history import ADOPTED
 from comity._nodes.setup.installation.settings import fault_in, merged_file, reader_of, with_defaults
+from comity._nodes.setup.outdated_settings import outdated_gateway_settings
 from comity._nodes.setup.upgrade_plan import SettingChange
 
 if TYPE_CHECKING:
@@ -30,13 +32,26 @@ if TYPE_CHECKING:
 Stated = Mapping[str, Any]
 
 
+def changes_in_files(paths: Sequence[Path], origin: str) -> list[SettingChange]:
+    """Also compare the gateways with each other. Raises ConfigError or OSError."""
+    changes = {path: changes_in(path, origin) for path in paths}
+    readable = (
+        path for path in paths if not any(each.is_refused and each.source == str(path) for each in changes[path])
+    )
+    about_gateways = [path for path in readable if _kind_of(read_config(path).rest()) in (None, _GATEWAY)]
+    of_gateways = (SettingChange("gateways", text) for text in outdated_gateway_settings(*about_gateways))
+    return [*chain.from_iterable(changes.values()), *of_gateways]
+
+
+def _kind_of(stated: Stated) -> _FileKind | None:
+    """Return None for an installation's file."""
+    return None if "machines" in stated else next((kind for kind in _KINDS if kind.keys & stated.keys()), _FLEET)
+
+
 def changes_in(path: Path, origin: str) -> list[SettingChange]:
     """Return what to change in the file of an installation or a program. Raises ConfigError if it is not TOML."""
-    stated = read_config(path).rest()
-    if "machines" in stated:
-        return [*_installation(path, origin)]
-    kind = next((kind for kind in _KINDS if kind.keys & stated.keys()), _FLEET)
-    return [*_program(kind, path.resolve(), str(path))]
+    kind = _kind_of(read_config(path).rest())
+    return [*(_installation(path, origin) if kind is None else _program(kind, path.resolve(), str(path)))]
 
 
 def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
@@ -109,11 +124,12 @@ class _FileKind:
     advise: Callable[[Any, Stated], Iterator[str]] | None = None
 
 
+_GATEWAY = _FileKind("gateway", frozenset({"validators"}), _gateway)
 _KINDS = (
     _FileKind("lane", frozenset({"lane"}), _lane),
     _FileKind("connect", frozenset({"in", "out", "routine", "tables"}), _connector),
     _FileKind("validator", frozenset({"genesis"})),
-    _FileKind("gateway", frozenset({"validators"}), _gateway),
+    _GATEWAY,
 )
 _FLEET = _FileKind("fleet", frozenset())
 

@@ -6,7 +6,7 @@ import json
 import textwrap
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -18,6 +18,7 @@ from comity._nodes.exit_status import EXIT_USAGE
 if TYPE_CHECKING:
     from comity._nodes.setup.upgrade_plan import SettingChange, Step
 
+_ANY_KEY = "REGISTRAR_KEY"
 _NOT_CHECKED = "not checked. Add your installation's file to this command, or the files of your programs."
 
 
@@ -31,7 +32,7 @@ def upgrade() -> None:
 @gateway_option()
 @click.option("--as", "registrar", metavar="ID", help="Your registrar, for the printed command. Default: the founder.")
 @click.option(
-    "--key", default="REGISTRAR_KEY", metavar="FILE", help="Its key, for the printed command. It is not read."
+    "--key", default=_ANY_KEY, metavar="FILE", help="Its key, for the printed command and to list your terminals."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the plan as JSON.")
 def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
@@ -41,21 +42,27 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
     A restart can take a few seconds to show.
 
     FILE is your installation's file, or that of a gateway, a lane or a connector. The plan names each setting that this
-    release refuses or reads in a new way. It also names the rules of new networks that your ledger lacks.
+    release refuses or reads in a new way. It also names the rules of new networks that your ledger lacks, and each
+    terminal that lacks its steps or its place.
 
     With --json, `next.action` is install, propose, approve, configure, wait or none.
 
     Exit status: 0 success, 2 usage error, 3 the gateway or its validators are unavailable.
     """
+    from comity._contracts.release_history import current_release
     from comity._nodes.setup.upgrade_plan import UpgradePlan
 
     with open_client(gateway) as client:
         membership, governance, status = client.membership(), client.governance(), client.status()
         in_force = client.parameters()["parameters"] if governance["authorities"] else ()
-    signing = ["--gateway", gateway, "--as", registrar or f"{status['authority']}/registrar", "--key", key]
+    registrar = registrar or f"{status['authority']}/registrar"
+    signing = ["--gateway", gateway, "--as", registrar, "--key", key]
+    terminals = _terminal_gaps(gateway, registrar, key) if status.get("release") == current_release() else None
     parameters = {each["name"]: each["value"] for each in in_force}
     settings = _setting_changes(files, status["origin"]) if files else []
-    plan = UpgradePlan(status, membership, governance, signing, parameters=parameters, settings=settings)
+    plan = UpgradePlan(
+        status, membership, governance, signing, parameters=parameters, settings=settings, terminals=terminals
+    )
     step = plan.next_step()
     if as_json:
         document: dict[str, object] = {
@@ -66,6 +73,7 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
         }
         document |= {"rebuild_s": dict.fromkeys(plan.rebuilding, plan.full_rebuild_s), "warnings": plan.warnings}
         document |= {"notes": plan.notes, "missing_rules": [*map(asdict, plan.missing_rules)]}
+        document["terminals"] = [*map(asdict, plan.terminal_steps)]
         document["settings"] = [*map(asdict, settings)] if files else None
         click.echo(json.dumps(document, indent=2))
         return
@@ -92,7 +100,19 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
         click.echo("\nRules that this ledger lacks:")
     for rule in plan.missing_rules:
         click.echo(textwrap.indent(_text_of(rule), "  "))
+    if plan.terminal_steps:
+        click.echo("\nTerminals:")
+    for remedy in plan.terminal_steps:
+        click.echo(textwrap.indent(_text_of(remedy), "  "))
     click.echo(f"\nNext: {_text_of(step)}")
+
+
+def _terminal_gaps(gateway: str, registrar: str, key: str) -> dict[str, Any] | None:
+    """Return None without a key at hand. A key in a token is not used, because the plan must ask for no PIN."""
+    if not Path(key).is_file():
+        return None
+    with open_client(gateway, registrar, Path(key)) as client:
+        return client._terminal_gaps()
 
 
 def _text_of(step: Step) -> str:
@@ -101,9 +121,9 @@ def _text_of(step: Step) -> str:
 
 def _setting_changes(files: tuple[Path, ...], origin: str) -> list[SettingChange]:
     from comity._nodes.config import ConfigError
-    from comity._nodes.setup.upgrade_settings import changes_in
+    from comity._nodes.setup.upgrade_settings import changes_in_files
 
     try:
-        return [change for file in files for change in changes_in(file, origin)]
-    except ConfigError as error:
+        return changes_in_files(files, origin)
+    except (ConfigError, OSError) as error:
         stop(str(error), EXIT_USAGE)

@@ -39,8 +39,8 @@ def status_of(releases, needed=1, down=()):
     }
 
 
-def plan_for(status, members, governance, parameters=None, settings=()):
-    more = {"parameters": parameters or {}, "settings": settings}
+def plan_for(status, members, governance, parameters=None, settings=(), terminals=None):
+    more = {"parameters": parameters or {}, "settings": settings, "terminals": terminals}
     return UpgradePlan(status, {"members": members}, governance, [], **more)
 
 
@@ -253,3 +253,25 @@ def test_nothing_is_installed_while_a_program_would_refuse_its_file(is_refused, 
     settings = [SettingChange("connect.toml", "kinds: is missing", is_refused)]
 
     assert next_step(a2=OLD, more={"settings": settings}).action == expected
+
+
+def test_each_incomplete_terminal_is_a_step_until_none_is_left():
+    def plan(*terminals, require_steps=None):
+        gaps = {"terminals": [{"id": name, "lacks": what} for name, what in terminals], "require_steps": require_steps}
+        return network_plan(contracts=default_versions(), more={"terminals": gaps})
+
+    incomplete = plan(("kz/gate", "steps"), ("kz/yard", "place"))
+
+    assert "assign-steps kz/gate --step STEP" in incomplete.next_step().command
+    assert "assign-post kz/yard --post PLACE" in incomplete.terminal_steps[1].command
+    assert "require-steps a/registrar" in plan(require_steps="a/registrar").next_step().command
+    assert plan().next_step().action == "none"
+
+
+def test_without_a_key_the_plan_still_says_that_terminals_are_incomplete():
+    conditions = [{"code": "yards_without_place", "cause": "2 of its yards may load other trucks"}]
+
+    step = network_plan(contracts=default_versions(), status={"conditions": conditions}).next_step()
+
+    assert step.text.startswith("2 of its yards")
+    assert "--key" in step.text
