@@ -59,6 +59,11 @@ async def test_only_a_later_stand_in_overrules_the_no_of_a_system_that_need_not_
     assert lane.why() == "objection portal: no"
 
     lane.ledger.do("read", KZ, mrn, stand_in)
+    lane.ledger.now_ms += 5000
+    lane.hear("portal", answer="no", **named)
+    assert not await opens(lane)
+
+    lane.ledger.do("read", KZ, mrn, stand_in)
 
     assert await opens(lane)
 
