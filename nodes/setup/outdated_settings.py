@@ -10,40 +10,24 @@ from comity._api.gateway.backup_times import BACKUPS, is_on_same_device, last_ba
 from comity._api.gateway.config import GatewayConfig
 from comity._nodes.config import load_gateway_config
 from comity._nodes.config.gateway_rules import storage_fault
-from comity._nodes.config.installation import load_installation
 from comity._nodes.config.table import read_config
-from comity._nodes.setup.installation.gateways import unsafe_settings
 
 
 def outdated_gateway_settings(*files: Path) -> list[str]:
     """Return a sentence for each setting that must change. Raises ConfigError or OSError.
 
-    Each file is an installation's or a `gateway.toml`. The latter does not show whether its authority has another
-    gateway, unless it copies from that one, so name those of all gateways together.
+    A `gateway.toml` does not show whether its authority has another gateway, unless it copies from that one, so name
+    those of all gateways together.
     """
     found: list[str] = []
     by_authority: dict[str, dict[str, dict[str, Any]]] = {}
     for file in files:
         values = read_config(file).rest()
-        if "machines" in values:
-            found += (f"{file}: {text}" for text in _of_installation(file, names_backup="backup" in values))
-            continue
         config = load_gateway_config(file)
         found += (f"{file}: {text}" for text in _of_gateway(config))
         by_authority.setdefault(config.authority, {})[config.name] = values
     found += filter(None, map(storage_fault, by_authority.values()))
     return [f"{text}." for text in found]
-
-
-def _of_installation(file: Path, *, names_backup: bool) -> Iterator[str]:
-    site = load_installation(file)
-    yield from unsafe_settings(site)
-    if not names_backup:
-        machine = site.of_kind("gateways")[0].machine
-        yield (
-            f"backup: the machine {machine} will make hourly backups: mount another disk at /var/backups/comity there, "
-            f'and set backup = "{site.backup}", or set backup = false if you make them in another way'
-        )
 
 
 def _of_gateway(config: GatewayConfig) -> Iterator[str]:

@@ -66,11 +66,11 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class SettingChange:
-    """Advice about one file. If `is_refused`, the program of this release does not start until it is followed."""
+    """Advice about one file. If it `comes_first`, this release would refuse the file or stop trucks without it."""
 
     source: str
     text: str
-    is_refused: bool = False
+    comes_first: bool = False
 
 
 class UpgradePlan:
@@ -190,6 +190,8 @@ class UpgradePlan:
                 )
         if self._status.get("ready") is False:
             yield Step("wait", "Wait until the network is ready. comity status says why it is not.")
+        if self._settings:
+            yield Step("none", "Only the settings above are left to review.")
         yield Step("none", "Nothing is left to do.")
 
     def _skipping(self) -> Iterator[Step]:
@@ -215,10 +217,8 @@ class UpgradePlan:
 
     def _configuring(self) -> Iterator[Step]:
         for each in self._settings:
-            if each.is_refused:
-                yield Step(
-                    "configure", f"Correct a file that release {self.release} refuses. {each.source}: {each.text}"
-                )
+            if each.comes_first:
+                yield Step("configure", f"Change a file before you install {self.release}. {each.source}: {each.text}")
 
     def _installing(self) -> Iterator[Step]:
         outdated = self._outdated
@@ -338,7 +338,8 @@ class UpgradePlan:
         create = ("trust", "create", "--genesis", "genesis.cbor", "--authority", self._own, "--out", "majority.trust")
         text = (
             "Require a majority of each side's validators, on the same day as the other side. Run this in the folder "
-            "of each of your validators, to replace its policy. Restart them in turn, or apply and roll out."
+            "of each of your validators, to replace its policy. Copy the result over the trust file of your other "
+            f"programs too, such as policy/{self._own}.trust. Restart them in turn, or apply and roll out."
         )
         yield Step("configure", text, command=f"{command(*create)} && mv majority.trust network.policy")
 

@@ -11,13 +11,14 @@ from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from comity._api.runtime.name_lookup import is_ip_address
 from comity._nodes.config import ConfigError
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program, load_installation
 from comity._nodes.config.table import parse_address, read_config
 from comity._nodes.setup.installation import programs
+from comity._nodes.setup.installation.gateways import unsafe_settings
 from comity._nodes.setup.installation.history import ADOPTED
 from comity._nodes.setup.installation.settings import fault_in, merged_file, reader_of, with_defaults
 from comity._nodes.setup.outdated_settings import outdated_gateway_settings
@@ -32,14 +33,19 @@ if TYPE_CHECKING:
 Stated = Mapping[str, Any]
 
 
+class _Advice(NamedTuple):
+    """Advice may come first only if following it makes it disappear, and the previous release accepts the result."""
+
+    text: str
+    comes_first: bool = True
+
+
 def changes_in_files(paths: Sequence[Path], origin: str) -> list[SettingChange]:
     """Also compare the gateways with each other. Raises ConfigError or OSError."""
     changes = {path: changes_in(path, origin) for path in paths}
-    readable = (
-        path for path in paths if not any(each.is_refused and each.source == str(path) for each in changes[path])
-    )
-    about_gateways = [path for path in readable if _kind_of(read_config(path).rest()) in (None, _GATEWAY)]
-    of_gateways = (SettingChange("gateways", text) for text in outdated_gateway_settings(*about_gateways))
+    gateways = [path for path in paths if _kind_of(read_config(path).rest()) is _GATEWAY]
+    readable = (path for path in gateways if not any(each.comes_first for each in changes[path]))
+    of_gateways = (SettingChange("gateways", text) for text in outdated_gateway_settings(*readable))
     return [*chain.from_iterable(changes.values()), *of_gateways]
 
 
@@ -58,23 +64,31 @@ def _installation(path: Path, origin: str) -> Iterator[SettingChange]:
     try:
         site = load_installation(path)
     except ConfigError as error:
-        yield SettingChange(str(path), fault_in(path.resolve(), error), is_refused=True)
+        yield SettingChange(str(path), fault_in(path.resolve(), error), comes_first=True)
         return
+    yield from (SettingChange(str(path), f"{text}.", comes_first=True) for text in unsafe_settings(site))
+    if "backup" not in read_config(path).rest():
+        yield SettingChange(
+            str(path),
+            f"backup: the machine {site.of_kind('gateways')[0].machine} will make hourly backups: mount another disk "
+            f'at /var/backups/comity there, and set backup = "{site.backup}", or set backup = false if you make them '
+            "in another way.",
+        )
     for program in site.programs:
         for kind in (each for each in _KINDS if each.stem == program.stem and each.advise):
             yield from _installed_program(site, program, kind, origin, f"{path}: {program.kind}.{program.name}")
 
 
-def _lane(config: LaneConfig, stated: Stated) -> Iterator[str]:
+def _lane(config: LaneConfig, stated: Stated) -> Iterator[_Advice]:
     for reader in stated["readings"]:
         name = reader["name"]
         if name in config.rules.required and "required" not in reader:
-            yield (
+            yield _Advice(
                 f"the barrier now stays shut until the reader {name} says yes. If it answers for every truck, give it "
                 "required = true. If it speaks only when it objects, give it required = false."
             )
         if name in config.rules.yes_needs_plate and "yes_needs_plate" not in reader:
-            yield (
+            yield _Advice(
                 f"a yes of the reader {name} now counts only with its plate. If it always sends one, give it "
                 "yes_needs_plate = true, and otherwise yes_needs_plate = false."
             )
@@ -82,36 +96,38 @@ def _lane(config: LaneConfig, stated: Stated) -> Iterator[str]:
     for key in (each for each in LANE_LISTENERS if each in stated):
         host = parse_address(stated[key]).host
         if not is_ip_address(host) and host != "localhost":
-            yield f"the lane no longer starts if {host} is its machine's own name. Give {key} an IP address."
+            yield _Advice(f"the lane no longer starts if {host} is its machine's own name. Give {key} an IP address.")
 
 
-def _connector(config: ConnectorConfig, stated: Stated) -> Iterator[str]:
+def _connector(config: ConnectorConfig, stated: Stated) -> Iterator[_Advice]:
     from comity._nodes.config.connect import IMPORT_KINDS, kinds_line
 
     for source in config.inputs:
         if source.has_implied_kinds:
-            yield (
+            yield _Advice(
                 f"in.{source.name} now signs only what it is set up for, and other messages become dead letters. Add "
                 f"{kinds_line(source.kinds)}, with any other kinds that it gets. Import declarations and their "
                 f"receipts need {', '.join(sorted(IMPORT_KINDS))}."
             )
         if "declaration.lodge" in source.kinds and not source.encoding:
-            yield (
+            yield _Advice(
                 f"in.{source.name} now takes CSV files only in UTF-8. If it gets others, give it their encoding while "
-                "the connector is stopped for the upgrade, because the previous release refuses that setting."
+                "the connector is stopped for the upgrade, because the previous release refuses that setting.",
+                comes_first=False,
             )
     if config.routine and "start" in config.routine.rules and "needs_attested_tare" not in stated["routine"]["start"]:
-        yield (
+        yield _Advice(
             "an officer must now start each vehicle whose tare is not attested. First attest the fleet with comity "
             "equipment import, and then give routine.start needs_attested_tare = true."
         )
 
 
-def _gateway(config: GatewayConfig, _stated: Stated) -> Iterator[str]:
+def _gateway(config: GatewayConfig, _stated: Stated) -> Iterator[_Advice]:
     if config.unbound_tokens:
-        yield (
+        yield _Advice(
             "it accepts read tokens that the other side's gateway could reuse. Once comity_gateway_unbound_tokens has "
-            "stopped growing, set unbound_tokens = false."
+            "stopped growing, set unbound_tokens = false.",
+            comes_first=False,
         )
 
 
@@ -121,7 +137,7 @@ class _FileKind:
 
     stem: str
     keys: frozenset[str]
-    advise: Callable[[Any, Stated], Iterator[str]] | None = None
+    advise: Callable[[Any, Stated], Iterator[_Advice]] | None = None
 
 
 _GATEWAY = _FileKind("gateway", frozenset({"validators"}), _gateway)
@@ -138,10 +154,10 @@ def _program(kind: _FileKind, file: Path, source: str) -> Iterator[SettingChange
     try:
         config = reader_of(f"{kind.stem}.toml")(file)
     except ConfigError as error:
-        yield SettingChange(source, fault_in(file, error), is_refused=True)
+        yield SettingChange(source, fault_in(file, error), comes_first=True)
         return
     if kind.advise:
-        yield from (SettingChange(source, text) for text in kind.advise(config, read_config(file).rest()))
+        yield from (SettingChange(source, *advice) for advice in kind.advise(config, read_config(file).rest()))
 
 
 def _installed_program(

@@ -26,7 +26,10 @@ from comity._ledger.statement import Statement
 _MILESTONES = tuple(PHASE_OF)
 _TRIPS_NAMED = 5
 # The console translates each clause.
-_PLANS_LACK_PLACE = "open plans that may be this yard's do not name the place; wait for them, or amend their routes"
+_PLANS_LACK_PLACE = (
+    "open plans that may be this yard's do not name the place; wait for them, or amend their routes; "
+    "a suspended yard can get its place at once"
+)
 
 
 async def _all_listed(gateway: Gateway, query: ListQuery) -> AsyncIterator[Any]:

@@ -120,7 +120,8 @@ def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key
 @attachment.command("copy-from")
 @click.argument("sources", nargs=-1, required=True, metavar="AUTHORITY=URL...")
 @click.option("--config", required=True, type=FILE, help="The gateway.toml of your own gateway.")
-def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
+@click.option("--ca", type=FILE, help="The other authority's ca.pem, if that has issued its gateways' certificates.")
+def attachment_copy_from(sources: tuple[str, ...], config: Path, ca: Path | None) -> None:
     """Configure your gateway to copy attachments from other gateways, such as cn-gacc=https://gateway.example.
 
     This creates a read-only key for the gateway and adds `[attachments.copy]` to its configuration. Restart the
@@ -130,7 +131,7 @@ def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
     from comity._nodes.setup.provisioning.document_exchange import enable_copying, parse_sources
 
     try:
-        advice = enable_copying(config, parse_sources(sources))
+        advice = enable_copying(config, parse_sources(sources), ca)
     except ConfigError as error:
         stop(str(error), EXIT_USAGE)
     click.echo(f"{config}: written; restart the gateway\n{advice}")

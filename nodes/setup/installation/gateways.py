@@ -8,7 +8,7 @@ from typing import Any
 from comity._api.runtime.proxies import is_loopback
 from comity._nodes.config.gateway_rules import OWN_CERTIFICATE, storage_fault
 from comity._nodes.config.installation import Installation, Program
-from comity._nodes.setup.installation.history import ADOPTED, History
+from comity._nodes.setup.installation.history import ADOPTED
 from comity._nodes.setup.installation.settings import flatten, merge, values_of
 from comity._nodes.setup.provisioning.document_exchange import parse_sources, partner_ca_file, with_partner_cas
 from comity._nodes.setup.provisioning.founding import partner_sources
@@ -58,8 +58,8 @@ def unsafe_settings(site: Installation) -> Iterator[str]:
     has_sources = all(_SOURCES in flatten(each) for each in settings.values())
     if site.is_founded and site.copy_from is None and not has_sources and not partner_sources(site.folder):
         yield (
-            "copy_from: the other side's part names no gateway, so your officers could not open its documents: "
-            'name one as copy_from = ["AUTHORITY=URL"], or set copy_from = [] to copy nothing'
+            "copy_from: the other side's part names no gateway with HTTPS, so your officers could not open its "
+            'documents: name one as copy_from = ["AUTHORITY=URL"], or set copy_from = [] to copy nothing'
         )
 
 
@@ -69,6 +69,11 @@ def _tls_fault(site: Installation, gateway: Program, settings: dict[str, Any]) -
         return (
             "it listens beyond loopback, and a change to HTTPS would cut off its clients: tell them and the other "
             f"side, and set public_tls = {{ {own} }}, or set plaintext = true on a protected network"
+        )
+    if gateway.has_default_tls and gateway.url.startswith("https://") and not gateway.serves_own_certificate:
+        return (
+            f"its certificate.pem does not name {gateway.url}: set public_tls to a certificate that its clients or "
+            "its proxy accept, or set plaintext = true behind a proxy on a protected network"
         )
     is_plaintext = settings.get("plaintext") is True
     if is_plaintext and "public_tls" in settings:
@@ -80,10 +85,11 @@ def _tls_fault(site: Installation, gateway: Program, settings: dict[str, Any]) -
 
 def _has_served_otherwise(site: Installation, gateway: Program) -> bool:
     """Return whether a gateway exists already, and is not known to serve the certificate in its folder."""
-    history, own = History.load(site.folder), _own_settings(site, gateway)
-    if not site.is_founded or gateway.name in history.own_certificates:
+    if not site.is_founded:
         return False
-    if own:
+    for path in (site.folder / "machines").glob(f"*/**/{gateway.folder}/gateway.toml"):
+        return values_of(path.read_bytes(), path).get("public_tls") != OWN_CERTIFICATE
+    if own := _own_settings(site, gateway):
         return own.get("public_tls") != OWN_CERTIFICATE
     founding = [each.name for each in load_network(site.folder).gateways]
     return gateway.name in founding or (site.folder / gateway.folder / ADOPTED).exists()

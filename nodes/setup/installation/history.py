@@ -27,8 +27,6 @@ class History:
     addresses: dict[str, str] = field(default_factory=dict)
     # By machine: a digest of each folder that was written for it, oldest first.
     revisions: dict[str, list[str]] = field(default_factory=dict)
-    # The gateways that were last set up to serve the certificate in their folder.
-    own_certificates: list[str] = field(default_factory=list)
 
     @classmethod
     def load(cls, folder: Path) -> History:

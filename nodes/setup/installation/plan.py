@@ -76,7 +76,6 @@ from comity._ledger.folders import is_vacant
 from comity._ledger.tlog.entry import Genesis, parse_entry
 from comity._nodes.config import ConfigError
 from comity._nodes.config.contexts import Context, ContextFolder
-from comity._nodes.config.gateway_rules import OWN_CERTIFICATE
 from comity._nodes.config.installation import LANE_LISTENERS, Installation, Program
 from comity._nodes.setup import certificate_evidence
 from comity._nodes.setup.installation import certificate_trust, delivered, gateways, machine_folders, programs
@@ -208,9 +207,6 @@ class Planner:
                 if key := {"validators": "peers", "gateways": "copy_from"}.get(program.kind):
                     changes.warnings.append(f"tell the other side the new address of {program.name}, for their `{key}`")
             history.addresses[program.name] = address
-        history.own_certificates = [
-            each.name for each in self._site.of_kind("gateways") if each.settings.get("public_tls") == OWN_CERTIFICATE
-        ]
         history.participants = sorted({*history.participants, *self._enrolments})
         changes.write(self._site.folder / HISTORY, history.encode())
         if self._ledger is not None:

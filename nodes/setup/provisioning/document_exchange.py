@@ -96,7 +96,7 @@ def with_envelope_keys(files: FileContents, config: Path, keys: Sequence[Envelop
     )
 
 
-def enable_copying(config: Path, sources: Sequence[Mapping[str, str]]) -> str:
+def enable_copying(config: Path, sources: Sequence[Mapping[str, str]], ca: Path | None = None) -> str:
     """Add copying to an existing gateway's folder, and return what is left to do. A ConfigError changes nothing."""
     config = config.resolve()
     gateway = load_gateway_config(config)
@@ -105,7 +105,8 @@ def enable_copying(config: Path, sources: Sequence[Mapping[str, str]]) -> str:
     if gateway.copying is not None:
         raise ConfigError(f"{config}: copies already; to change its sources, edit [[attachments.copy.sources]]")
     participant = copier_id(gateway.authority, gateway.name)
-    files = with_copying({config: _text_of(config)}, config, participant, sources, {})
+    cas = {} if ca is None else {each["authority"]: _text_of(ca).encode() for each in sources}
+    files = with_copying({config: _text_of(config)}, config, participant, sources, cas)
     text = str(files.pop(config))
     write_files(files, durable=True)
     try:

@@ -160,7 +160,9 @@ def partner_sources(directory: Path) -> list[dict[str, str]]:
 
 
 def _sources_of(parts: Iterable[AuthorityPart]) -> list[dict[str, str]]:
-    return [{"authority": part.name, "url": url} for part in parts for url in part.gateways]
+    """Plain HTTP across the border must be this side's own choice, so such gateways are left out."""
+    urls = ((part.name, url) for part in parts for url in part.gateways)
+    return [{"authority": name, "url": url} for name, url in urls if url.startswith("https://") or is_loopback(url)]
 
 
 def _consecutive_ports(first: Address, count: int) -> list[Address]:
@@ -270,7 +272,7 @@ class FoundingCeremony:
             copy_from = _sources_of(others)
             if network.gateways and not copy_from:
                 raise ConfigError(
-                    "the other side's part names no gateway, so your officers could not open its documents: "
+                    "the other side's part names no gateway with HTTPS, so your officers could not open its documents: "
                     "name one with --copy-from, or add --no-copy"
                 )
         for source in copy_from:

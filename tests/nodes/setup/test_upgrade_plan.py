@@ -248,9 +248,9 @@ def test_the_policy_is_changed_only_once_each_side_has_three_validators():
     assert three_each.next_step().action == "configure"
 
 
-@pytest.mark.parametrize(("is_refused", "expected"), [(True, "configure"), (False, "install")])
-def test_nothing_is_installed_while_a_program_would_refuse_its_file(is_refused, expected):
-    settings = [SettingChange("connect.toml", "kinds: is missing", is_refused)]
+@pytest.mark.parametrize(("comes_first", "expected"), [(True, "configure"), (False, "install")])
+def test_nothing_is_installed_while_a_program_would_refuse_its_file(comes_first, expected):
+    settings = [SettingChange("connect.toml", "kinds: is missing", comes_first)]
 
     assert next_step(a2=OLD, more={"settings": settings}).action == expected
 

@@ -53,7 +53,7 @@ def test_a_default_that_has_changed_is_named(tmp_path, text, advice):
     (change,) = found_in(tmp_path, text)
 
     assert advice in change.text
-    assert not change.is_refused
+    assert change.comes_first == ("UTF-8" not in advice)
 
 
 @pytest.mark.parametrize(
@@ -75,7 +75,7 @@ def test_a_file_that_states_its_choices_needs_no_change(tmp_path, text):
 def test_a_file_that_this_release_refuses_is_reported_with_its_readers_message(tmp_path):
     (change,) = found_in(tmp_path, CONNECTOR + INPUT)
 
-    assert change.is_refused
+    assert change.comes_first
     assert change.text.startswith("in.broker.kinds: expected all that this input may sign")
 
 
@@ -97,6 +97,7 @@ def test_only_an_older_gateway_is_told_to_refuse_unbound_tokens(tmp_path):
 @pytest.fixture
 def desk(tmp_path, monkeypatch):
     founded_desk(tmp_path, monkeypatch)
+    FILE.write_text(f"backup = false\n{FILE.read_text()}")
     run_command("install", "apply", FILE)
 
 
@@ -120,7 +121,7 @@ def test_an_installed_connector_that_would_not_start_is_reported():
     (change,) = changes_in(FILE, ORIGIN)
 
     assert change.source == "ru-fts.toml: connectors.system"
-    assert change.is_refused
+    assert change.comes_first
 
 
 @pytest.mark.usefixtures("desk")

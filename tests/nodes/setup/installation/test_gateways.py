@@ -4,13 +4,15 @@ import contextlib
 import json
 import shutil
 import tomllib
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from comity._nodes.config import load_gateway_config
 from comity._nodes.config.contexts import ContextFolder
-from comity._nodes.setup.outdated_settings import outdated_gateway_settings
+from comity._nodes.setup.provisioning.founding import parse_part_text
+from comity._nodes.setup.upgrade_settings import changes_in_files
 from tests.nodes.setup.installation.desk_support import FILE, MACHINES, apply, contents
 from tests.nodes.setup.provisioning.node_folders_support import storage_tables
 from tests.support.commands import run_command
@@ -157,6 +159,17 @@ def test_a_plain_url_beyond_loopback_needs_that_choice_too():
     assert "would travel readably" in refusal(FIRST, f'{FIRST}url = "http://proxy.example"\n')
 
 
+def test_another_name_for_a_gateway_needs_a_certificate_that_has_it():
+    assert "does not name https://alias.example" in refusal(FIRST, f'{FIRST}url = "https://alias.example"\n')
+
+
+def test_files_are_not_copied_over_plain_http_because_the_partner_has_chosen_it():
+    saved = Path("ru-fts/parts/cn-gacc.part")
+    part = parse_part_text(saved.read_text())
+    saved.write_text(replace(part, gateways=("http://post.cn-gacc.example:8080",)).text())
+    assert "names no gateway with HTTPS" in refusal("", "")
+
+
 def test_a_gateway_that_has_served_plain_http_changes_to_https_only_on_request():
     apply(FIRST, f"{FIRST}plaintext = true\n")
     assert "would cut off its clients" in refusal("plaintext = true\n", "")
@@ -170,13 +183,13 @@ def _earlier_post():
     apply(FIRST, f"{FIRST}plaintext = true\n")
     shutil.rmtree("ru-fts/parts")
     FILE.write_text(FILE.read_text().replace("plaintext = true\n", SECOND))
-    history = Path("ru-fts/applied.toml")
-    history.write_text(history.read_text().replace("own_certificates = []\n", ""))
 
 
 @pytest.mark.usefixtures("_earlier_post")
 def test_an_upgrade_names_each_setting_of_an_earlier_installation_until_it_is_changed():
-    second, tls, copying, backup = outdated_gateway_settings(FILE)
+    second, tls, copying, backup = (
+        each.text for each in changes_in_files([FILE], "a.example/b") if each.source == str(FILE)
+    )
     assert "join them with comity gateway move-in" in second
     assert "gateways.ru-fts-gateway-1: it listens beyond loopback" in tls
     assert "copy_from" in copying
@@ -185,5 +198,5 @@ def test_an_upgrade_names_each_setting_of_an_earlier_installation_until_it_is_ch
     storage = "".join(storage_tables(f"gateways.ru-fts-gateway-{number}.") for number in (1, 2))
     chosen = 'backup = "ru-fts-gateway-1"\ncopy_from = ["cn-gacc=https://gateway.example"]\n'
     FILE.write_text(chosen + FILE.read_text().replace(FIRST, f"{FIRST}plaintext = true\n") + storage)
-    assert outdated_gateway_settings(FILE) == []
+    assert [each for each in changes_in_files([FILE], "a.example/b") if each.source == str(FILE)] == []
     apply()

@@ -78,6 +78,15 @@ def test_one_command_makes_an_existing_gateway_copy(tmp_path):
     assert (again.exit_code, "copies already" in again.output, files_in(path.parent)) == (2, True, before)
 
 
+def test_that_command_takes_the_other_authoritys_ca(tmp_path):
+    made = network(tmp_path)
+    path, ca = made.gateways[0].config, made.directory / "authorities/cn-gacc/ca.pem"
+
+    run_command("attachment", "copy-from", SOURCE, "--config", path, "--ca", ca, status=0)
+
+    assert load_gateway_config(path).copying.sources[0].authority_ca.read_bytes() == ca.read_bytes()
+
+
 @pytest.mark.parametrize("source", ["https://gateway.example", "cn-gacc=gateway.example", "cn-gacc=https://a:b@c"])
 def test_a_wrong_source_changes_nothing(tmp_path, source):
     path = network(tmp_path).gateways[0].config
