@@ -37,7 +37,7 @@ from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key
 from comity._ledger.tlog.entry import Genesis, parse_entry
-from comity._nodes.config.founding_parameters import with_recommended_values
+from comity._nodes.config.founding_parameters import DEFAULT_VALIDATORS, with_recommended_values
 from comity._nodes.demo.announcements import advice_on_commands, interfaces, report_ended_servers
 from comity._nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario
@@ -46,7 +46,7 @@ from comity._nodes.demo.contexts import key_file, write_contexts
 from comity._nodes.demo.dashboard import Dashboard
 from comity._nodes.demo.endings import ending_signals, on_closed_output
 from comity._nodes.demo.history import DAY_S, RecordedTraffic
-from comity._nodes.demo.mixed_fleet import with_mixed_fleet
+from comity._nodes.demo.mixed_fleet import attest_fleet, with_mixed_fleet
 from comity._nodes.demo.network import READY_TIMEOUT_S, RunningNetwork
 from comity._nodes.demo.pictures import copy_from, picture, upload_photo
 from comity._nodes.demo.practice_lot import without_agencies
@@ -90,7 +90,7 @@ class UpOptions:
     quiet: bool = False
     bridge: bool = False
     history_days: int = 0
-    validators: int = 2  # of each authority, in a new network
+    validators: int = DEFAULT_VALIDATORS  # of each authority, in a new network
     clerks: bool = True
 
 
@@ -126,7 +126,7 @@ async def demonstration(
     *,
     bridged: bool = False,
     history_days: int = 0,
-    validators: int = 2,
+    validators: int = DEFAULT_VALIDATORS,
     _routine: Callable[[TrafficGenerator, str, Any], bool] | None = None,
 ) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed.
@@ -189,6 +189,7 @@ async def demonstration(
         unfinished.pop_all()
         genesis = cast(Genesis, parse_entry(network.genesis.read_bytes()))
         if _routine is not None and not obstacle and corridor_of(genesis.parameters).agreed:
+            await attest_fleet(traffic, clients)
             ending.enter_context(routine_steps(root, scenario, running, partial(_routine, traffic)))
             traffic._has_routine = True
         bridge_processes: tuple[NodeProcess, ...] = ()
@@ -359,7 +360,7 @@ def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     return tell
 
 
-def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = 2) -> Network:
+def _network(root: Path, scenario: Scenario, history_days: int = 0, validators: int = DEFAULT_VALIDATORS) -> Network:
     folder = root / "network"
     if folder.exists():
         return load_network(folder)

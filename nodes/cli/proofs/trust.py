@@ -31,7 +31,7 @@ from comity._ledger.atomic_files import replace_file, write_new_file
 from comity._ledger.errors import LedgerError, Malformed, Untrue
 from comity._ledger.time_format import time_text
 from comity._nodes.cli.help.group import OrderedGroup
-from comity._nodes.cli.offline import read_small_file, stop
+from comity._nodes.cli.offline import majority_option, read_small_file, stop
 from comity._nodes.cli.units import Duration
 from comity._nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity._nodes.shell_commands import command
@@ -53,7 +53,7 @@ def trust() -> None:
 @trust.command("create")
 @click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
 @click.option("--authority", required=True, metavar="NAME", help="Your authority: its log key must have signed.")
-@click.option("--majority", is_flag=True, help="Require more than half of each authority's validators, not only one.")
+@majority_option
 @click.option("--further", is_flag=True, help="Also require the extra cosigners that both authorities agree on.")
 @click.option("--out", required=True, type=_FILE, help="File to write, such as kz-kgd.trust.")
 @_JSON
@@ -143,6 +143,9 @@ def update(
                 accept_further="".join(accept_further.lower().split()),
             )
         except Untrue as error:
+            if error.code == "steps_withheld" and before.majority:
+                older = "If the ledger's validators do not require a majority, create the file with --any-validator"
+                stop(f"{location}: {error}. {older}", EXIT_FAILED)
             if error.code not in ("trust_fork", "signer_replaced"):
                 raise
             stop(f"{location}: {error}\n{_save_evidence(out or file, before, source)}", EXIT_FAILED)

@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 import json
+import textwrap
 from dataclasses import asdict
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from comity._nodes.cli.connection import gateway_option, open_client
 from comity._nodes.cli.help.group import OrderedGroup
+from comity._nodes.cli.offline import stop
+from comity._nodes.exit_status import EXIT_USAGE
+
+if TYPE_CHECKING:
+    from comity._nodes.setup.upgrade_plan import SettingChange, Step
+
+_ANY_KEY = "REGISTRAR_KEY"
+_NOT_CHECKED = "not checked. Add your installation's file to this command, or the files of your programs."
 
 
 @click.group(cls=OrderedGroup)
@@ -17,32 +28,53 @@ def upgrade() -> None:
 
 
 @upgrade.command("plan")
+@click.argument("files", nargs=-1, metavar="[FILE]...", type=click.Path(path_type=Path, exists=True, dir_okay=False))
 @gateway_option()
 @click.option("--as", "registrar", metavar="ID", help="Your registrar, for the printed command. Default: the founder.")
 @click.option(
-    "--key", default="REGISTRAR_KEY", metavar="FILE", help="Its key, for the printed command. It is not read."
+    "--key", default=_ANY_KEY, metavar="FILE", help="Its key, for the printed command and to list your terminals."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the plan as JSON.")
-def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
+def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key: str, as_json: bool) -> None:
     """Show each side's releases, the contract versions that could be activated, and your next step.
 
     Run it from the new release, with a gateway of your own authority, and again after each step. It changes nothing.
     A restart can take a few seconds to show.
-    With --json, `next.action` is install, propose, approve, wait or none.
+
+    FILE is your installation's file, or that of a gateway, a lane or a connector. The plan names each setting that this
+    release refuses or reads in a new way. It also names the rules of new networks that your ledger lacks, and each
+    terminal that lacks its steps or its place.
+
+    With --json, `next.action` is install, propose, approve, configure, wait or none.
 
     Exit status: 0 success, 2 usage error, 3 the gateway or its validators are unavailable.
     """
+    from comity._contracts.release_history import current_release
     from comity._nodes.setup.upgrade_plan import UpgradePlan
 
     with open_client(gateway) as client:
         membership, governance, status = client.membership(), client.governance(), client.status()
-    signing = ["--gateway", gateway, "--as", registrar or f"{status['authority']}/registrar", "--key", key]
-    plan = UpgradePlan(status, membership, governance, signing)
+        in_force = client.parameters()["parameters"] if governance["authorities"] else ()
+    registrar = registrar or f"{status['authority']}/registrar"
+    signing = ["--gateway", gateway, "--as", registrar, "--key", key]
+    terminals = _terminal_gaps(gateway, registrar, key) if status.get("release") == current_release() else None
+    parameters = {each["name"]: each["value"] for each in in_force}
+    settings = _setting_changes(files, status["origin"]) if files else []
+    plan = UpgradePlan(
+        status, membership, governance, signing, parameters=parameters, settings=settings, terminals=terminals
+    )
     step = plan.next_step()
     if as_json:
-        document = {"release": plan.release, "nodes": plan.nodes, "contracts": plan.contracts, "next": asdict(step)}
+        document: dict[str, object] = {
+            "release": plan.release,
+            "nodes": plan.nodes,
+            "contracts": plan.contracts,
+            "next": asdict(step),
+        }
         document |= {"rebuild_s": dict.fromkeys(plan.rebuilding, plan.full_rebuild_s), "warnings": plan.warnings}
-        document["notes"] = plan.notes
+        document |= {"notes": plan.notes, "missing_rules": [*map(asdict, plan.missing_rules)]}
+        document["terminals"] = [*map(asdict, plan.terminal_steps)]
+        document["settings"] = [*map(asdict, settings)] if files else None
         click.echo(json.dumps(document, indent=2))
         return
     click.echo(f"Upgrade of {status['authority']} to release {plan.release}\n\nReleases:")
@@ -61,4 +93,37 @@ def show_plan(gateway: str, registrar: str | None, key: str, as_json: bool) -> N
         click.echo(
             "\n    ".join((f"  {each['name']} {each['from'] or 'none'} -> {each['to']}: {verdict}", *each["obstacles"]))
         )
-    click.echo(f"\nNext: {step.text}" + (f"\n  {step.command}" if step.command else ""))
+    click.echo("\nSettings:" if settings else f"\nSettings: {'nothing to change' if files else _NOT_CHECKED}")
+    for change in settings:
+        click.echo(f"  {change.source}: {change.text}")
+    if plan.missing_rules:
+        click.echo("\nRules that this ledger lacks:")
+    for rule in plan.missing_rules:
+        click.echo(textwrap.indent(_text_of(rule), "  "))
+    if plan.terminal_steps:
+        click.echo("\nTerminals:")
+    for remedy in plan.terminal_steps:
+        click.echo(textwrap.indent(_text_of(remedy), "  "))
+    click.echo(f"\nNext: {_text_of(step)}")
+
+
+def _terminal_gaps(gateway: str, registrar: str, key: str) -> dict[str, Any] | None:
+    """Return None without a key at hand. A key in a token is not used, because the plan must ask for no PIN."""
+    if not Path(key).is_file():
+        return None
+    with open_client(gateway, registrar, Path(key)) as client:
+        return client._terminal_gaps()
+
+
+def _text_of(step: Step) -> str:
+    return step.text + (f"\n  {step.command}" if step.command else "")
+
+
+def _setting_changes(files: tuple[Path, ...], origin: str) -> list[SettingChange]:
+    from comity._nodes.config import ConfigError
+    from comity._nodes.setup.upgrade_settings import changes_in_files
+
+    try:
+        return changes_in_files(files, origin)
+    except (ConfigError, OSError) as error:
+        stop(str(error), EXIT_USAGE)

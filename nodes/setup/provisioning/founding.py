@@ -160,7 +160,9 @@ def partner_sources(directory: Path) -> list[dict[str, str]]:
 
 
 def _sources_of(parts: Iterable[AuthorityPart]) -> list[dict[str, str]]:
-    return [{"authority": part.name, "url": url} for part in parts for url in part.gateways]
+    """Plain HTTP across the border must be this side's own choice, so such gateways are left out."""
+    urls = ((part.name, url) for part in parts for url in part.gateways)
+    return [{"authority": name, "url": url} for name, url in urls if url.startswith("https://") or is_loopback(url)]
 
 
 def _consecutive_ports(first: Address, count: int) -> list[Address]:
@@ -263,17 +265,14 @@ class FoundingCeremony:
         ]
         peers = [Peer(each.name, part.name, each.address) for part in agreement.parts for each in part.validators]
         network = replace(self.network, origin=agreement.terms.origin)
-        ports = _metrics_ports(network) if agreement.terms.production else None
-        files = setting_files(
-            network, agreement.genesis, parties, peers, majority=agreement.terms.majority, metrics_ports=ports
-        )
+        files = setting_files(network, agreement.genesis, parties, peers, _metrics_ports(network))
         others = [part for part in agreement.parts if part.name != self.part.name]
         files |= {network.directory / _OTHER_PARTS / f"{part.name}{PART_SUFFIX}": part.text() for part in others}
         if copy_from is None:
             copy_from = _sources_of(others)
             if network.gateways and not copy_from:
                 raise ConfigError(
-                    "the other side's part names no gateway, so your officers could not open its documents: "
+                    "the other side's part names no gateway with HTTPS, so your officers could not open its documents: "
                     "name one with --copy-from, or add --no-copy"
                 )
         for source in copy_from:

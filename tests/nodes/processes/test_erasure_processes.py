@@ -11,6 +11,7 @@ import asyncio
 import base64
 import gzip
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -120,7 +121,20 @@ def say(kind: str, who: tuple[str, ...], gateway: str, payload: dict[str, Any] |
     elif payload is not None:
         given = ("--payload", str(payload))
     Path("said.cose").unlink(missing_ok=True)
-    must("sign", *who, "--kind", kind, "--about", UCR, *given, "--open", "--out", "said.cose")
+    must(
+        "sign",
+        *who,
+        "--kind",
+        kind,
+        "--about",
+        UCR,
+        *given,
+        "--open",
+        "--ledger",
+        "border/genesis.cbor",
+        "--out",
+        "said.cose",
+    )
     must("submit", "said.cose", "--open", "--gateway", gateway, "--wait", "final")
 
 
@@ -150,8 +164,11 @@ def tell_the_story(kz: str, cn: str) -> None:
     say("declaration.accept", SYSTEM, kz, {"number": "55301/221126/0000001"})
     for version in (2, 3):
         say_sealed("declaration.request_amendment", DECLARANT, kz, version, reason="another scale")
-        say("declaration.accept_amendment", SYSTEM, kz)
-    say("declaration.release", SYSTEM, kz)
+        shown = must("declaration", "show", UCR, "--gateway", kz, *SYSTEM)
+        request = re.search(r"(?m)^ *amendment.statement: (\w+)$", shown)[1]
+        named = ("--amendment", request, "--version", str(version - 1))
+        must("declaration", "accept-amendment", UCR, *named, "--gateway", kz, *SYSTEM)
+    say("declaration.release", SYSTEM, kz, {"version": 3})
     say_sealed("declaration.correct", SYSTEM, kz, 4, reason=f"weighed by {NAMED_OPENLY}")
     must("attachment", "mirror", "--from", kz, "--to", cn, *CN_SYSTEM, "--position", "border/mirrored")
 

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import shlex
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -107,7 +108,7 @@ def check_amendment_and_archive(url):
     def decide(event, payload):
         Path(f"{event}.json").write_text(json.dumps(payload), encoding="utf-8")
         about = ("--kind", f"declaration.{event}", "--about", wheat_ucr(), "--payload", f"{event}.json")
-        run("sign", *OFFICER, *about, "--out", f"{event}.cose")
+        run("sign", *OFFICER, *about, "--ledger", "border/genesis.cbor", "--out", f"{event}.cose")
         run("submit", f"{event}.cose", "--gateway", url, "--wait", "final")
 
     decide("register", {})
@@ -116,7 +117,8 @@ def check_amendment_and_archive(url):
     assert amended["state"] == "final"
     online = ("--gateway", url, *OFFICER, *POLICY, "--envelope-key", "kz-envelope.key")
     assert ">8745<" in draft(*online)["draft"]
-    decide("accept_amendment", {})
+    request = sha256(b"\0" + Path("lodged/amended.cose").read_bytes()).hexdigest()
+    decide("accept_amendment", {"amendment": {"hex": request}})
     assert ">9000.1<" in draft(*online)["draft"]
     run("export", "archive", "--gateway", url, *OFFICER, *POLICY)
     offline = ("archive", *POLICY, "--envelope-key", "cn-envelope.key", "--attachment", "lodged/amended.envelope")
