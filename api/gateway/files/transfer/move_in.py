@@ -101,7 +101,6 @@ def move_in(
     """
     for folder in folders:
         records.check_signed(folder, authority)
-    records.check_room_for_truck_holds(folders, shared)
     shared.blobs.check()
     shared.journals.sync()
     if not skip_erased:

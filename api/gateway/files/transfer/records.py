@@ -20,7 +20,6 @@ from comity._api.gateway.files.storage.interfaces import Database
 from comity._api.gateway.files.transfer.shared_state import SharedState
 from comity._api.gateway.files.transfer.source_folder import SourceFolder
 from comity._api.gateway.files.transfer.tables import OPENINGS, StateTables
-from comity._api.protocol import lanes
 from comity._ledger.errors import LedgerError, Misuse
 
 _HELD, _LIFTED, _ = LASTING_KINDS
@@ -139,17 +138,6 @@ def has_truck_holds(folder: SourceFolder, shared: SharedState) -> bool:
     """Return whether each of a folder's holds on trucks stands in `shared`, or has been lifted there."""
     lacking = _notice_names(folder, _HELD) - _notice_names(shared, _HELD) - _notice_names(shared, _LIFTED)
     return not lacking or shared.setting(_notices(folder)[1]) is not None  # a lift is kept only for a year
-
-
-def check_room_for_truck_holds(folders: Sequence[SourceFolder], shared: SharedState) -> None:
-    """Raise Misuse if more holds on trucks would stand than a lane can confirm."""
-    held: set[str] = set()
-    lifted: set[str] = set()
-    for tables in (shared, *folders):
-        held |= _notice_names(tables, _HELD)
-        lifted |= _notice_names(tables, _LIFTED)
-    if (count := len(held - lifted)) > lanes.MAX_HOLDS:
-        raise Misuse(f"{count} holds on trucks would stand, and a side has room for {lanes.MAX_HOLDS}: lift some first")
 
 
 def adopt_cursor_key(folders: Sequence[SourceFolder], shared: SharedState) -> bool:

@@ -903,15 +903,3 @@ def test_a_folder_counts_as_moved_in_only_with_its_holds_on_trucks():
     with gateway() as joined:
         truck_holds(joined).lift(["h"], "officer")
     assert "move-in" not in faults()
-
-
-@quick
-def test_more_holds_on_trucks_than_a_lane_confirms_are_not_moved_in(monkeypatch):
-    for name in ("one", "two"):
-        with gateway(name) as own:
-            truck_holds(own).place(name, ["KZ/778ABC18"], "officer")
-    monkeypatch.setattr("comity._api.protocol.lanes.MAX_HOLDS", 1)
-
-    assert "lift some first" in comity("gateway", "move-in", "one", "two", status=2)
-    with gateway() as joined:
-        assert truck_holds(joined).all() == []
