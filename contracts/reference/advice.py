@@ -565,7 +565,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.POST_NOT_OF_TERMINAL: Advice(
         "A post was given for a participant that is not a terminal, or the post lies in another country.",
-        "Correct the post, or leave it out. A terminal without a post may report for every post of its authority.",
+        "Correct the post, whose country must be the terminal's. Only a customs lane may have none.",
     ),
     O.KEY_VALIDITY_TOO_FAR: Advice(
         "The key would begin more than a year from now or before the year 2000, or expire more than 20 years after it "

@@ -23,7 +23,7 @@ _YARD_OR_LANE = """is it a yard or a customs lane?
   a yard:          --step weigh_in --step load --step seal --post KZ/ELEVATOR-7@46700000,82700000
   a lane of exit:  --step reach_border --step offer
   a lane of entry: --step accept
-A yard's place is a name and a position in millionths of a degree. It cannot be a border post.
+A yard's place is your country, a name and a position in millionths of a degree. It cannot be a border post.
 Give any other equipment of customs --step control, besides its own steps."""
 
 

@@ -43,7 +43,7 @@ _RULES = {
 }
 _TERMINAL_CONDITIONS = ("terminals_unrestricted", "yards_without_place")
 # By what a terminal lacks: the advice, and the command without its subject.
-_TERMINAL_REMEDIES = {
+_TERMINAL_REMEDIES: Mapping[str, tuple[str, tuple[str, ...]]] = {
     "steps": (
         "has no steps. Is it a yard or a customs lane? Give each step that it signs, and only to customs also control.",
         ("assign-steps", "--step", "STEP"),
@@ -76,7 +76,8 @@ class SettingChange:
 class UpgradePlan:
     """`signing` has the options with which this side's registrar signs.
 
-    `parameters` has the governed values in force, and `settings` what was found in this side's files.
+    `parameters` has the governed values in force, and `settings` what was found in this side's files, or None if
+    none was named. `lane_steps` has the steps that those files give each lane, by its participant id.
     `terminals` is the gateway's list of incomplete terminals, or None if it could not be asked.
     """
 
@@ -88,8 +89,9 @@ class UpgradePlan:
         signing: list[str],
         *,
         parameters: Mapping[str, int | str],
-        settings: Sequence[SettingChange],
+        settings: Sequence[SettingChange] | None,
         terminals: Mapping[str, Any] | None,
+        lane_steps: Mapping[str, Sequence[str]] | None = None,
     ) -> None:
         self._status, self._membership, self._governance, self._signing = status, membership, governance, signing
         self._own, self._settings = status["authority"], settings
@@ -132,7 +134,7 @@ class UpgradePlan:
         self.contracts = self._changes_to(newest_versions())
         # The next step towards each rule that new networks have, and this ledger lacks.
         self.missing_rules = [*self._requiring_parameters(parameters), *self._adopting_majority()]
-        self.terminal_steps = [*self._completing_terminals(terminals)]
+        self.terminal_steps = [*self._completing_terminals(terminals, lane_steps or {})]
 
     def _changes_to(self, versions: Mapping[str, int]) -> list[dict[str, Any]]:
         in_force = self._in_force
@@ -190,6 +192,8 @@ class UpgradePlan:
                 )
         if self._status.get("ready") is False:
             yield Step("wait", "Wait until the network is ready. comity status says why it is not.")
+        if self._settings is None:
+            yield Step("none", "Nothing is left to do on the ledger. Name your files to have their settings checked.")
         if self._settings:
             yield Step("none", "Only the settings above are left to review.")
         yield Step("none", "Nothing is left to do.")
@@ -216,7 +220,7 @@ class UpgradePlan:
         yield from self._activating(self._changes_to(versions_of(previous)), previous, reason)
 
     def _configuring(self) -> Iterator[Step]:
-        for each in self._settings:
+        for each in self._settings or ():
             if each.comes_first:
                 yield Step("configure", f"Change a file before you install {self.release}. {each.source}: {each.text}")
 
@@ -230,6 +234,8 @@ class UpgradePlan:
             others = " Repeat this plan at each of your other gateways." if node == self._status["gateway"] else ""
             if node in self._programs and not self._programs[node]["reachable"]:
                 others = " It does not answer: if it has this release, start it."
+            if self._settings is None:
+                others += " First name your files in this command: an unchanged setting can keep a lane shut."
             yield Step("install", f"Install release {self.release} at {node}, and restart it.{others}", node)
         if outdated:
             names = ", ".join(sorted(each["name"] for each in outdated))
@@ -306,15 +312,19 @@ class UpgradePlan:
         )
         yield Step("propose", f"Have your registrar propose this rule: {title}. {caution}", command=line)
 
-    def _completing_terminals(self, gaps: Mapping[str, Any] | None) -> Iterator[Step]:
+    def _completing_terminals(
+        self, gaps: Mapping[str, Any] | None, lane_steps: Mapping[str, Sequence[str]]
+    ) -> Iterator[Step]:
         if gaps is None:
             conditions = self._status.get("conditions", ())
             if causes := [each["cause"] for each in conditions if each["code"] in _TERMINAL_CONDITIONS]:
-                listing = "Once your gateway has this release, ask for the plan with your registrar's --key file"
+                listing = "Ask for the plan with your registrar's --key file, at a gateway that has this release"
                 yield Step("configure", f"{'; '.join(causes)}. {listing}, or open the registrar's screen.")
             return
         for each in gaps["terminals"]:
             text, words = _TERMINAL_REMEDIES[each["lacks"]]
+            if each["lacks"] == "steps" and (signed := lane_steps.get(each["id"])):
+                words = (words[0], *(word for step in signed for word in ("--step", step)))
             line = command("participant", words[0], each["id"], *words[1:], "--reason", "upgrade", *self._signing)
             yield Step("configure", f"{each['id']} {text}", command=line)
         if gaps["require_steps"]:

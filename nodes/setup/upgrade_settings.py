@@ -49,6 +49,15 @@ def changes_in_files(paths: Sequence[Path], origin: str) -> list[SettingChange]:
     return [*chain.from_iterable(changes.values()), *of_gateways]
 
 
+def steps_of_lanes(paths: Sequence[Path]) -> dict[str, list[str]]:
+    """Return the steps in lanes' files, by participant. `comity install apply` assigns an installation's itself."""
+    steps: dict[str, list[str]] = {}
+    for stated in (read_config(path).rest() for path in paths):
+        if isinstance(participant := stated.get("participant"), str) and isinstance(stated.get("signs"), list):
+            steps[participant] = [*dict.fromkeys([*steps.get(participant, ()), *map(str, stated["signs"])])]
+    return steps
+
+
 def _kind_of(stated: Stated) -> _FileKind | None:
     """Return None for an installation's file."""
     return None if "machines" in stated else next((kind for kind in _KINDS if kind.keys & stated.keys()), _FLEET)

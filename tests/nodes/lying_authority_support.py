@@ -62,7 +62,7 @@ def participation(
 ) -> MembershipView:
     config, identity = (
         SimpleNamespace(name="kz-kgd-9", authority="kz-kgd", peers=()),
-        SimpleNamespace(genesis=genesis, policy=file, further_policy=file),
+        SimpleNamespace(genesis=genesis, policy=file, further_policy=file, majority=False),
     )
     keys = SimpleNamespace(known_to=lambda policy, authority: policy)
     return MembershipView(config, identity, roster or _Members(), keys)  # type: ignore[arg-type]

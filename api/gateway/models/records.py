@@ -711,6 +711,12 @@ class Asked(Model):
     privileged: bool = Field(description="The key would act for customs, or as a terminal, an agency or an auditor.")
 
 
+class DeclinedRequest(Model):
+    """The thumbprint of the enrolment request that was declined."""
+
+    declined: Hex32
+
+
 class EnrolmentRequests(Model):
     """The pending enrolment requests, oldest first."""
 

@@ -59,9 +59,16 @@ def show_plan(files: tuple[Path, ...], gateway: str, registrar: str | None, key:
     signing = ["--gateway", gateway, "--as", registrar, "--key", key]
     terminals = _terminal_gaps(gateway, registrar, key) if status.get("release") == current_release() else None
     parameters = {each["name"]: each["value"] for each in in_force}
-    settings = _setting_changes(files, status["origin"]) if files else []
+    settings, lane_steps = _read_files(files, status["origin"]) if files else ([], {})
     plan = UpgradePlan(
-        status, membership, governance, signing, parameters=parameters, settings=settings, terminals=terminals
+        status,
+        membership,
+        governance,
+        signing,
+        parameters=parameters,
+        settings=settings if files else None,
+        terminals=terminals,
+        lane_steps=lane_steps,
     )
     step = plan.next_step()
     if as_json:
@@ -119,11 +126,11 @@ def _text_of(step: Step) -> str:
     return step.text + (f"\n  {step.command}" if step.command else "")
 
 
-def _setting_changes(files: tuple[Path, ...], origin: str) -> list[SettingChange]:
+def _read_files(files: tuple[Path, ...], origin: str) -> tuple[list[SettingChange], dict[str, list[str]]]:
     from comity._nodes.config import ConfigError
-    from comity._nodes.setup.upgrade_settings import changes_in_files
+    from comity._nodes.setup.upgrade_settings import changes_in_files, steps_of_lanes
 
     try:
-        return changes_in_files(files, origin)
+        return changes_in_files(files, origin), steps_of_lanes(files)
     except (ConfigError, OSError) as error:
         stop(str(error), EXIT_USAGE)

@@ -194,7 +194,7 @@ def rotate(session: Session, subject: str, public_key: Path, replaces: str | Non
     if replaces is not None:
         payload["replaces"] = _kid(session, subject, replaces, "--replaces")
         ends_ms = int((time.time() + payload.get("overlap_s", 0)) * 1000)
-        if payload.get("valid_from_ms", 0) > ends_ms and not session.as_json:
+        if payload.get("valid_from_ms", 0) > ends_ms:
             gap = f"from {local_time(ends_ms)} until {local_time(payload['valid_from_ms'])}"
-            click.echo(f"warning: neither key is valid {gap}, because --overlap counts from now", err=True)
+            raise click.UsageError(f"neither key is valid {gap}: give a longer --overlap, which counts from now")
     decide(session, kind, subject, payload)

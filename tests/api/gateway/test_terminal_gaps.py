@@ -138,5 +138,5 @@ def test_a_request_is_judged_by_the_roles_that_its_key_would_get_and_can_be_decl
     thumbprint = gateway.ask("enrolments", method="POST", json=request)["thumbprint"]
     assert gateway.ask("enrolments", KZ_REGISTRAR)["asked"][0]["privileged"]
 
-    assert gateway.request("DELETE", f"enrolments/{thumbprint}", KZ_REGISTRAR).status_code == 204
+    assert gateway.request("DELETE", f"enrolments/{thumbprint}", KZ_REGISTRAR).status_code == 200
     assert gateway.ask("enrolments", KZ_REGISTRAR)["asked"] == []

@@ -194,12 +194,12 @@ def test_accounts_agree_in_any_order_and_a_cancelled_plan_does_not_hide_the_cros
     assert f"{mrn}.crossing" in run("movement certificate 107ABC18")
 
 
-def test_a_rotation_warns_of_a_time_in_which_neither_key_is_valid(world):
+def test_a_rotation_refuses_a_time_in_which_neither_key_is_valid(world):
     run("keys new later.key")
     who, start = PEOPLE["carrier"], (datetime.now(UTC) + timedelta(days=2)).isoformat(timespec="seconds")
     kid = data(f"participant show {who}")["keys"][0]["kid"]
     rotate = f"participant rotate {who} --public-key later.key.pub --replaces {kid} --valid-from {start} -c registrar"
-    assert "neither key is valid" in run(f"{rotate} --overlap 2h --dry-run")
+    assert "neither key is valid" in run(f"{rotate} --overlap 2h --dry-run", 2)
     assert "neither key is valid" not in run(f"{rotate} --overlap 3d --dry-run")
 
 

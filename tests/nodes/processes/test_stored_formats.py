@@ -88,7 +88,7 @@ class Registrars:
             name, change = f"{side}/filler-{self._fillers}", ("--parameter", "offer_lapse_s=4321")
             run_command("governance", "propose", name, *self.options(side), "--title", "filler", *change, status=0)
             run_command("governance", "withdraw", name, *self.options(side), "--reason", "filler", status=0)
-        return step["text"] == "Nothing is left to do."
+        return step["text"].startswith("Nothing is left to do")
 
     def versions(self, side):
         listed = json.loads(run_command("governance", "list", "--gateway", self.urls[side], "--json").stdout)

@@ -39,8 +39,8 @@ def status_of(releases, needed=1, down=()):
     }
 
 
-def plan_for(status, members, governance, parameters=None, settings=(), terminals=None):
-    more = {"parameters": parameters or {}, "settings": settings, "terminals": terminals}
+def plan_for(status, members, governance, parameters=None, settings=(), terminals=None, lane_steps=None):
+    more = {"parameters": parameters or {}, "settings": settings, "terminals": terminals, "lane_steps": lane_steps}
     return UpgradePlan(status, {"members": members}, governance, [], **more)
 
 
@@ -266,6 +266,19 @@ def test_each_incomplete_terminal_is_a_step_until_none_is_left():
     assert "assign-post kz/yard --post PLACE" in incomplete.terminal_steps[1].command
     assert "require-steps a/registrar" in plan(require_steps="a/registrar").next_step().command
     assert plan().next_step().action == "none"
+
+
+def test_a_lane_gets_the_steps_that_its_file_has():
+    gaps = {"terminals": [{"id": "kz/gate", "lacks": "steps"}], "require_steps": None}
+    more = {"terminals": gaps, "lane_steps": {"kz/gate": ["reach_border", "offer"]}}
+
+    assert (
+        "--step reach_border --step offer" in network_plan(contracts=default_versions(), more=more).next_step().command
+    )
+
+
+def test_the_plan_does_not_end_as_if_it_had_checked_files_that_were_not_named():
+    assert "Name your files" in network_plan(contracts=default_versions(), more={"settings": None}).next_step().text
 
 
 def test_without_a_key_the_plan_still_says_that_terminals_are_incomplete():

@@ -15,7 +15,7 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from comity._api.documents.formats.enrolment_list import PRIVILEGED_ROLES
 from comity._api.gateway.files.storage.threads import in_storage_thread
-from comity._api.gateway.models.records import EnrolmentRequests, Hex32
+from comity._api.gateway.models.records import DeclinedRequest, EnrolmentRequests, Hex32
 from comity._api.gateway.routes.callers import OwnRegistrar
 from comity._api.gateway.routes.common import (
     AUTHENTICATION,
@@ -146,8 +146,11 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: OwnRegistrar) -> 
     operation_id="declineEnrolmentRequest",
     summary="Decline an enrolment request",
     description="For registrars of this gateway's authority. Nothing is recorded, and the sender may ask again.",
-    status_code=204,
-    responses=problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
+    response_model=DeclinedRequest,
+    responses={
+        200: example({"declined": _THUMBPRINT}),
+        **problems("bad_request", *AUTHENTICATION, "not_found", "overloaded", "storage_unavailable"),
+    },
 )
 async def decline_enrolment_request(
     thumbprint: Annotated[
@@ -157,4 +160,4 @@ async def decline_enrolment_request(
     _caller: OwnRegistrar,
 ) -> Response:
     await in_storage_thread(gateway.asking.settle, bytes.fromhex(thumbprint))
-    return Response(status_code=204, headers=NO_STORE)
+    return json_response({"declined": thumbprint}, headers=NO_STORE)

@@ -60,7 +60,7 @@ class Environment:
 
     def exchange(self, chain, members, from_file=None, keys=()):
         config = SimpleNamespace(name="kz-kgd-1", further=SimpleNamespace(interval_s=INTERVAL_S))
-        identity = SimpleNamespace(policy=members, further_policy=from_file, further_keys=keys)
+        identity = SimpleNamespace(policy=members, further_policy=from_file, further_keys=keys, majority=False)
         return make_extra_cosignature_exchange(
             config, identity, chain, self.store, self, self, lambda: from_file, lambda: members
         )

@@ -41,7 +41,7 @@ def view_of(name, roster=None, periods=(), **identity):
     config = SimpleNamespace(name=name, authority=name[:-2], peers=peers, tuning=Mock(unheard_observer_entries=10))
     keys = Mock(known_to=lambda policy, _: policy, cas=dict)
     keys.keys.log_keys = {"kz-kgd": [KeyPeriod("kz-kgd", key.public_key, 0) for key in periods]}
-    usual = {"genesis": LOG.genesis, "policy": LOG.world.policy(), "further_policy": None}
+    usual = {"genesis": LOG.genesis, "policy": LOG.world.policy(), "further_policy": None, "majority": False}
     return MembershipView(config, Mock(**usual | identity), roster or Roster(LOG.genesis, MemoryStore()), keys)
 
 
