@@ -123,6 +123,7 @@ OWN_LISTS = {
     "contracts/queries/dwell.py:_ENDING": OF_RELEASED_VERSIONS,
     "contracts/queries/dwell.py:_IRREVERSIBLE": OF_RELEASED_VERSIONS,
     "contracts/queries/figures/weighings.py:_PLACE_OF_STEP": "its keys are the steps of a lane",
+    "contracts/queries/terminal_gaps.py:_FIELD_CHANGED": OF_ONE_PROGRAM,
     "nodes/cli/next_commands.py:_OTHER_NAMES": OF_ONE_PROGRAM,
     "nodes/cli/statements/commands.py:_MORE_HELP": OF_ONE_PROGRAM,
     "nodes/cli/statements/tare_list.py:_RESULTS": OF_ONE_PROGRAM,

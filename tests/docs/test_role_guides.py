@@ -19,6 +19,7 @@ def cheats_are_stopped(reader):
     plan = "comity movement plan --vehicle KZ/640TAR18 --manned --empty --carrier kz/zhetysu-trans -c kz-officer"
     trials = [reader.run(f"{plan} --tare {mass} --dry-run\n") for mass in ("8700kg", "8701kg")]
     assert ["stopped by" in each for each in trials] == [False, True], trials
+    plan += " --route KZ/ELEVATOR-7@46700000,82700000"
     reader.run(f"MRN=$({plan} --tare 8200kg --json | jq -r .subject)\ncomity movement start $MRN -c kz-officer\n")
     yard = "--gateway $GATEWAY --as kz/elevator/scale-1 --key yard.key --ledger $TRUST"
     refusal = reader.run(f"! comity movement offer $MRN --no-seals --mass 8200kg {yard}\n")

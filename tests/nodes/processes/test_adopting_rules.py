@@ -55,7 +55,7 @@ class Operators:
             self.processes.start(validator.name)
             asyncio.run(wait_ready(self.network, [validator.name]))
             self.enrol(side)
-        wait_until(lambda: self.plan(side)["next"]["action"] == "none", "the end of the plan")
+        wait_until(lambda: not self.plan(side)["missing_rules"], "the last missing rule")
 
     def enrol(self, side):
         """Make a statement final through a side's gateway, and return it."""

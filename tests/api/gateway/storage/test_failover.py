@@ -83,7 +83,9 @@ class GatewayProcess:
 @pytest.fixture
 def border(tmp_path, shared):
     """The network's description, the two gateways, and the load balancer's URL."""
-    processes = make_older_network(tmp_path / "border", validators_per_authority=1, second_gateway_of=KZ, documents=True)
+    processes = make_older_network(
+        tmp_path / "border", validators_per_authority=1, second_gateway_of=KZ, documents=True
+    )
     with ExitStack() as stack:
         stack.callback(lambda: processes.kill(*processes.running))
         gateways = []
