@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import astuple, fields
+from itertools import groupby
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
@@ -62,14 +63,21 @@ def lines_of(contract: Contract) -> list[str]:
 
 
 def then_and_now(contract: Contract) -> tuple[list[str], list[str]]:
-    """The record of a released version, and the lines that must equal it."""
+    """The record of a released version, and the lines that must equal it, both with their rows in one order."""
     then, now = path_of(contract.name, contract.version).read_text(encoding="utf-8").splitlines(), lines_of(contract)
     if contract.version >= {"escort": 4, "document": 2}.get(contract.name, sys.maxsize):
         # These versions share their code, and reading it cannot tell that a limit stands behind a later one's flag.
         # An inspection under `document` commits its movement with the same code.
         known = {line.split()[1] for line in then if line.startswith("limit ")}
         now = [line for line in now if not line.startswith("limit ") or line.split()[1] in known]
-    return then, now
+    return _with_sorted_rows(then), _with_sorted_rows(now)
+
+
+def _with_sorted_rows(lines: list[str]) -> list[str]:
+    """Sort the rows of each machine. A row is found by its state and event, so its place decides nothing."""
+    paragraphs = "\n".join(lines).split("\n\n")
+    runs = groupby(paragraphs, key=lambda paragraph: paragraph.startswith("row "))
+    return "\n\n".join(each for are_rows, run in runs for each in (sorted(run) if are_rows else run)).splitlines()
 
 
 def _machine(machine: Machine) -> Iterator[str]:

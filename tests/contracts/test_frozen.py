@@ -64,3 +64,18 @@ def test_what_differs_is_said_in_words() -> None:
     turned = {**machine.transitions, ("at_border", "offer"): replace(row, guards=row.guards[::-1])}
     changed = difference(replace(ESCORT_2, machines=(replace(machine, transitions=turned),)))
     assert "+  guard every_seal_is_intact: seal_not_intact" in changed.splitlines()
+
+
+def test_the_order_of_rows_is_no_difference() -> None:
+    (machine,) = ESCORT_2.machines
+    reordered = replace(machine, transitions=dict(reversed(machine.transitions.items())))
+
+    assert difference(replace(ESCORT_2, machines=(reordered,))) == ""
+
+
+def test_two_rows_that_change_places_under_their_keys_are_a_difference() -> None:
+    (machine,) = ESCORT_2.machines
+    offer, accept = ("at_border", "offer"), ("offered", "accept")
+    swapped = machine.transitions | {offer: machine.transitions[accept], accept: machine.transitions[offer]}
+
+    assert difference(replace(ESCORT_2, machines=(replace(machine, transitions=swapped),))) != ""

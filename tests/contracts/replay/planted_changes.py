@@ -1,13 +1,15 @@
 """Shows that changes to released rules are noticed: `python -m tests.contracts.replay.planted_changes`.
 
 Each change is made in memory, in a process of its own, which then replays the corpus and compares the frozen records.
-The command fails if one of `CHANGES` goes unnoticed.
+The command fails if one of `CHANGES` goes unnoticed. An exception does not count: it shows only that the change is
+broken, and not that the corpus reaches the rule.
 """
 
 from __future__ import annotations
 
 import argparse
 import json
+import re
 import subprocess
 import sys
 from importlib.machinery import SourceFileLoader
@@ -17,6 +19,7 @@ from typing import NamedTuple
 from tests.support.paths import ROOT
 
 CONTRACTS = ROOT / "contracts"
+_IS_EXCEPTION = re.compile(r": raised |, got execution_failed$").search
 
 
 class Change(NamedTuple):
@@ -54,6 +57,54 @@ CHANGES = {
     "a coded reason is stored differently": Change("kernel/reasons.py", "]}: {first}", "]} - {first}"),
     "a dry container weighs more": Change("kernel/container_types.py", "(2_400_000, 4_0", "(2_500_000, 4_1"),
     "pounds become a unit of mass": Change("declaration/quantities.py", '"GRM": 10**3', '"GRM": 10**3, "LBR": 453_592'),
+    "a cancelled import keeps its figures": Change(
+        "declaration/v3/imports.py", "CANCELLED), figures=None, figures_statement=None)", "CANCELLED))"
+    ),
+    "an ended declaration forgets its status": Change(
+        "declaration/v2/contract.py", "ended_from=ctx.record.status", 'ended_from=""'
+    ),
+    "a withdrawn import keeps its refused trucks": Change(
+        "declaration/v6/refusals.py", 'if ctx.payload.get("refused") is False:', "if False:"
+    ),
+    "a time without recognition is forgotten": Change(
+        "declaration/v3/crossings.py", "after.with_additions(unrecognised=periods)", "after"
+    ),
+    "a new version leaves the write-offs as they were": Change(
+        "declaration/v4/contract.py", "    write_off(ctx, after)", "    pass"
+    ),
+    "a renewed document stays recognised": Change(
+        "document/v1/effects.py", "if record.recognition == RECOGNISED:", "if False:"
+    ),
+    "a replacement is not counted": Change("document/v1/effects.py", "old.replacements + 1", "old.replacements"),
+    "a recognition may be of any version": Change(
+        "document/v1/guards.py", "if version == ctx.record.version:", "if True:"
+    ),
+    "a goods line has no limit of its own": Change("document/v2.py", "if record.unit == kinds.MASS:", "if False:"),
+    "who presents a document is forgotten": Change("document/v4.py", "key)) > count:", "key)) > count + 1:"),
+    "a replaced key never expires": Change(
+        "registry/v1_2/contract.py", "old = replace(old, valid_until_ms=end_ms)", "pass"
+    ),
+    "revoking all keys only suspends them": Change(
+        "registry/v1_2/contract.py", "_keys_changed(ctx, REVOKED,", "_keys_changed(ctx, SUSPENDED,"
+    ),
+    "a successor is not stored": Change("registry/v3/contract.py", "None if name is None else (name,)", "None"),
+    "an agency gets no kinds": Change("registry/v4/contract.py", 'sorted(ctx.payload.get("document_kinds", ()))', "()"),
+    "a terminal gets every step": Change("registry/v5.py", ' if each in ctx.payload.get("steps", ())', ""),
+    "one authority approves alone": Change(
+        "governance/v1_3/contract.py", "if not all(record.approved_by", "if not any(record.approved_by"
+    ),
+    "a proposal takes effect a block later": Change(
+        "governance/v1_3/contract.py", "entry[0] <= height", "entry[0] < height"
+    ),
+    "a proposal lapses a second later": Change(
+        "governance/v1_3/contract.py", "parameters.proposal_lapse_s", "parameters.proposal_lapse_s + 1"
+    ),
+    "a side approves twice": Change(
+        "governance/v1_3/contract.py", "if ctx.record.approved_by(ctx.issuer.authority) else", "if False else"
+    ),
+    "a decision may name another statement": Change(
+        "governance/v1_3/contract.py", 'if ctx.payload["proposal"] == ctx.record.statement else', "if True else"
+    ),
 }
 
 
@@ -92,15 +143,13 @@ def replay_difference() -> str:
 
     for release in reversed(corpus.RELEASES):
         for mismatch in corpus.mismatches(release):
-            return f"replay: {mismatch}"
+            if not _IS_EXCEPTION(mismatch):
+                return f"replay: {mismatch}"
     return ""
 
 
 def any_difference() -> str:
-    try:
-        return replay_difference() or frozen_difference()
-    except Exception as error:  # such as on import, or in a genesis
-        return f"raised {error!r}"
+    return frozen_difference() or replay_difference()
 
 
 def in_changed_process(changes: list[Change], code: str) -> str:
@@ -120,14 +169,17 @@ def noticed(change: Change) -> str:
 
 
 def main() -> None:
-    argparse.ArgumentParser(description=__doc__).parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folders", nargs="*", help="plant only the changes below these folders of `contracts`")
+    folders = tuple(parser.parse_args().folders) or ""
+    chosen = {name: change for name, change in CHANGES.items() if change.path.startswith(folders)}
     count = 0
-    for name, change in CHANGES.items():
+    for name, change in chosen.items():
         difference = noticed(change)
         count += bool(difference)
         print(f"{name}\n    {difference[:200] or 'NOT NOTICED'}", flush=True)  # noqa: T201
-    print(f"noticed {count} of {len(CHANGES)}")  # noqa: T201
-    sys.exit(0 if count == len(CHANGES) else 1)
+    print(f"noticed {count} of {len(chosen)}")  # noqa: T201
+    sys.exit(0 if count == len(chosen) else 1)
 
 
 if __name__ == "__main__":
