@@ -8,10 +8,10 @@ from comity._api.client.sources import open_source
 from comity._api.client.verifying import Answers, AuditResult, audit, verify
 from comity._api.documents.certificates.boxes import Box, proven_boxes
 from comity._contracts.audit.replay import ContractReplay
-from comity._contracts.escort.summary.remark import Remark, Severity
 from comity._contracts.proofs.assessment.result import Assessment, Comparison, Current, InOrder
 from comity._contracts.proofs.file_verifier import verify_file
 from comity._contracts.proofs.verifier_types import Context, Source, SourceUnavailable, Verification
+from comity._contracts.verdict.remark import Remark, Severity
 from comity._ledger.audit.report import AuditReport
 from comity._ledger.audit.run import audit_archive
 from comity._ledger.errors import LedgerError, Malformed, Misuse, Untrue

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity._contracts.declaration.views import declaration_view
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.kernel.plain_view import View
 from comity._contracts.registry.views import participant_view
 

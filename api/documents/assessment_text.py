@@ -9,8 +9,6 @@ from typing import Any, NamedTuple
 
 from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.escort.alarms import alarm_source, alarm_state
-from comity._contracts.escort.summary.remark import Remark, Severity
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.assessment.result import (
     Assessment,
     Current,
@@ -20,6 +18,8 @@ from comity._contracts.proofs.assessment.result import (
     Overview,
     Place,
 )
+from comity._contracts.verdict.remark import Remark, Severity
+from comity._contracts.verdict.table import TOPICS
 
 ORDINARY_PLACES = {place for place, severity in TOPICS["goods"].values.items() if severity is None}
 _ONLY_IF_TRUE = ("later_format", "stale", "pdf")

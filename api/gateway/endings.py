@@ -10,8 +10,8 @@ from comity._api.gateway.access.viewers import Principal
 from comity._api.gateway.upstream.feed import FeedEntry
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.queries.endings import endings_of, has_ended, possibly_ended
+from comity._contracts.verdict.movement import summarise
 from comity._contracts.view_types.common import EndingView
 
 

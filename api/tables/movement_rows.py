@@ -34,13 +34,13 @@ from comity._contracts.audit.completed_rulings import completed_ruling, reasons_
 from comity._contracts.escort.account import balance_of, last_handover
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.escort.timeline import BREACH, Finding, Reading, Ruling, Timeline
 from comity._contracts.queries.figures.crossings import crossing_of, route_of
 from comity._contracts.queries.figures.interventions import causes_of
 from comity._contracts.queries.figures.loads import onward_loads, returned_g
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
 from comity._contracts.queries.timeline_dwell import border_wait
+from comity._contracts.verdict.movement import summarise
 from comity._ledger.statement import Statement
 
 # Before version 4, the record has no list of readings or findings: they come from these statements.

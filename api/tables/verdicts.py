@@ -13,12 +13,12 @@ from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import second_sources
 from comity._contracts.escort.record import Movement, load_movement, movement_key
-from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.documents import of_overdraft
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import OfficialDocument
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.documents import of_overdraft
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.remark import verdict_of
 
 _DOCUMENT_ROWS = remarks.document_row_keys("")
 

@@ -1,4 +1,4 @@
-// Decides whether an answered finding still stands (contracts/escort/summary/cures.py). Tests compare the two.
+// Decides whether an answered finding still stands (contracts/verdict/cures.py). Tests compare the two.
 
 import { hex } from "./cbor.js";
 import { TOPICS } from "./tables.js";

@@ -1,4 +1,4 @@
-// Judges a truck by its official documents (contracts/escort/summary/documents.py). Tests compare the two.
+// Judges a truck by its official documents (contracts/verdict/documents.py). Tests compare the two.
 
 import { decode } from "./cbor.js";
 import { classified, isFarBeyond, notShown, ofDroppedNotes, stands } from "./remarks.js";

@@ -1,4 +1,4 @@
-// Finds who has lifted a refusal of a truck's goods (contracts/escort/summary/lifted_refusals.py). Tests compare the two.
+// Finds who has lifted a refusal of a truck's goods (contracts/verdict/lifted_refusals.py). Tests compare the two.
 
 import { hex } from "./cbor.js";
 import { isLot, mayHaveReloaded } from "./imports.js";

@@ -1,5 +1,5 @@
 // Reads the remarks from proven records, by the table that the command uses too
-// (contracts/escort/summary/remarks.py). Tests compare the two.
+// (contracts/verdict/remarks.py). Tests compare the two.
 
 import { accountOf, balanceOf } from "./account.js";
 import { decode, hex } from "./cbor.js";

@@ -1,5 +1,5 @@
 // Says who witnessed each fact of a movement, by its record alone
-// (contracts/escort/summary/witnesses.py). Tests compare the two.
+// (contracts/verdict/witnesses.py). Tests compare the two.
 
 import { equal } from "./cbor.js";
 import { crossedAt } from "./legs.js";

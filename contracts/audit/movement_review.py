@@ -29,12 +29,12 @@ from comity._contracts.audit.dependent_movements import SUPPORTING_PREFIXES, dep
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration, load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import OVERDUE, RECOVERY, Movement, decode_movement, movement_key
-from comity._contracts.escort.summary.movement import PLACES, MovementSummary, summarise, summarise_in_state
-from comity._contracts.escort.summary.remark import Severity, verdict_of
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import JOURNEY, LATE, PLANNED
 from comity._contracts.kernel.recall_notes import is_recalled
 from comity._contracts.kernel.working_set import WorkingSet
+from comity._contracts.verdict.movement import PLACES, MovementSummary, summarise, summarise_in_state
+from comity._contracts.verdict.remark import Severity, verdict_of
+from comity._contracts.verdict.table import TOPICS
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.audit.state import AuditState

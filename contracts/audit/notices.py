@@ -20,10 +20,6 @@ from comity._contracts.escort.alarms import alarm_source, alarm_state, may_recor
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.dismissals import is_dismissal
 from comity._contracts.escort.record import Movement, load_movement
-from comity._contracts.escort.summary.cures import is_correction
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.remarks import of_breaches
-from comity._contracts.escort.summary.witnesses import unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, Finding, Timeline
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.governance.record import last_change_key
@@ -32,6 +28,10 @@ from comity._contracts.kernel.note_roles import lifter_in
 from comity._contracts.kernel.working_set import Record, Row, StateView, WorkingSet
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.terminal_steps import is_customs_lane, is_yard
+from comity._contracts.verdict.cures import is_correction
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.remarks import of_breaches
+from comity._contracts.verdict.witnesses import unwitnessed_remarks
 from comity._ledger.audit.attention import Category, Notice
 from comity._ledger.statement import Statement
 

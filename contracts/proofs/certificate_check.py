@@ -32,7 +32,6 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.escort.timeline import BREACH, BY_RULE
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.proofs.certificate import Abridgement, Certificate, belongs_in_certificate, parse_certificate
@@ -44,6 +43,7 @@ from comity._contracts.proofs.crossing_history import (
 )
 from comity._contracts.proofs.record_shapes import has_unknown_field
 from comity._contracts.proofs.recorded_history import RecordedHistory
+from comity._contracts.verdict.movement import summarise
 from comity._ledger.errors import LedgerError, Malformed, Untrue, code_of
 from comity._ledger.state.stateproof import verify_state_proof
 from comity._ledger.statement import Statement

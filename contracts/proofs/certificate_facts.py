@@ -9,7 +9,7 @@ from typing import Any
 
 from comity._contracts.declaration.citations import Citation, citations_of, noted_citation
 from comity._contracts.escort.incidents import INCIDENTS
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import (
     CrossingHistory,

@@ -37,9 +37,6 @@ from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.record import Declaration, decode_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.imports import of_imports
-from comity._contracts.escort.summary.lifted_refusals import changes_imports, of_lifted_refusals
-from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.proofs.certificate import (
     MAX_CERTIFICATE_BYTES,
     MAX_CERTIFICATE_ENTRIES,
@@ -51,6 +48,9 @@ from comity._contracts.proofs.certificate import (
 from comity._contracts.proofs.certificate_check import authority_of, differences
 from comity._contracts.proofs.crossing_history import CrossingHistory
 from comity._contracts.proofs.recorded_history import named_statements
+from comity._contracts.verdict.imports import of_imports
+from comity._contracts.verdict.lifted_refusals import changes_imports, of_lifted_refusals
+from comity._contracts.verdict.remark import verdict_of
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 from comity._ledger.tlog.entry import Genesis

@@ -20,8 +20,6 @@ from comity._contracts.declaration.record import CLEARED, Declaration, declarati
 from comity._contracts.escort import record as escort
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.documents import documents_in
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.escort.timeline import Step
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.indexes import presented_for_movement
@@ -36,6 +34,8 @@ from comity._contracts.proofs.crossing_history import (
     HistoryEvent,
     SealHistory,
 )
+from comity._contracts.verdict.documents import documents_in
+from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement
 

@@ -11,8 +11,6 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.account import last_handover
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.movement import MovementSummary
-from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.queries.dwell import Measurement, day_of
 from comity._contracts.queries.figures.carriers import CarrierResult, compare_carriers
 from comity._contracts.queries.figures.crossings import Crossing, Traffic, crossing_of, traffic_of, traffic_report
@@ -22,6 +20,8 @@ from comity._contracts.queries.figures.scales import ScaleResult, compare_scales
 from comity._contracts.queries.figures.trade import BILATERAL, NOTHING_ONWARD, OnwardLoads, TradeLine, trade_lines
 from comity._contracts.queries.figures.weighings import WeighedTrip, lanes_of, weighed_trips
 from comity._contracts.queries.timeline_dwell import border_wait, measurements_of
+from comity._contracts.verdict.movement import MovementSummary
+from comity._contracts.verdict.remark import verdict_of
 
 # The audited state ends with the period, so nothing later needs to be excluded.
 _NO_END_MS = 2**62

@@ -39,12 +39,12 @@ from typing import Any, NamedTuple
 from comity._contracts.escort.additions import ATTESTED
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, observations_of, unwitnessed_remarks
 from comity._contracts.escort.timeline import CLOSED, ENDED, MAX_READINGS_KEPT, MISREAD, Reading
 from comity._contracts.event_traits import events_with
 from comity._contracts.kernel.notes import RETRACTED, notes_of
 from comity._contracts.kernel.recall_notes import is_recalling, open_recalls, recalls_in
 from comity._contracts.registry.record import ACTIVE, Participant
+from comity._contracts.verdict.witnesses import BY_CUSTOMS, observations_of, unwitnessed_remarks
 
 END_OF_TIME_MS = 2**53
 SAME = "same"

@@ -13,11 +13,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.kernel.recall_notes import RECALL, recalling_id
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.indexes import presented_for_movement
 from comity._contracts.official_documents.write_offs import movement_documents
+from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.statement import Statement
 
 SIGNER = "signer"

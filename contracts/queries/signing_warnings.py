@@ -10,10 +10,10 @@ from comity._contracts.equipment.record import Equipment
 from comity._contracts.equipment.v3 import withdrawn_signers
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.closed_readings import closed_reading_warning
-from comity._contracts.escort.listing import explain_withdrawal
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.listed_producers import CHECK_PRODUCERS, has_unclear_producers
 from comity._contracts.escort.rules.second_source import withdrawn_sources
+from comity._contracts.escort_views.listing import explain_withdrawal
 from comity._contracts.kernel.notes import Note
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant

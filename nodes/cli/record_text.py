@@ -13,9 +13,9 @@ from comity._api.messages.formatting import word
 from comity._contracts.declaration.import_procedures import import_state_text
 from comity._contracts.declaration.procedure_marks import procedure_in
 from comity._contracts.escort.alarms import alarm_source, alarm_state, alarm_state_of
-from comity._contracts.escort.summary.remark import Remark, Severity
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import FINDING_KINDS
+from comity._contracts.verdict.remark import Remark, Severity
+from comity._contracts.verdict.table import TOPICS
 from comity._nodes.cli.next_commands import read_task, task_text
 from comity._nodes.cli.text import kilograms, local_time
 

@@ -31,10 +31,6 @@ from comity._contracts.escort.record import BROKEN, OPENED, progress_names
 from comity._contracts.escort.record_extension import MovementExtension
 from comity._contracts.escort.rules.quantities import MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
-from comity._contracts.escort.summary import table, witnesses
-from comity._contracts.escort.summary.documents import APPROVALS
-from comity._contracts.escort.summary.movement import PLACES
-from comity._contracts.escort.summary.remark import Severity
 from comity._contracts.escort.timeline import (
     BY_RULE,
     JOURNEY,
@@ -72,6 +68,10 @@ from comity._contracts.proofs.crossing_history import (
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.legs import Tolerance
 from comity._contracts.proofs.pdf_attachments import MAX_PDF_ATTACHMENTS, MAX_PDF_BYTES
+from comity._contracts.verdict import table, witnesses
+from comity._contracts.verdict.documents import APPROVALS
+from comity._contracts.verdict.movement import PLACES
+from comity._contracts.verdict.remark import Severity
 
 _HEAD = """\
 // Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.

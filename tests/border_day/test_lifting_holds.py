@@ -15,9 +15,9 @@ from comity._api.gateway.server import maintenance
 from comity._api.gateway.upstream.current_movements import CurrentMovementSource
 from comity._api.protocol.lanes import MAX_LOCAL_LIFTS, MAX_LOCAL_STOPS, MAX_REASON_CHARS
 from comity._api.protocol.problems import Problem
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.kernel.note_roles import lifting_note
 from comity._contracts.kernel.recall_notes import citing_note, opening_note, recalling_note
+from comity._contracts.verdict.movement import summarise
 from comity._nodes.cli import truck_hold_review
 from comity._nodes.cli.record_text import stopped_text
 from comity._nodes.cli.statements import truck_holds

@@ -7,9 +7,9 @@ import pytest
 
 from comity._api.bridge.lane.shell.stops import Stops
 from comity._api.bridge.report import Unreadable
-from comity._contracts.escort.summary.next_steps import next_steps
-from comity._contracts.escort.summary.remarks import of_movement
 from comity._contracts.proofs.crossing_pass import parse_facts
+from comity._contracts.verdict.next_steps import next_steps
+from comity._contracts.verdict.remarks import of_movement
 from comity._ledger import cbor
 from comity._ledger.errors import Malformed
 from tests.border_day.__main__ import FLEETS

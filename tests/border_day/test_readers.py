@@ -11,8 +11,8 @@ from comity._api.documents.formats.epcis.document import movement_events
 from comity._api.documents.history import read_archive
 from comity._api.gateway.records.trips import _board_row
 from comity._api.gateway.routes.proofs.bundle_index import BundledTrip
-from comity._contracts.escort.summary.declaration import summarise_declaration
-from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.verdict.declaration import summarise_declaration
+from comity._contracts.verdict.movement import summarise
 from comity.verify import Context, verify_file
 from tests.border_day.eventful import HARMLESS, TROUBLES, eventful_day
 from tests.border_day.verdict import WEIGHING_ERROR_KG

@@ -1,8 +1,8 @@
 """Compares the records of a day with what the model knows."""
 
 from comity._contracts.escort.account import balance_of
-from comity._contracts.escort.summary.remarks import of_movement
 from comity._contracts.queries.figures.interventions import causes_of
+from comity._contracts.verdict.remarks import of_movement
 
 # Two weighings within their limits, and their rounding.
 WEIGHING_ERROR_KG = 120

@@ -5,8 +5,8 @@ from itertools import takewhile
 
 import pytest
 
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.certificate import parse_certificate
+from comity._contracts.verdict.table import TOPICS
 from tests.browser.journeys_support import verified_by_both
 from tests.support.access.wheat import AGENCY, WheatPost
 from tests.support.browser.cases import Case

@@ -7,11 +7,11 @@ from unittest.mock import Mock
 import pytest
 
 from comity._contracts.declaration.views import _content_view, declaration_pending, declaration_view
-from comity._contracts.escort.summary.imports import _of_state
-from comity._contracts.escort.summary.movement import summarise
-from comity._contracts.escort.summary.table import TOPICS, classified
-from comity._contracts.escort.views import _undoable, movement_view
+from comity._contracts.escort_views.movement import _undoable, movement_view
 from comity._contracts.proofs.assessment.import_status import import_status
+from comity._contracts.verdict.imports import _of_state
+from comity._contracts.verdict.movement import summarise
+from comity._contracts.verdict.table import TOPICS, classified
 from tests.support.harnesses.memory_post import MemoryPost, grams
 from tests.support.lots.lot import Lot
 
@@ -118,5 +118,5 @@ def test_a_decision_before_version_4_can_be_undone_while_its_earlier_state_is_ke
 def test_an_unread_vehicle_has_no_attested_tare(lot, monkeypatch):
     record = lot.post.movement(lot.trucks[0])
     summary = summarise(record)._replace(remarks=tuple(classified("unread", next(iter(TOPICS["unread"].values)))))
-    monkeypatch.setattr("comity._contracts.escort.views.summarise", lambda _: summary)
+    monkeypatch.setattr("comity._contracts.escort_views.movement.summarise", lambda _: summary)
     assert movement_view(record)["tare_basis"] == "unattested"

@@ -4,11 +4,11 @@ from unittest import mock
 
 import pytest
 
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.queries import period_figures
 from comity._contracts.queries.dwell import DAY_MS
 from comity._contracts.queries.figures.scales import scale_samples
 from comity._contracts.queries.figures.weighings import weighed_trip, weighings_of
+from comity._contracts.verdict.movement import summarise
 from tests.figures.trial import WeighingModel, with_error
 from tests.support.harnesses.memory_post import CN, FAR, WHY, MemoryPost
 

@@ -6,7 +6,7 @@ import sys
 from comity._contracts.escort.record import Movement
 from tests.support.plugins.contained_errors import PlantedError
 
-_CALLERS = ("comity._api.gateway", "comity._contracts.escort.views")
+_CALLERS = ("comity._api.gateway", "comity._contracts.escort_views.movement")
 
 
 class ErrorPlanter:

@@ -55,7 +55,7 @@ PARTS = {
     ),
     "Storage and catching up (`ledger/chain`, `state`, `store`, `nodes/validator/storage`, `statesync`)": ("storage",),
     "Archives, evidence and the audit (`ledger/archive`, `evidence`, `audit`, `contracts/audit`)": ("audit",),
-    "Passes, certificates and verdicts (`contracts/proofs`, `escort/summary`, views)": (
+    "Passes, certificates and verdicts (`contracts/proofs`, `verdict`, views)": (
         "certificates",
         "verdicts",
         "views",

@@ -41,7 +41,7 @@ from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
 from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import movement_key
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 
 _View = Mapping[str, Any]
 

@@ -113,15 +113,15 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import ARRIVED, DISCHARGED, Movement, load_movement
 from comity._contracts.escort.rules.draft import RecordContext
 from comity._contracts.escort.rules.queries import step_obstacles
-from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.movement import summarise
-from comity._contracts.escort.summary.remark import Severity
 from comity._contracts.escort.trip_request import Trip
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.trial import predict
 from comity._contracts.queries.work import work_of
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.movement import summarise
+from comity._contracts.verdict.remark import Severity
 from comity._ledger.statement import Statement
 
 _NOTE = {"note": "Routine step."}

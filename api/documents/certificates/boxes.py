@@ -17,8 +17,6 @@ from comity._api.messages.formatting import labelled, mass, translate, word
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.escort.account import balance_of
-from comity._contracts.escort.summary import witnesses
-from comity._contracts.escort.summary.witnesses import Observation
 from comity._contracts.escort.timeline import Reading
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.certificate import MAX_ITEMS_NAMED, assess_certificate, item_name
@@ -28,6 +26,8 @@ from comity._contracts.proofs.crossing_history import CrossingHistory
 from comity._contracts.proofs.disclosed_fields import DisclosedField
 from comity._contracts.proofs.recorded_history import RecordedHistory
 from comity._contracts.proofs.verifier_types import Verification
+from comity._contracts.verdict import witnesses
+from comity._contracts.verdict.witnesses import Observation
 
 NOTHING = "–"
 # The headings of the boxes that are tables. In the others, a row is a value and a note on it.

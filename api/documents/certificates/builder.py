@@ -18,8 +18,6 @@ from comity._api.documents.certificates.names import needed_states, with_name_ke
 from comity._contracts.audit.state_from_archive import ArchivedState
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.escort.summary.crossing import crossing_time_ms
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.official_documents.record import OfficialDocument, with_replacements
 from comity._contracts.official_documents.write_offs import DocumentUse
@@ -28,6 +26,8 @@ from comity._contracts.proofs.certificate_check import CertificateReport, check_
 from comity._contracts.proofs.certificate_selection import SelectedStatement, StatementSelector, TimelineSelector
 from comity._contracts.proofs.recorded_history import documents_of
 from comity._contracts.queries.timelines import may_introduce_timelines
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.archive.export import CHECKPOINT
 from comity._ledger.archive.proofs import ArchiveFolder
 from comity._ledger.archive.reader import VerifiedLog

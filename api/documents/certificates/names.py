@@ -10,10 +10,10 @@ from collections.abc import Iterable, Iterator
 
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.witnesses import NOT_SHOWN, observations_of, unwitnessed_remarks
 from comity._contracts.kernel.machine import CARRIER, DECLARANT, OFFICER, TERMINAL
 from comity._contracts.proofs.certificate import MAX_CERTIFICATE_STATES, Certificate, ProvenState
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
+from comity._contracts.verdict.witnesses import NOT_SHOWN, observations_of, unwitnessed_remarks
 
 _PREFIX = participant_key("")
 _FIRMS = frozenset((CARRIER, DECLARANT, TERMINAL))

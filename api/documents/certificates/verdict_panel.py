@@ -22,8 +22,8 @@ from comity._api.documents.certificates.translations import join_translations
 from comity._api.documents.certificates.typography import FAINT, INK, make_paragraph
 from comity._api.messages.formatting import translate
 from comity._contracts.declaration.additions import RELEASED_ON_GUARANTEE
-from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.proofs.assessment.result import InOrder
+from comity._contracts.verdict.remark import Remark
 
 _MAX_VALUE_CHARS = 48
 _SYMBOL_WIDTH = 14 * mm

@@ -28,12 +28,12 @@ from comity._contracts.declaration.private_fields import default_sealed_fields
 from comity._contracts.declaration.record import Declaration, declaration_key, load_declaration
 from comity._contracts.escort.account import account_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.crossing import crossing_time_ms
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.indexes import presented_for_movement
 from comity._contracts.official_documents.record import OfficialDocument, load_document, with_replacements
 from comity._contracts.official_documents.write_offs import movement_documents
+from comity._contracts.verdict.crossing import crossing_time_ms
 
 # On paper, these travel with the goods, so the driver reads them anyway.
 _ACCOMPANYING_KINDS = ("phytosanitary", "veterinary", "origin")

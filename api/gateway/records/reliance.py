@@ -17,14 +17,14 @@ from comity._contracts.equipment.record import is_container
 from comity._contracts.equipment.subjects import plain_subject, unescape_plate
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement, movement_key
-from comity._contracts.escort.summary.crossing import crossing_time_ms
-from comity._contracts.escort.summary.remarks import document_row_keys
-from comity._contracts.escort.summary.witnesses import equipment_at
 from comity._contracts.official_documents.record import OfficialDocument
 from comity._contracts.queries import reliance, reliance_rows
 from comity._contracts.queries.lists import NUMBER_BYTES
 from comity._contracts.queries.reliance import END_OF_TIME_MS, Ground, RegisterEvent
 from comity._contracts.registry.record import Participant, decode_participant, participant_key
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.remarks import document_row_keys
+from comity._contracts.verdict.witnesses import equipment_at
 
 PAGE_STATEMENTS = 400
 # Other requests are served between batches.

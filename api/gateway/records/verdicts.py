@@ -8,8 +8,8 @@ from typing import Any, Literal
 
 from comity._api.gateway.models.records import Model
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.movement import summarise_shown
-from comity._contracts.escort.summary.remark import Remark, Severity, verdict_of, worst_first
+from comity._contracts.verdict.movement import summarise_shown
+from comity._contracts.verdict.remark import Remark, Severity, verdict_of, worst_first
 
 MAX_REASONS = 8
 

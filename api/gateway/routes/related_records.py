@@ -11,10 +11,10 @@ from comity._api.gateway.core import Gateway
 from comity._api.gateway.routes.remote_state import evaluate_on_snapshot
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.official_documents.record import document_readers, load_document
 from comity._contracts.proofs.certificate import ProvenState
+from comity._contracts.verdict.remarks import document_row_keys
 
 States = Mapping[str, bytes | None]
 

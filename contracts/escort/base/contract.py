@@ -18,7 +18,7 @@ _RECORD = RecordType(
     movement_key,
     decode_movement,
     load_movement,
-    deferred_view("escort.views:movement_view"),
+    deferred_view("escort_views.movement:movement_view"),
     movement_parties,
 )
 

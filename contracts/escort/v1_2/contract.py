@@ -346,7 +346,7 @@ def _escort(version: int, transitions: Transitions) -> Contract:
         machine,
         SCHEMAS,
         DEADLINES,
-        listing=deferred_listing("escort.listing:LISTING"),
+        listing=deferred_listing("escort_views.listing:LISTING"),
         codes=INCIDENTS_2,
         title=title,
     )

@@ -1,6 +1,6 @@
 """The three answers about a verified file: is it authentic, is it in order, and is it current?
 
-`contracts.escort.summary` reads the remarks from the proven records. `certificate` and `proofs` collect them, for each
+`contracts.verdict` reads the remarks from the proven records. `certificate` and `proofs` collect them, for each
 kind of file, into one `result.Assessment`. Text, JSON and PDF only render that result.
 `api/verify/assessment.js` repeats these modules with the same table, and tests compare the two.
 

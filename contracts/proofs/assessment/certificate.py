@@ -7,17 +7,17 @@ from collections.abc import Iterator, Mapping
 from comity._contracts.corridors.in_force import corridor_of
 from comity._contracts.declaration.record import Declaration, declaration_key, decode_declaration
 from comity._contracts.escort.record import DISCHARGED, Movement
-from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.lifted_refusals import of_lifted_refusals
-from comity._contracts.escort.summary.movement import Consignment, MovementSummary, added_up, summarise, summarise_shown
-from comity._contracts.escort.summary.remark import Remark, worst_first
-from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.proofs.assessment.import_status import import_status
 from comity._contracts.proofs.assessment.result import Assessment, Goods, Overview, Place
 from comity._contracts.proofs.certificate import Certificate
 from comity._contracts.proofs.certificate_check import CertificateReport
 from comity._contracts.proofs.crossing_history import CrossingHistory
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.lifted_refusals import of_lifted_refusals
+from comity._contracts.verdict.movement import Consignment, MovementSummary, added_up, summarise, summarise_shown
+from comity._contracts.verdict.remark import Remark, worst_first
+from comity._contracts.verdict.table import classified
 
 MAX_ITEMS_NAMED = 3
 MAX_DESCRIPTION_CHARS = 80

@@ -7,8 +7,8 @@ from comity._contracts.declaration.additions import CANCELLED, DECLARED, RELEASE
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.procedure_marks import is_return
 from comity._contracts.declaration.record import NONE, Declaration
-from comity._contracts.escort.summary.imports import of_figures
 from comity._contracts.proofs.assessment.result import ImportStatus
+from comity._contracts.verdict.imports import of_figures
 
 
 def import_status(record: Declaration, mrn: str) -> ImportStatus:

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from comity._contracts.escort.special_cases import specific_kind
-from comity._contracts.escort.summary.remark import Remark, worst_first
-from comity._contracts.escort.summary.table import DECISIONS, classified
 from comity._contracts.proofs.assessment.result import Assessment
+from comity._contracts.verdict.remark import Remark, worst_first
+from comity._contracts.verdict.table import DECISIONS, classified
 
 if TYPE_CHECKING:
     from comity._contracts.proofs.crossing_pass import PassFacts
@@ -33,9 +33,9 @@ def _of_record(proof: StatusProof) -> Iterator[Remark]:
     # Imported here, because the proof of a statement needs no contract.
     from comity._contracts.declaration.record import decode_declaration
     from comity._contracts.escort.record import decode_movement
-    from comity._contracts.escort.summary import documents, later_events, remarks
     from comity._contracts.official_documents.record import OfficialDocument
     from comity._contracts.registry.record import decode_participant
+    from comity._contracts.verdict import documents, later_events, remarks
 
     (contract, _, name), time_ms = proof.key.partition("/"), proof.block.time_ms
     if proof.value is None:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from comity._contracts.escort.summary.remark import Remark, verdict_of
+from comity._contracts.verdict.remark import Remark, verdict_of
 
 
 class InOrder(StrEnum):

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from comity._contracts.escort.record import movement_key
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.proofs.certificate import parse_certificate
+from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.errors import Untrue
 from comity._ledger.state.freshness_proof import Records
 from comity._ledger.state.stateproof import verify_state_proof

@@ -34,13 +34,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity._contracts.escort.summary.remark import worst_first
 from comity._contracts.proofs.assessment.result import Assessment
 from comity._contracts.proofs.journey.comparison import ASPECTS
 from comity._contracts.proofs.journey.file import parse_journey
 from comity._contracts.proofs.journey.legs import FAILS, HOLDS, CheckedLeg, by_ledger, check_leg
 from comity._contracts.proofs.journey.links import Finding, Links
 from comity._contracts.proofs.verifier_types import CheckList, Context, Verification
+from comity._contracts.verdict.remark import worst_first
 from comity._ledger.errors import Malformed
 
 NOT_CHECKED = (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import Any, NamedTuple
 
-from comity._contracts.escort.summary.remark import Remark, Severity
-from comity._contracts.escort.summary.table import classified
+from comity._contracts.verdict.remark import Remark, Severity
+from comity._contracts.verdict.table import classified
 from comity._ledger.time_format import time_text
 
 # The catalogue has the same texts as `journey.<kind>`, with their translations.

@@ -19,9 +19,6 @@ from comity._contracts.escort.account import account
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import INTACT, LOADED, PLANNED, Movement
 from comity._contracts.escort.rules.quantities import MEASURED
-from comity._contracts.escort.summary.crossing import crossing_time_ms
-from comity._contracts.escort.summary.movement import delivered_early_g
-from comity._contracts.escort.summary.remark import Remark
 from comity._contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, RETURNED, SEIZED, Timeline
 from comity._contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity._contracts.kernel.parameters import PARAMETERS
@@ -30,6 +27,9 @@ from comity._contracts.proofs.certificate import Certificate, parse_certificate
 from comity._contracts.proofs.certificate_check import check_certificate
 from comity._contracts.proofs.freshness.check import compare_with_ledger
 from comity._contracts.proofs.verifier_types import Context, Verification
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.movement import delivered_early_g
+from comity._contracts.verdict.remark import Remark
 from comity._ledger.errors import Malformed
 from comity._ledger.tlog.policy import parse_policy
 from comity._ledger.tlog.proof_check import Check, Verdict

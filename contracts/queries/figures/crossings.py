@@ -24,12 +24,12 @@ from typing import Any, NamedTuple
 from comity._contracts.escort.account import account_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.crossing import crossing_time_ms, vehicle_at
 from comity._contracts.kernel.plates import parse_any_vehicle
 from comity._contracts.queries.dwell import date_text, day_of, post_code
 from comity._contracts.queries.figures.blockages import BLOCKED_FOR, blockage_report, blockages_of
 from comity._contracts.queries.figures.interventions import causes_of
 from comity._contracts.queries.figures.lanes import LANE_COUNTS, lane_counts, lane_report
+from comity._contracts.verdict.crossing import crossing_time_ms, vehicle_at
 
 # The days of every time zone in use begin at a multiple of this.
 TRAFFIC_STEP_MS = 15 * 60_000

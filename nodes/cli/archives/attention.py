@@ -11,8 +11,8 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.messages import catalogue, render
 from comity._api.messages.formatting import mass, word
 from comity._contracts.escort.alarms import alarm_source
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.table import TOPICS
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import TOPICS
 from comity._ledger.audit.attention import AWAITING_RESULT, Attention, Category, Notice
 from comity._ledger.audit.review import Review, TroubledMovement
 from comity._ledger.safe_text import escape_controls

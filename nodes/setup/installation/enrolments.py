@@ -12,13 +12,13 @@ from comity._api.client.sdk.blocking_connection import Connection
 from comity._api.protocol.conditions import Condition
 from comity._api.protocol.required_versions import versions_in_force
 from comity._contracts.corridors.in_force import corridor_of
-from comity._contracts.escort.summary.witnesses import BORDER_STEPS
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_signable
 from comity._contracts.queries.terminal_gaps import REGISTRY_WITH_STEPS, Gap, terminal_gap
 from comity._contracts.registry.payloads import MAX_OVERLAP_S
 from comity._contracts.registry.record import ACTIVE, REVOKED
+from comity._contracts.verdict.witnesses import BORDER_STEPS
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.errors import LedgerError
 from comity._nodes.config import ConfigError

@@ -6,7 +6,7 @@ The bounds are for the default parameters, and are written here independently of
 from collections.abc import Callable
 from typing import NamedTuple
 
-from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.verdict.movement import summarise
 
 
 class Gap(NamedTuple):

@@ -2,8 +2,8 @@
 
 from comity._contracts.audit.movement_review import MovementReviewer
 from comity._contracts.escort.account import balance_of
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.proofs.assessment.result import Assessment
+from comity._contracts.verdict.movement import summarise
 from tests.border_day.cheats.gaps import GAPS
 from tests.border_day.cheats.trip import Trip
 

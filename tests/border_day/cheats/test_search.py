@@ -7,8 +7,8 @@ import pytest
 
 from comity._contracts.equipment.v1 import colleague_proposed_the_same
 from comity._contracts.escort.rules import attested_tares, terminals
-from comity._contracts.escort.summary import remarks
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.verdict import remarks
 from tests.border_day.cheats.gaps import table
 from tests.border_day.cheats.judge import cheats, shrink, verdict
 from tests.border_day.cheats.story import Story, draw

@@ -13,7 +13,7 @@ from comity._contracts.declaration.v3.crossings import MAX_UNRECOGNISED_PERIODS
 from comity._contracts.declaration.v3.representation import declarant_signs_or_is_represented
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
-from tests.contracts.escort.summary.records_support import UCR
+from tests.contracts.verdict.records_support import UCR
 from tests.support.contracts import corridor as c
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_post import AGRO, CITES, CN, CN_SYSTEM, KZ, KZ_SYSTEM, MACHINES, MemoryPost, T

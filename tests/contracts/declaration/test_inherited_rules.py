@@ -11,7 +11,7 @@ from comity._contracts.declaration.v1 import contract as v1
 from comity._contracts.declaration.v2 import contract as v2
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
-from tests.contracts.escort.summary.records_support import UCR
+from tests.contracts.verdict.records_support import UCR
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, KZ, T
 

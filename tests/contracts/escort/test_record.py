@@ -15,7 +15,7 @@ from comity._contracts.escort.record import (
 from comity._contracts.escort.timeline import NO_SUPPLEMENT, Removal, Supplement, encode_supplement
 from comity._ledger.cbor import decode
 from tests.contracts import border as b
-from tests.contracts.escort.summary.records_support import UCR, finding, movement, reading, step
+from tests.contracts.verdict.records_support import UCR, finding, movement, reading, step
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import SILK, STEPPE, T
 

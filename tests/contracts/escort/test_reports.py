@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.escort.base import positions, records, sides
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import SIGNED_MS, context_of, with_plan
-from tests.contracts.escort.summary.records_support import BEFORE, NOW, UCR, movement
+from tests.contracts.verdict.records_support import BEFORE, NOW, UCR, movement
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import DAY, GATE, KZ
 

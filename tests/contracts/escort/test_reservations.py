@@ -21,7 +21,7 @@ from tests.contracts.escort.rules.drafts_support import (
     lot,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
+from tests.contracts.verdict.records_support import NOW, OTHER_UCR, UCR, movement
 from tests.support.harnesses.memory_post import MACHINES, T
 
 BOTH = ((UCR, 1), (SECOND_UCR, 1))

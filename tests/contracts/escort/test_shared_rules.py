@@ -8,7 +8,7 @@ from comity._contracts.escort import dismissals, holds, lane_steps, proposals
 from comity._contracts.escort.additions import PoorReading
 from comity._contracts.kernel.working_set import WorkingSet
 from tests.contracts.escort.rules.drafts_support import COLLEAGUE, SEAL, customs_post
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     ABROAD,
     AFTER,
     BEFORE,

@@ -28,7 +28,7 @@ from comity._contracts.official_documents.write_offs import (
     set_uses,
 )
 from comity._ledger.cbor import encode
-from tests.contracts.escort.summary.records_support import amendment
+from tests.contracts.verdict.records_support import amendment
 from tests.support.contracts import corridor as c
 from tests.support.contracts import documents as s
 from tests.support.contracts.documents import BEEF, WHEAT, T

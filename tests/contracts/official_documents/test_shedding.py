@@ -4,9 +4,9 @@ from copy import copy
 
 import pytest
 
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.official_documents.ids import document_id
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.remark import verdict_of
 from tests.support.contracts.documents import PLANTS, ROADS
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, GATE, KZ, STEPPE, WHY, MemoryPost, T
 

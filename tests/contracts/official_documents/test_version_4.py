@@ -2,11 +2,11 @@
 
 import pytest
 
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.remark import verdict_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.ids import document_id
 from comity._contracts.official_documents.record import load_document
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.remark import verdict_of
 from tests.support.contracts.documents import PLANTS, ROADS
 from tests.support.harnesses.memory_post import AGRO, CN, CN_SYSTEM, HOUR, KZ, KZ_SYSTEM, STEPPE, MemoryPost, T
 

@@ -13,11 +13,11 @@ from comity._contracts.declaration.import_decisions import possibly_refuses
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement
-from comity._contracts.escort.summary.movement import summarise_in_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.queries.work import work_of
 from comity._contracts.registry.record import load_participant
+from comity._contracts.verdict.movement import summarise_in_state
 from comity._ledger import cbor
 from tests.contracts.powers.scenes import CUSTOMS, HONEST_SCRIPT, OWN, SENDERS
 from tests.contracts.replay import corpus

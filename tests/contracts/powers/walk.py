@@ -4,9 +4,9 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from comity._contracts.escort.lane_steps import BLOCKING_FLAGS
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.remark import Severity, verdict_of
 from comity._contracts.escort.timeline import GRAMS
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.remark import Severity, verdict_of
 from tests.contracts.powers.scenes import CUSTOMS, HONEST_SCRIPT, SENDERS, STRANGER, Scene, Sender
 from tests.support.contracts.every_statement import Sample, kinds_of, samples
 from tests.support.harnesses.memory_post import REJECTIONS

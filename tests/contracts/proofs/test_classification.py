@@ -11,9 +11,9 @@ from comity._contracts.document.v1.payloads import FINDING_CODES
 from comity._contracts.escort import account, record, timeline
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.rules import amendments
-from comity._contracts.escort.summary.table import DECISIONS, FLAGS, TOPICS, classified
 from comity._contracts.official_documents import record as documents
 from comity._contracts.proofs.assessment.result import Assessment
+from comity._contracts.verdict.table import DECISIONS, FLAGS, TOPICS, classified
 from tests.support.harnesses.memory_post import KZ, WHY, MemoryPost
 
 # What each of these decided is in the record, or is no bad news. All other events are in `DECISIONS`, where

@@ -11,9 +11,10 @@ from pathlib import Path
 
 import pytest
 
+from comity._contracts import verdict as summary
 from comity._contracts.declaration import import_coverage, procedure_marks
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort import account, proposals, summary
+from comity._contracts.escort import account, proposals
 from comity._contracts.escort.record import Movement
 from comity._contracts.official_documents import record as documents
 

@@ -2,12 +2,12 @@
 
 import pytest
 
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.proofs.file_verifier import Context, kind_of, verify_file
 from comity._contracts.proofs.journey.differences import DIFFERENCES
 from comity._contracts.proofs.journey.file import MAX_JOURNEY_BYTES, MAX_LEGS, TAG, encode_journey, parse_journey
 from comity._contracts.proofs.journey.legs import by_ledger, check_leg
 from comity._contracts.proofs.journey.links import in_order_of_travel
+from comity._contracts.verdict.table import TOPICS
 from comity._ledger.cbor import encode
 from tests.support.proofs.journey import CorridorLedger, T, chain_of, content, journeys
 

@@ -5,10 +5,10 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.escort.record import decode_movement
-from comity._contracts.escort.summary.remarks import document_row_keys
 from comity._contracts.proofs.assessment.certificate import assess_certificate
 from comity._contracts.proofs.certificate_facts import certificate_facts
 from comity._contracts.proofs.certificate_selection import TimelineSelector
+from comity._contracts.verdict.remarks import document_row_keys
 from comity._ledger.tlog.entry import parse_entry
 from comity.verify import Context, verify_file
 from tests.support.contracts import corridor as c

@@ -10,7 +10,7 @@ import click
 import pytest
 from click.shell_completion import BashComplete
 
-from comity._contracts.escort.summary.next_steps import _NEXT
+from comity._contracts.verdict.next_steps import _NEXT
 from comity._nodes.cli import comity, units
 from comity._nodes.cli.command_table import FIRST_COMMANDS
 from comity._nodes.cli.contexts.names import VARIABLES

@@ -14,9 +14,9 @@ from comity._contracts.declaration.record import decode_declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.escort.special_cases import GENERAL_FORMS
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.witnesses import BOTH, witnessed_facts
 from comity._contracts.escort.telemetry import check_batch
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.witnesses import BOTH, witnessed_facts
 from comity._nodes.demo.authoring.scaling import with_crossings
 from comity._nodes.demo.authoring.scenario import MassDifference, Scenario, ScenarioTiming, shipped_scenario
 from comity._nodes.demo.authoring.scenario_file import load_scenario

@@ -1,8 +1,8 @@
 """What customs prepares under `escort` 8, on any post: second officers, named lanes, the register and the weather."""
 
 from comity._contracts.equipment.subjects import escape_plate
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.proofs.assessment.result import Assessment
+from comity._contracts.verdict.movement import summarise
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, CN_REGISTRAR, FAR, GATE, KZ, KZ_REGISTRAR, WHY
 

@@ -6,7 +6,7 @@ from functools import cache
 from typing import Any
 
 from comity._contracts.declaration.required_documents import declaration_coverage
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.execute import genesis_state
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import read_parameters

@@ -32,7 +32,7 @@ from comity._api.gateway.access.access import named_by_movement, principal_of
 from comity._contracts.catalogue import newest_versions
 from comity._contracts.escort.lane_steps import is_for_figures
 from comity._contracts.escort.record import decode_movement
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import validate_payload
 from comity._contracts.proofs.expected_trucks import is_on_open_route, plate_rows

@@ -23,7 +23,7 @@ import itertools
 import operator
 
 from comity._contracts.escort.record import decode_movement, movement_key
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.kernel.deadlines import next_deadline_ms
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key

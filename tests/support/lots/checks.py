@@ -3,8 +3,8 @@
 from comity._api.connect.config import ROUTINE_STEPS, Routine, RoutineRule
 from comity._api.connect.errors import NotRoutineError
 from comity._api.connect.routine.decision import RoutineJudge
-from comity._contracts.escort.summary.movement import summarise_in_state
-from comity._contracts.escort.summary.remark import verdict_of
+from comity._contracts.verdict.movement import summarise_in_state
+from comity._contracts.verdict.remark import verdict_of
 from tests.support.harnesses.memory_post import MemoryPost, T
 from tests.support.lots.careless_buyers import CarelessYear
 from tests.support.lots.world import REFUSED

@@ -1,8 +1,8 @@
 """The table of remarks. Their words and effects come from the verifier, and a topic without advice fails."""
 
 from comity._api.messages.formatting import translate, word
-from comity._contracts.escort.summary.remark import verdict_of
-from comity._contracts.escort.summary.table import TOPICS, classified
+from comity._contracts.verdict.remark import verdict_of
+from comity._contracts.verdict.table import TOPICS, classified
 
 EFFECTS = {"no": "no", "not_yet": "not yet", "not_shown": "not shown", "yes": "no effect"}
 NOTHING = "Nothing needs to be done."

@@ -72,7 +72,7 @@ from comity._contracts.escort.lane_steps import (
     could_be_empty,
     expected_seals,
 )
-from comity._contracts.escort.summary.witnesses import BY_CUSTOMS, NOT_SHOWN
+from comity._contracts.verdict.witnesses import BY_CUSTOMS, NOT_SHOWN
 from comity._contracts.view_types.movement import MovementView
 from comity._contracts.view_types.timeline import ClearanceView
 

@@ -55,7 +55,7 @@ from comity._api.bridge.lane.core.readings import INTACT
 from comity._api.bridge.lane.core.statements import lane_payload
 from comity._api.bridge.lane.core.visit import Visit
 from comity._api.protocol.plates import fitting, plates_are_alike
-from comity._contracts.escort.views import movement_view
+from comity._contracts.escort_views.movement import movement_view
 from comity._contracts.proofs.crossing_pass import parse_pass
 from comity._contracts.proofs.file_verifier import Context
 from comity._contracts.proofs.pass_record import LaneReading, findings_on_pass, record_of

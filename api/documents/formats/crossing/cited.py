@@ -16,7 +16,6 @@ from comity._contracts.declaration.citations import CITATION_KIND, Citation
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, decode_movement
-from comity._contracts.escort.summary.remarks import of_movement
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.proofs.journey.comparison import Arrival, is_whole
 from comity._contracts.proofs.journey.legs import (
@@ -28,6 +27,7 @@ from comity._contracts.proofs.journey.legs import (
     declared_goods,
     leg_of,
 )
+from comity._contracts.verdict.remarks import of_movement
 from comity._ledger.errors import LedgerError
 
 

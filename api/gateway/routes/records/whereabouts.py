@@ -18,8 +18,8 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.declaration.consignment import remaining_g
 from comity._contracts.declaration.record import RELEASED, declaration_key, decode_declaration
 from comity._contracts.escort.record import decode_movement, movement_key
-from comity._contracts.escort.summary.declaration import summarise_declaration
-from comity._contracts.escort.summary.movement import MovementSummary, summarise
+from comity._contracts.verdict.declaration import summarise_declaration
+from comity._contracts.verdict.movement import MovementSummary, summarise
 
 SUMMARY_TTL_S = 1.0
 

@@ -11,11 +11,11 @@ import click
 
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.movement import MovementSummary
 from comity._contracts.queries.audit_figures import AuditStatistics
 from comity._contracts.queries.dwell import BORDER_WAIVED, DwellLogReader, Measurement, day_of
 from comity._contracts.queries.period_figures import PeriodFigures
 from comity._contracts.queries.timeline_dwell import read_executing
+from comity._contracts.verdict.movement import MovementSummary
 from comity._ledger.archive.entries import read_entries
 from comity._ledger.audit.report import AuditReport
 from comity._ledger.errors import LedgerError

@@ -9,9 +9,9 @@ from comity._api.documents.assessment_text import remark_text
 from comity._api.documents.certificates import pdf
 from comity._api.documents.certificates.names import may_be_included, proven_names
 from comity._api.messages.formatting import translate
-from comity._contracts.escort.summary.table import TOPICS, classified
 from comity._contracts.proofs.certificate import parse_certificate
 from comity._contracts.registry.record import decode_participant
+from comity._contracts.verdict.table import TOPICS, classified
 from comity._ledger.errors import Untrue
 from tests.support.certificates.form import NamedPost, named_crossing
 from tests.support.commands import run_command

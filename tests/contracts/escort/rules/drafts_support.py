@@ -11,7 +11,7 @@ from comity._contracts.escort.timeline import Lot, Removal
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import WorkingSet
-from tests.contracts.escort.summary.records_support import AFTER, UCR, finding, movement
+from tests.contracts.verdict.records_support import AFTER, UCR, finding, movement
 from tests.support.contracts import corridor as c
 from tests.support.contracts.customs import attest, declare_weather, lane
 from tests.support.contracts.today import NEWEST_ESCORT

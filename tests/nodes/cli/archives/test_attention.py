@@ -12,9 +12,9 @@ import pytest
 from comity._api.messages import catalogue
 from comity._contracts.audit.notices import NOTICED_KINDS
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.escort.summary.movement import summarise
-from comity._contracts.escort.summary.table import DECISIONS, TOPICS
 from comity._contracts.registry.record import lookup
+from comity._contracts.verdict.movement import summarise
+from comity._contracts.verdict.table import DECISIONS, TOPICS
 from comity._ledger import cbor
 from comity._ledger.audit.attention import MAX_NOTICES_PER_CATEGORY, Attention, Category, Notice
 from comity._ledger.statement import parse_statement

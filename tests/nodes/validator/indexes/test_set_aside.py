@@ -8,7 +8,7 @@ from structlog.testing import capture_logs
 from comity._api.gateway.access import access
 from comity._api.gateway.records import lookup, summaries
 from comity._api.gateway.routes.proofs import lanes
-from comity._contracts.escort import views
+from comity._contracts.escort_views import movement as views
 from comity._contracts.queries.dwell import Measurement
 from comity._contracts.queries.figures.trade import OnwardLoads
 from comity._contracts.queries.mentions import BATCH

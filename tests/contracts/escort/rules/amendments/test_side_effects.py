@@ -19,7 +19,7 @@ from tests.contracts.escort.rules.drafts_support import (
     store_declaration,
     two_lots,
 )
-from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, UCR, movement
+from tests.contracts.verdict.records_support import NOW, OTHER_UCR, UCR, movement
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_post import CN, FAR, GATE, SILK, STEPPE, T1, T2, WHY, MemoryPost, T, bolt
 

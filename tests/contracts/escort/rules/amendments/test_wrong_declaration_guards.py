@@ -17,7 +17,7 @@ from comity._contracts.escort.timeline import Lot, Part, Removal
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._ledger.cbor import encode
 from tests.contracts.escort.rules.drafts_support import draft_of, store_declaration, with_plan
-from tests.contracts.escort.summary.records_support import NOW, OTHER_UCR, STATEMENT, UCR, movement, note, proposal
+from tests.contracts.verdict.records_support import NOW, OTHER_UCR, STATEMENT, UCR, movement, note, proposal
 from tests.support.contracts.corridor import make_ucr
 from tests.support.harnesses.memory_post import CN, T, box
 

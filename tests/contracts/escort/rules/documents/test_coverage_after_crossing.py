@@ -23,7 +23,7 @@ from tests.contracts.escort.rules.drafts_support import (
     unanswered,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, OTHER_UCR, UCR, crossing, finding, note
+from tests.contracts.verdict.records_support import ABROAD, BEFORE, HOME, OTHER_UCR, UCR, crossing, finding, note
 from tests.support.contracts.documents import WHEAT
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_post import MemoryPost, T

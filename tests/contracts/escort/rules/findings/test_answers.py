@@ -22,7 +22,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_findings,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, BEFORE, HOME, UCR, amendment, movement
+from tests.contracts.verdict.records_support import ABROAD, BEFORE, HOME, UCR, amendment, movement
 from tests.support.harnesses.memory_post import CN, GATE, KZ, WHY, T
 
 

@@ -16,7 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     draft_of,
     passage,
 )
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     finding,
     movement,
 )

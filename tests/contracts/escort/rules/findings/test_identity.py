@@ -20,7 +20,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_findings,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, HOME, NOW, STATEMENT, finding, movement, reading
+from tests.contracts.verdict.records_support import ABROAD, HOME, NOW, STATEMENT, finding, movement, reading
 from tests.support.harnesses.memory_post import GATE, KZ, T, intact
 
 NEAR_PLATE, NEAR_SEAL = "fleet/V-3", "HS000000021"

@@ -27,7 +27,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_findings,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
+from tests.contracts.verdict.records_support import ABROAD, NOW, STATEMENT, UCR, finding, movement, reading
 from tests.support.contracts.today import NEWEST_ESCORT
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, T1, T2, MemoryPost, T
 

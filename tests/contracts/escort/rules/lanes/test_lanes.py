@@ -15,7 +15,7 @@ from tests.contracts.escort.rules.drafts_support import (
     open_kinds,
     passage,
 )
-from tests.contracts.escort.summary.records_support import NOW, movement, step
+from tests.contracts.verdict.records_support import NOW, movement, step
 from tests.support.harnesses.memory_post import FAR, GATE, HOUR, KZ, KZ_SYSTEM, T1, T, bolt, intact
 
 VOUCHED = (Assistance("read", GATE, KZ, NOW),)

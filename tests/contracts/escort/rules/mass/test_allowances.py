@@ -11,7 +11,7 @@ from tests.contracts.escort.rules.drafts_support import (
     YARD,
     draft_of,
 )
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     ABROAD,
     AFTER,
     BEFORE,

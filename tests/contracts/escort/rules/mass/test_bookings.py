@@ -23,7 +23,7 @@ from tests.contracts.escort.rules.drafts_support import (
     with_findings,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, HOME, OTHER_UCR, UCR, movement, ruling, step
+from tests.contracts.verdict.records_support import ABROAD, HOME, OTHER_UCR, UCR, movement, ruling, step
 from tests.support.harnesses.memory_post import MACHINES, T
 
 UNLOADED = {"phase": "ended", "milestone": "unloaded"}

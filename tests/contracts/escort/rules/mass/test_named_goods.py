@@ -22,7 +22,7 @@ from tests.contracts.escort.rules.drafts_support import (
     two_lots,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import UCR, movement
+from tests.contracts.verdict.records_support import UCR, movement
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import MACHINES, MemoryPost, T
 

@@ -17,7 +17,7 @@ from comity._contracts.escort.rules.tares import (
 from comity._contracts.escort.rules.vehicle_mass import last_weighing
 from comity._contracts.escort.timeline import BY_RULE
 from tests.contracts.escort.rules.drafts_support import SCALE, SIGNED_MS, draft_of, empty_truck, passage, with_plan
-from tests.contracts.escort.summary.records_support import BEFORE, HOME, NOW, UCR, finding, movement, reading, step
+from tests.contracts.verdict.records_support import BEFORE, HOME, NOW, UCR, finding, movement, reading, step
 from tests.support.harnesses.memory_post import CN, GATE, KZ, KZ_SYSTEM, T, box, grams
 
 NO_TARE = {"tare_g": None}

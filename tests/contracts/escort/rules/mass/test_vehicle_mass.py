@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._contracts.escort.summary.remarks import of_movement
+from comity._contracts.verdict.remarks import of_movement
 from tests.support.contracts.documents import BEEF
 from tests.support.contracts.freight import AGV
 from tests.support.harnesses.memory_post import CN, CN_SYSTEM, DAY, FAR, GATE, HOUR, KZ, WHY, grams

@@ -12,7 +12,7 @@ from tests.contracts.escort.rules.drafts_support import (
     draft_of,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import UCR, finding, movement
+from tests.contracts.verdict.records_support import UCR, finding, movement
 from tests.support.harnesses.memory_post import GATE, KZ, T, box, grams
 
 DIFFERS = (ATTESTED_TARE, "")

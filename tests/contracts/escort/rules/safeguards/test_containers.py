@@ -16,7 +16,7 @@ from tests.contracts.escort.rules.drafts_support import (
     passage,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import movement
+from tests.contracts.verdict.records_support import movement
 from tests.support.harnesses.memory_post import FAR, T
 
 TARE = ContainerTare(BOX, "22G1", 2 * T, "stated")

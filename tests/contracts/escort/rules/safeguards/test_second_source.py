@@ -9,7 +9,7 @@ from comity._contracts.escort.rules.procedural_findings import SEALS_NOT_READ
 from comity._contracts.escort.rules.second_source import answer_again, update_second_sources
 from comity._contracts.escort.timeline import BY_RULE
 from tests.contracts.escort.rules.drafts_support import COLLEAGUE, SCALE, THIS_STATEMENT, draft_of, passage, with_plan
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     ABROAD,
     AFTER,
     BEFORE,

@@ -19,7 +19,7 @@ from tests.contracts.escort.rules.drafts_support import (
     passage,
     store_declaration,
 )
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     HOME,
     NOW,
     OTHER_STATEMENT,

@@ -15,7 +15,7 @@ from tests.contracts.escort.rules.drafts_support import (
     store_other_movement,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import NOW, amendment, movement
+from tests.contracts.verdict.records_support import NOW, amendment, movement
 from tests.support.harnesses.memory_post import DAY, bolt
 
 VEHICLE = vehicle_key(PLATE)

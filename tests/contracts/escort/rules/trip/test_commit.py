@@ -5,7 +5,7 @@ import pytest
 from comity._contracts.escort.rules import commit
 from comity._contracts.escort.timeline import MAX_STEPS_KEPT, Measure
 from tests.contracts.escort.rules.drafts_support import SIGNED_MS, after_rule, draft_of, unanswered
-from tests.contracts.escort.summary.records_support import amendment, movement, step
+from tests.contracts.verdict.records_support import amendment, movement, step
 from tests.support.harnesses.memory_post import CN, HOUR, T
 
 

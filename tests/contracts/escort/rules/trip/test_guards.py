@@ -10,7 +10,7 @@ from comity._contracts.escort.timeline import Undo
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import SECOND_UCR, context_of, with_plan
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     ABROAD,
     HOME,
     NOW,

@@ -15,7 +15,7 @@ from tests.contracts.escort.rules.drafts_support import (
     passage,
     two_lots,
 )
-from tests.contracts.escort.summary.records_support import NOW, STATEMENT, UCR, movement
+from tests.contracts.verdict.records_support import NOW, STATEMENT, UCR, movement
 from tests.support.harnesses.memory_post import CN, FAR, GATE, HOUR, KZ, MACHINES, T
 
 ONWARD = {"country": "MN", "number": "1"}

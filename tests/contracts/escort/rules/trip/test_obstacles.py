@@ -23,7 +23,7 @@ from tests.contracts.escort.rules.drafts_support import (
     store_other_movement,
     with_plan,
 )
-from tests.contracts.escort.summary.records_support import ABROAD, NOW, UCR, movement
+from tests.contracts.verdict.records_support import ABROAD, NOW, UCR, movement
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import HOUR, T
 

@@ -9,8 +9,8 @@ from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_IMPORTS_KEP
 from comity._contracts.declaration.consignment_record import Consignment
 from comity._contracts.declaration.export_trucks import shipped_g
 from comity._contracts.declaration.record import ListedGoods
-from comity._contracts.escort.summary.later_events import of_declaration
-from tests.contracts.escort.summary.imports_support import (
+from comity._contracts.verdict.later_events import of_declaration
+from tests.contracts.verdict.imports_support import (
     CANCELLED,
     EXAMINED,
     OTHER_TRUCK,
@@ -19,7 +19,7 @@ from tests.contracts.escort.summary.imports_support import (
     export,
     imported,
 )
-from tests.contracts.escort.summary.records_support import AFTER, BEFORE, NOW, STATEMENT, names, note
+from tests.contracts.verdict.records_support import AFTER, BEFORE, NOW, STATEMENT, names, note
 from tests.support.harnesses.memory_post import MACHINES, T
 
 

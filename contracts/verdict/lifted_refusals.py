@@ -17,8 +17,8 @@ from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.v6.refusals import REFUSING_REASON_CODES
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.table import classified
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import classified
 from comity._ledger.statement import Statement
 
 

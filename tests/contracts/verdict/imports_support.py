@@ -4,7 +4,7 @@ from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.consignment_record import Consignment
 from comity._contracts.declaration.record import content_of
 from comity._ledger.cbor import encode
-from tests.contracts.escort.summary.records_support import NOW, STATEMENT, UCR, crossing
+from tests.contracts.verdict.records_support import NOW, STATEMENT, UCR, crossing
 from tests.support.harnesses.memory_post import CN, MACHINES, T, present
 
 TRUCK, OTHER_TRUCK = "first", "second"

@@ -9,10 +9,10 @@ from comity._contracts.escort.additions import UNATTESTED
 from comity._contracts.escort.alarms import alarm_state_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, Reading
-from comity._contracts.escort.summary.movement import MovementSummary, added_up, summarise
-from comity._contracts.escort.summary.witnesses import witnessed_facts
-from comity._contracts.escort.timeline_views import timeline_view
+from comity._contracts.escort_views.timeline import timeline_view
 from comity._contracts.kernel.plain_view import hex_view
+from comity._contracts.verdict.movement import MovementSummary, added_up, summarise
+from comity._contracts.verdict.witnesses import witnessed_facts
 from comity._contracts.view_types.movement import (
     AccountEntryView,
     BalanceView,

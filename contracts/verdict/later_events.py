@@ -53,12 +53,12 @@ from comity._contracts.declaration.record import CLEARED, INVALIDATED, SUSPENDED
 from comity._contracts.escort.account import Entry
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.documents import of_documents
-from comity._contracts.escort.summary.imports import of_imports
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.notes import Note
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.documents import of_documents
+from comity._contracts.verdict.imports import of_imports
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import classified
 
 
 def judge_later_events(

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from comity._contracts.escort.additions import WeatherGain
-from comity._contracts.escort.summary.remark import verdict_of
-from comity._contracts.escort.summary.remarks import of_breaches, of_movement, of_statements, of_suspension
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
-from tests.contracts.escort.summary.records_support import (
+from comity._contracts.verdict.remark import verdict_of
+from comity._contracts.verdict.remarks import of_breaches, of_movement, of_statements, of_suspension
+from tests.contracts.verdict.records_support import (
     HOME,
     NOW,
     OTHER_UCR,

@@ -20,9 +20,13 @@ from comity._contracts.escort.holds import unruled_handover, was_held_at, was_su
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.special_cases import specific_kind
-from comity._contracts.escort.summary.cures import is_resolved, last_delivery_ruling
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.table import (
+from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTED, Note
+from comity._contracts.official_documents.indexes import movement_index_key
+from comity._contracts.official_documents.write_offs import uses_key
+from comity._contracts.verdict.cures import is_resolved, last_delivery_ruling
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import (
     DECISIONS,
     FLAGS,
     ORDINARY,
@@ -31,11 +35,7 @@ from comity._contracts.escort.summary.table import (
     UNKNOWN_VALUE,
     classified,
 )
-from comity._contracts.escort.summary.witnesses import unwitnessed_remarks, without_placeholder
-from comity._contracts.escort.timeline import BREACH, JOURNEY, Finding, Timeline
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RETRACTED, Note
-from comity._contracts.official_documents.indexes import movement_index_key
-from comity._contracts.official_documents.write_offs import uses_key
+from comity._contracts.verdict.witnesses import unwitnessed_remarks, without_placeholder
 from comity._ledger.statement import Statement
 
 

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._contracts.escort.summary.documents import CHANGES_KEPT, _of_use, of_documents, of_used_document
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.record import load_document
-from tests.contracts.escort.summary.records_support import (
+from comity._contracts.verdict.documents import CHANGES_KEPT, _of_use, of_documents, of_used_document
+from tests.contracts.verdict.records_support import (
     ABROAD,
     AFTER,
     BEFORE,

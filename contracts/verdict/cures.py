@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from comity._contracts.escort.summary.table import TOPICS
 from comity._contracts.escort.timeline import BREACH, CONFIRMED, LOST, MISREAD, OF_VEHICLE, Finding, Ruling, Timeline
+from comity._contracts.verdict.table import TOPICS
 
 # A container is not among these. An officer can confirm a swapped one only by recording it, which must not excuse it.
 _AMENDED_FIELDS = {"vehicle": "vehicle", "trailer": "trailer", "seal_unknown": "seals"}

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.summary.movement import MovementSummary, added_up
 from comity._contracts.escort.timeline import MISSING, PLANNED, RETURNED
+from comity._contracts.verdict.movement import MovementSummary, added_up
 
 
 class DeclarationSummary(NamedTuple):

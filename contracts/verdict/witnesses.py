@@ -41,11 +41,11 @@ from typing import NamedTuple
 from comity._contracts.escort.additions import ATTESTED
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.crossing import crossing_time_ms
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.table import classified
 from comity._contracts.escort.timeline import MAX_READINGS_KEPT, MISREAD, Reading, Timeline
 from comity._contracts.event_traits import events_with
+from comity._contracts.verdict.crossing import crossing_time_ms
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.table import classified
 
 BOTH = "both"
 DEPARTURE = "departure"

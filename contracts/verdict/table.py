@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from comity._contracts.escort.finding_kinds import FINDING_ROWS
-from comity._contracts.escort.summary.remark import Remark, Severity
+from comity._contracts.verdict.remark import Remark, Severity
 
 CRITICAL, MAJOR, MINOR, PENDING, NOT_SHOWN, NOTICE = Severity
 ORDINARY = None  # needs no remark

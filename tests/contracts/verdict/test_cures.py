@@ -2,9 +2,9 @@
 
 import pytest
 
-from comity._contracts.escort.summary.cures import is_correction, is_resolved
 from comity._contracts.escort.timeline import Removal
-from tests.contracts.escort.summary.records_support import (
+from comity._contracts.verdict.cures import is_correction, is_resolved
+from tests.contracts.verdict.records_support import (
     AFTER,
     BEFORE,
     OTHER_STATEMENT,

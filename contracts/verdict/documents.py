@@ -7,9 +7,6 @@ from dataclasses import replace
 
 from comity._contracts.declaration.export_trucks import is_far_beyond
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.remarks import document_row_keys, not_shown, of_dropped_notes
-from comity._contracts.escort.summary.table import classified
 from comity._contracts.kernel.notes import Note, notes_of
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents import kinds
@@ -31,6 +28,9 @@ from comity._contracts.official_documents.record import (
 )
 from comity._contracts.official_documents.standing import CHANGES_KEPT
 from comity._contracts.official_documents.write_offs import FINISHED_KEPT, movement_documents, uses_key
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.remarks import document_row_keys, not_shown, of_dropped_notes
+from comity._contracts.verdict.table import classified
 
 APPROVALS = (kinds.PRODUCER, kinds.DECLARANT, kinds.CARRIER)
 _ENDS = (EXPIRED, REPLACED)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._contracts.escort.summary.movement import summarise
+from comity._contracts.verdict.movement import summarise
 from tests.support.harnesses.memory_post import AGRO, GATE, KZ
 
 pytestmark = pytest.mark.first_version(7)

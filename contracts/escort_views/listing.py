@@ -14,7 +14,6 @@ from comity._contracts.escort.rules.listed_producers import has_unclear_producer
 from comity._contracts.escort.rules.scales import scale_key
 from comity._contracts.escort.rules.second_source import withdrawn_sources
 from comity._contracts.escort.rules.versions import rules_in_force
-from comity._contracts.escort.summary.next_steps import LIFT_STOP, next_tasks
 from comity._contracts.escort.timeline import CLOSED, ENDED
 from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.record import authorities
@@ -25,6 +24,7 @@ from comity._contracts.kernel.recall_notes import notes_with_own_task, recall_ta
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant
 from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of
+from comity._contracts.verdict.next_steps import LIFT_STOP, next_tasks
 
 _AT_A_POST = (PLANNED, OFFERED)
 # Since this version, an officer may sign in the place of a gate.

@@ -2,8 +2,8 @@
 
 import pytest
 
-from comity._contracts.escort.summary.next_steps import next_steps
-from tests.contracts.escort.summary.records_support import ABROAD, HOME, finding, movement, proposal
+from comity._contracts.verdict.next_steps import next_steps
+from tests.contracts.verdict.records_support import ABROAD, HOME, finding, movement, proposal
 from tests.support.harnesses.memory_post import SILK
 
 ANSWER = ("answer", HOME)

@@ -4,15 +4,15 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.escort.summary.witnesses import (
+from comity._contracts.escort.timeline import MAX_READINGS_KEPT
+from comity._contracts.verdict.witnesses import (
     equipment_at,
     observations_of,
     unwitnessed_remarks,
     without_placeholder,
     witnessed_facts,
 )
-from comity._contracts.escort.timeline import MAX_READINGS_KEPT
-from tests.contracts.escort.summary.records_support import (
+from tests.contracts.verdict.records_support import (
     BEFORE,
     NOW,
     OTHER_STATEMENT,

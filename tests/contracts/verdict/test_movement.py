@@ -2,11 +2,11 @@
 
 import pytest
 
-from comity._contracts.escort.summary.crossing import crossing_time_ms, vehicle_at
-from comity._contracts.escort.summary.declaration import summarise_declaration
-from comity._contracts.escort.summary.movement import summarise
 from comity._contracts.escort.timeline import Lot, Part, Removal
-from tests.contracts.escort.summary.records_support import (
+from comity._contracts.verdict.crossing import crossing_time_ms, vehicle_at
+from comity._contracts.verdict.declaration import summarise_declaration
+from comity._contracts.verdict.movement import summarise
+from tests.contracts.verdict.records_support import (
     AFTER,
     BEFORE,
     NOW,

@@ -112,9 +112,9 @@ from comity._contracts.declaration.import_conflicts import import_conflicts
 from comity._contracts.declaration.import_decisions import Concern, decisions_on
 from comity._contracts.declaration.procedure_marks import RELEASED_STATES, RELEASING, procedure_of
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.escort.summary.remark import Remark
-from comity._contracts.escort.summary.remarks import not_shown
-from comity._contracts.escort.summary.table import classified
+from comity._contracts.verdict.remark import Remark
+from comity._contracts.verdict.remarks import not_shown
+from comity._contracts.verdict.table import classified
 
 
 def of_imports(record: Declaration, mrn: str | None, predecessors: Collection[int] = ()) -> Iterator[Remark]:

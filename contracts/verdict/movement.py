@@ -30,11 +30,6 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort.account import CROSSED, STATUSES, Entry, account_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.summary import remarks
-from comity._contracts.escort.summary.crossing import crossing_time_ms, vehicle_at
-from comity._contracts.escort.summary.later_events import judge_later_events
-from comity._contracts.escort.summary.next_steps import next_steps
-from comity._contracts.escort.summary.remark import Remark, worst_first
 from comity._contracts.escort.timeline import (
     DELIVERED,
     MISSING,
@@ -45,6 +40,11 @@ from comity._contracts.escort.timeline import (
     Timeline,
 )
 from comity._contracts.kernel.working_set import StateView, WorkingSet
+from comity._contracts.verdict import remarks
+from comity._contracts.verdict.crossing import crossing_time_ms, vehicle_at
+from comity._contracts.verdict.later_events import judge_later_events
+from comity._contracts.verdict.next_steps import next_steps
+from comity._contracts.verdict.remark import Remark, worst_first
 from comity._contracts.view_types.common import PendingView
 
 PLACES = (*STATUSES, states.SENT_BACK)
