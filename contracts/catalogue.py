@@ -29,24 +29,24 @@ EXAMPLES = ("phytosanitary",)
 
 def _declaration_4() -> Contract:
     # A declaration acts on its movements, but its folder must not import `escort`.
-    from comity._contracts.declaration.v4.contract import declaration_4
+    from comity._contracts.declaration.history.v4 import declaration_4
     from comity._contracts.escort.rules import queries as movements
 
     return declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow)
 
 
 def _declaration_5() -> Contract:
-    from comity._contracts.declaration.v5.contract import declaration_5
+    from comity._contracts.declaration.history.v5 import declaration_5
     from comity._contracts.escort.rules import queries as movements
 
     return declaration_5(_declaration_4(), movements.carries_declaration)
 
 
 def _declaration_6() -> Contract:
-    from comity._contracts.declaration.v4.contract import declaration_4
-    from comity._contracts.declaration.v5.contract import declaration_5
-    from comity._contracts.declaration.v6.contract import declaration_6
-    from comity._contracts.declaration.v6.retraction import with_retraction
+    from comity._contracts.declaration.contract import declaration_6
+    from comity._contracts.declaration.history.v4 import declaration_4
+    from comity._contracts.declaration.history.v5 import declaration_5
+    from comity._contracts.declaration.rules.notes import with_retraction
     from comity._contracts.escort.rules import queries as movements
 
     base = declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow_and_carry)
@@ -56,20 +56,20 @@ def _declaration_6() -> Contract:
 
 # Where each version is defined, as `module:name` below `comity._contracts`.
 _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
-    ("registry", 1): "registry.v1_2.contract:REGISTRY",
-    ("registry", 2): "registry.v1_2.contract:REGISTRY_2",
-    ("registry", 3): "registry.v3.contract:REGISTRY_3",
-    ("registry", 4): "registry.v4.contract:REGISTRY_4",
-    ("registry", 5): "registry.v5:REGISTRY_5",
-    ("declaration", 1): "declaration.v1.contract:DECLARATION",
-    ("declaration", 2): "declaration.v2.contract:DECLARATION_2",
-    ("declaration", 3): "declaration.v3.contract:DECLARATION_3",
+    ("registry", 1): "registry.contract:REGISTRY",
+    ("registry", 2): "registry.contract:REGISTRY_2",
+    ("registry", 3): "registry.history.v3:REGISTRY_3",
+    ("registry", 4): "registry.history.v4:REGISTRY_4",
+    ("registry", 5): "registry.history.v5:REGISTRY_5",
+    ("declaration", 1): "declaration.history.v1:DECLARATION",
+    ("declaration", 2): "declaration.history.v2:DECLARATION_2",
+    ("declaration", 3): "declaration.history.v3:DECLARATION_3",
     ("declaration", 4): _declaration_4,
     ("declaration", 5): _declaration_5,
     ("declaration", 6): _declaration_6,
-    ("escort", 1): "escort.v1_2.contract:ESCORT",
-    ("escort", 2): "escort.v1_2.contract:ESCORT_2",
-    ("escort", 3): "escort.v3.contract:ESCORT_3",
+    ("escort", 1): "escort.history.v1_2.contract:ESCORT",
+    ("escort", 2): "escort.history.v1_2.contract:ESCORT_2",
+    ("escort", 3): "escort.history.v3.contract:ESCORT_3",
     ("escort", 4): "escort.rules.definition:ESCORT_4",
     ("escort", 5): "escort.rules.definition:ESCORT_5",
     ("escort", 6): "escort.rules.definition:ESCORT_6",
@@ -78,15 +78,15 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("escort", 9): "escort.rules.definition:ESCORT_9",
     ("escort", 10): "escort.rules.definition:ESCORT_10",
     ("escort", 11): "escort.rules.definition:ESCORT_11",
-    ("governance", 1): "governance.v1_3.contract:GOVERNANCE",
-    ("governance", 2): "governance.v1_3.contract:GOVERNANCE_2",
-    ("governance", 3): "governance.v1_3.contract:GOVERNANCE_3",
-    ("governance", 4): "governance.v4.contract:GOVERNANCE_4",
-    ("governance", 5): "governance.v5:GOVERNANCE_5",
-    ("document", 1): "document.v1.contract:DOCUMENT",
-    ("document", 2): "document.v2:DOCUMENT_2",
-    ("document", 3): "document.v3:DOCUMENT_3",
-    ("document", 4): "document.v4:DOCUMENT_4",
+    ("governance", 1): "governance.contract:GOVERNANCE",
+    ("governance", 2): "governance.contract:GOVERNANCE_2",
+    ("governance", 3): "governance.contract:GOVERNANCE_3",
+    ("governance", 4): "governance.history.v4:GOVERNANCE_4",
+    ("governance", 5): "governance.history.v5:GOVERNANCE_5",
+    ("document", 1): "document.contract:DOCUMENT",
+    ("document", 2): "document.history.v2:DOCUMENT_2",
+    ("document", 3): "document.history.v3:DOCUMENT_3",
+    ("document", 4): "document.history.v4:DOCUMENT_4",
     ("trip", 1): "trip.v1:TRIP",
     ("trip", 2): "trip.v2:TRIP_2",
     ("trip", 3): "trip.v3:TRIP_3",
@@ -95,8 +95,8 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("equipment", 3): "equipment.v3:EQUIPMENT_3",
     ("weather", 1): "weather.v1:WEATHER",
     ("weather", 2): "weather.v2:WEATHER_2",
-    ("phytosanitary", 1): "phytosanitary.v1:PHYTOSANITARY",
-    ("phytosanitary", 2): "phytosanitary.v2:PHYTOSANITARY_2",
+    ("phytosanitary", 1): "examples.phytosanitary.v1:PHYTOSANITARY",
+    ("phytosanitary", 2): "examples.phytosanitary.v2:PHYTOSANITARY_2",
 }
 
 
@@ -161,9 +161,3 @@ def read_record(name: str, raw: bytes) -> tuple[RecordType[Any], Any]:
             return record, record.decode(raw)
     record = CONTRACTS[name, oldest].record
     return record, record.decode(raw)
-
-
-def kind_parts(kind: str) -> tuple[str, str]:
-    """Split a statement kind such as `escort.plan` into contract name and event."""
-    name, _, event = kind.partition(".")
-    return name, event

@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, newest_first
+from comity._contracts.catalogue import CONTRACTS, contract_of, newest_first
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.kernel.identify import require_canonical
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError, Schema
 from comity._ledger import cbor

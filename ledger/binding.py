@@ -10,7 +10,7 @@ bounds.
 The tag commits to the genesis record, because a rehearsal may share the origin. A new claim would break existing
 verifiers, and a fixed prefix would leave no room for a nonce.
 
-Does not: decide who must bind; `contracts.governance.v4.binding` does.
+Does not: decide who must bind; `contracts.governance.binding` does.
 """
 
 from __future__ import annotations

@@ -14,7 +14,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from typing import Any, TypeVar
 
-from comity._contracts.escort.base.fields import MAX_SPEED_MM_S, MAX_TIME_MS
+from comity._contracts.escort.payloads.fields import MAX_SPEED_MM_S, MAX_TIME_MS
 from comity._contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE_UDEG
 
 MAX_MESSAGE_BYTES = 1024 * 1024

@@ -12,7 +12,7 @@ from typing import Any
 from comity._api.client.sender.database import OutboxLocked
 from comity._api.client.sender.files import with_files
 from comity._api.client.sender.queue import POSITION, Queue, path_of
-from comity._contracts.escort.base.fields import MAX_BATCH_FIXES
+from comity._contracts.escort.payloads.fields import MAX_BATCH_FIXES
 from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry
 from comity._contracts.payloads import validate_subject
 from comity._ledger.atomic_files import PRIVATE_FILE_MODE, lock_exclusively, sync

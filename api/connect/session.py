@@ -29,7 +29,7 @@ from comity._api.documents.formats.codes import CodeTables
 from comity._api.documents.formats.ucr import secret_of
 from comity._api.protocol.required_versions import FREIGHT_CONTRACTS, check_required_versions, versions_in_force
 from comity._api.runtime.program_metrics import export_signer
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.machine import SYSTEM
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import Participant

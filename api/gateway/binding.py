@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem, problem_from_rejection
-from comity._contracts.governance.v4.binding import other_ledger_detail
+from comity._contracts.governance.binding import other_ledger_detail
 from comity._contracts.kernel.outcome import Outcome
 from comity._ledger.binding import genesis_sha256_of, is_bound_elsewhere
 from comity._ledger.statement import Statement

@@ -27,10 +27,10 @@ from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Rejected, Unavailable
 from comity._api.protocol.early import is_early
 from comity._api.protocol.problems import Problem, problem_from_rejection
-from comity._contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, kind_parts, read_record
+from comity._contracts.catalogue import CONTRACT_NAMES, CONTRACTS, contract_of, read_record
 from comity._contracts.escort.rules.terminals import YARD_EVENTS
 from comity._contracts.execute import contract_key
-from comity._contracts.kernel.machine import ABSENT, TERMINAL
+from comity._contracts.kernel.machine import ABSENT, TERMINAL, kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.queries.allowed_actions import allowed_actions
 from comity._contracts.queries.work import LISTINGS

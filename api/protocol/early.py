@@ -10,11 +10,11 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts
+from comity._contracts.catalogue import CONTRACTS, contract_of
 from comity._contracts.declaration.record import ACCEPTED, LODGED, REGISTERED
 from comity._contracts.escort import record as escort
 from comity._contracts.event_traits import events_with
-from comity._contracts.kernel.machine import Machine
+from comity._contracts.kernel.machine import Machine, kind_parts
 from comity._contracts.kernel.outcome import Outcome
 
 _REOPEN, _RESULT = "reopen", "control_result"

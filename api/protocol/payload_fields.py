@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACTS, kind_parts
+from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.payloads import SCHEMAS
 
 

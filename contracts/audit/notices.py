@@ -13,8 +13,8 @@ from comity._contracts.audit.completed_rulings import RESOLVE, completed_ruling,
 from comity._contracts.audit.recall_notices import RECALL_KINDS, recall_notices
 from comity._contracts.declaration.freed_trucks import ends_unlisted_refusal, freed_trucks
 from comity._contracts.declaration.import_coverage import is_import_statement
+from comity._contracts.declaration.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.declaration.record import Declaration, load_declaration
-from comity._contracts.declaration.v6.open_refusals import OPEN_REFUSAL_PREFIX
 from comity._contracts.equipment.subjects import unescape_plate
 from comity._contracts.escort.alarms import alarm_source, alarm_state, may_record_lift
 from comity._contracts.escort.changeover import timeline_of

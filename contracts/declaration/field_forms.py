@@ -6,6 +6,16 @@ import re
 
 from comity._contracts.kernel.identifiers import IdentifierError, parse_hs
 
+SEALED_GROUPS = {
+    "prices": ("value", "valuation", "goods/value", "goods/valuation"),
+    "parties": ("consignor", "consignee", "parties"),
+    "vehicles": ("vehicles",),
+    "national_fields": ("national_fields", "goods/national_fields"),
+    "documents": ("documents",),
+    "description": ("goods/description",),
+    "specification": ("goods/specification",),
+}
+
 # Fields of a content, and of a goods item, that may be replaced by a commitment. Documents are sealed one by one.
 SEALABLE_FIELDS = ("consignor", "consignee", "value", "parties", "valuation", "vehicles", "national_fields")
 SEALABLE_ITEM_FIELDS = ("description", "value", "specification", "valuation", "national_fields")

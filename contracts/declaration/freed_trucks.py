@@ -10,7 +10,7 @@ from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.v5.imports import assigned_import
+from comity._contracts.declaration.rules.import_trucks import assigned_import
 
 
 def freed_trucks(before: Declaration, after: Declaration) -> list[str]:

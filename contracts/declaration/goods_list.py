@@ -31,12 +31,12 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from comity._contracts.declaration.commitments import MAX_OPENINGS, SALT_BYTES, Salts
+from comity._contracts.declaration.content_payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
+from comity._contracts.declaration.content_rules import consistency_fault, item_inconsistency
 from comity._contracts.declaration.content_schemas import COMMITMENT, GOODS_ITEM_2, MAX_GOODS_ITEMS, MAX_LISTED_ITEMS
 from comity._contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.list_summary import summarize
 from comity._contracts.declaration.record import is_version_2_content
-from comity._contracts.declaration.v3.content_rules import consistency_fault, item_inconsistency
-from comity._contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
 from comity._contracts.kernel.schema import PayloadError, Schema, list_of, map_of
 from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import Malformed, Misuse, Untrue

@@ -16,8 +16,8 @@ from comity._contracts.declaration.import_coverage import (
     releases_of,
     stated_mass_g,
 )
+from comity._contracts.declaration.open_refusals import may_refuse
 from comity._contracts.declaration.record import Declaration, load_declaration, number_key
-from comity._contracts.declaration.v6.open_refusals import may_refuse
 from comity._contracts.kernel.notes import RETRACTED
 from comity._contracts.kernel.working_set import WorkingSet
 

@@ -45,6 +45,7 @@ from comity._contracts.declaration.additions import (
     RELEASED_ON_GUARANTEE,
     ImportDeclaration,
 )
+from comity._contracts.declaration.open_refusals import may_refuse
 from comity._contracts.declaration.procedure_marks import (
     BACK_TO_STORAGE,
     FROM_STORAGE,
@@ -61,7 +62,6 @@ from comity._contracts.declaration.procedure_marks import (
 )
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.v6.open_refusals import may_refuse
 
 _DESCRIPTIONS = {
     STORAGE: "entry into a warehouse or a free zone",

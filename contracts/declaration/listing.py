@@ -17,7 +17,7 @@ from comity._contracts.declaration.import_coverage import (
 from comity._contracts.declaration.note_retraction import retraction_tasks
 from comity._contracts.declaration.record import CLEARED, Declaration
 from comity._contracts.declaration.views import declaration_tasks
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, SYSTEM
 from comity._contracts.kernel.notes import note_tasks

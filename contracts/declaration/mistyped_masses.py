@@ -11,11 +11,10 @@ from contextlib import suppress
 from typing import Any
 
 from comity._contracts.declaration.comparison import declared_totals
+from comity._contracts.declaration.content_payloads import CONTENT_3, IMPORT_FIGURES
+from comity._contracts.declaration.content_rules import Fault
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
-from comity._contracts.declaration.v3.content_rules import Fault
-from comity._contracts.declaration.v3.payloads import CONTENT_3, IMPORT_FIGURES
 from comity._contracts.kernel.identifiers import MAX_MASS_G
-from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
 
@@ -32,26 +31,14 @@ def mistyped_mass(kind: str, payload: Mapping[Any, Any]) -> Fault | None:
     with suppress(PayloadError):  # the contract rejects such a payload, and says why
         if isinstance(payload.get("content"), dict):
             CONTENT_3.check("content", payload["content"])
-            return _content_fault(payload["content"])
+            return content_mass_fault(payload["content"])
         if isinstance(payload.get("figures"), dict):
             IMPORT_FIGURES.check("figures", payload["figures"])
-            return _import_fault(payload["figures"])
+            return import_mass_fault(payload["figures"])
     return None
 
 
-@refuses(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, Outcome.DECLARATION_LIMIT_REACHED)
-def masses_are_possible(ctx: Context) -> Outcome | None:
-    """Quantities weigh at most twice the gross mass, and 1 kg more for each item. An import's total fits `mass_g`."""
-    if "content" in ctx.payload and (fault := _content_fault(ctx.payload["content"])):
-        _, ctx.detail = fault
-        return Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
-    if "figures" in ctx.payload and (fault := _import_fault(ctx.payload["figures"])):
-        _, ctx.detail = fault
-        return Outcome.DECLARATION_LIMIT_REACHED
-    return None
-
-
-def _content_fault(content: Mapping[str, Any]) -> Fault | None:
+def content_mass_fault(content: Mapping[str, Any]) -> Fault | None:
     gross_g = content["gross_mass_g"]
     if "goods" in content:
         item_count = len(content["goods"])
@@ -68,7 +55,7 @@ def _content_fault(content: Mapping[str, Any]) -> Fault | None:
     return None
 
 
-def _import_fault(figures: Mapping[str, Any]) -> Fault | None:
+def import_mass_fault(figures: Mapping[str, Any]) -> Fault | None:
     total = ("figures.goods: the net masses together", sum(map(_mass_g, figures["goods"])))
     for field, mass_g in (*_item_masses("figures", figures["goods"]), total):
         if mass_g > MAX_MASS_G:

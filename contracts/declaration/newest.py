@@ -4,11 +4,10 @@ A new version changes the imports here and nowhere else. Contracts and stored fo
 name a version, because their behaviour may not change with the next one.
 """
 
-from comity._contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault, mass_fault
-from comity._contracts.declaration.v3.payloads import CONTENT_3 as CONTENT
-from comity._contracts.declaration.v3.payloads import DOCUMENT_3 as DOCUMENT
-from comity._contracts.declaration.v3.payloads import GOODS_ITEM_3 as GOODS_ITEM
-from comity._contracts.declaration.v3.payloads import (
+from comity._contracts.declaration.content_payloads import CONTENT_3 as CONTENT
+from comity._contracts.declaration.content_payloads import DOCUMENT_3 as DOCUMENT
+from comity._contracts.declaration.content_payloads import GOODS_ITEM_3 as GOODS_ITEM
+from comity._contracts.declaration.content_payloads import (
     IMPORT_FIGURES,
     IMPORT_SCHEMAS,
     MAX_DESCRIPTION_CHARS,
@@ -16,8 +15,9 @@ from comity._contracts.declaration.v3.payloads import (
     MAX_NATIONAL_FIELDS,
     MAX_QUANTITIES,
 )
-from comity._contracts.declaration.v5.imports import MAX_MOVEMENTS_NAMED
-from comity._contracts.declaration.v6.sealed_groups import SEALED_GROUPS
+from comity._contracts.declaration.content_rules import Fault, consistency_fault, figures_fault, mass_fault
+from comity._contracts.declaration.field_forms import SEALED_GROUPS
+from comity._contracts.declaration.payloads import MAX_MOVEMENTS_NAMED
 
 IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
 

@@ -35,7 +35,7 @@ from comity._contracts.registry.withdrawn_signers import withdrawal_of
 
 Notes = tuple[Note, ...]
 
-# `declaration.v3.crossings.noting_excess` stores this text, and released contracts never change it.
+# `declaration.rules.exits.noting_excess` stores this text, and released contracts never change it.
 EXCESS_NOTE = re.compile(r"version ([0-9]+) declares [0-9]+ g less than has left or is under way")
 RETRACT_NOTE = Schema(
     (

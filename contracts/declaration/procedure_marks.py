@@ -16,6 +16,8 @@ from comity._contracts.declaration.additions import (
 )
 from comity._contracts.kernel.working_set import decode_part
 
+REFUSING_REASON_CODES = ("health", "goods_differ")
+
 RELEASE = "release"
 STORAGE = "storage"
 FROM_STORAGE = "from_storage"

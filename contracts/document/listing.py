@@ -9,7 +9,7 @@ from comity._contracts.declaration.views import declaration_tasks
 from comity._contracts.document.recall import sides_to_tell
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.reservations import NOT_STARTED, UNDER_WAY, reservation_status
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import AGENCY, OFFICER, SYSTEM
 from comity._contracts.kernel.notes import note_tasks, notes_of

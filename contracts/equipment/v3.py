@@ -8,7 +8,7 @@ from typing import cast
 
 from comity._contracts.equipment.record import Equipment
 from comity._contracts.equipment.v2 import EQUIPMENT_2
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.listing import Listing, Task
 from comity._contracts.kernel.machine import OFFICER, Context, Machine, refuses
 from comity._contracts.kernel.outcome import Outcome

@@ -20,7 +20,7 @@ from dataclasses import asdict, dataclass
 from itertools import pairwise
 from typing import NamedTuple, cast
 
-from comity._contracts.escort.base.fields import MAX_BATCH_FIXES, MAX_SPEED_MM_S, MAX_TIME_MS
+from comity._contracts.escort.payloads.fields import MAX_BATCH_FIXES, MAX_SPEED_MM_S, MAX_TIME_MS
 from comity._contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE_UDEG
 from comity._ledger.cbor import decode, encode
 from comity._ledger.errors import Malformed, Misuse, Untrue

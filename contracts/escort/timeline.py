@@ -21,6 +21,9 @@ from comity._contracts.escort.finding_kinds import FINDING_ROWS
 from comity._contracts.kernel.notes import Note
 from comity._ledger.cbor import decode, encode, encode_sequence, head
 
+# Units that are measured rather than counted. A count has no tolerance.
+MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
+
 # Entries kept per list: the first half and the latest half. With the shortened texts, they keep a record within the
 # limit of the state whatever is sent, so that it can always be ended. The log has everything in full.
 MAX_STEPS_KEPT = 128

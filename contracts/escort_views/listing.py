@@ -13,10 +13,9 @@ from comity._contracts.escort.record import OFFERED, PLANNED, STARTED, Movement
 from comity._contracts.escort.rules.listed_producers import has_unclear_producers
 from comity._contracts.escort.rules.scales import scale_key
 from comity._contracts.escort.rules.second_source import withdrawn_sources
-from comity._contracts.escort.rules.versions import rules_in_force
 from comity._contracts.escort.timeline import CLOSED, ENDED
-from comity._contracts.governance.changes import contract_version
-from comity._contracts.governance.record import authorities
+from comity._contracts.escort.versions import rules_in_force
+from comity._contracts.governance.record import authorities, contract_version
 from comity._contracts.kernel.listing import Listing, Summary, Task
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.notes import note_tasks, notes_of

@@ -29,6 +29,7 @@ from comity._contracts.governance.record import (
     CONTRACT_LIST,
     Change,
     authorities,
+    contract_version,
     last_change_key,
     load_proposal,
     network_hash,
@@ -50,6 +51,7 @@ from comity._contracts.kernel.released_tables import KEY_ALGORITHMS_1
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import (
     ACTIVE,
+    MAX_KEYS,
     REVOKED,
     EnrolledKey,
     Participant,
@@ -59,7 +61,6 @@ from comity._contracts.registry.record import (
     load_participant,
     participant_key,
 )
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import EDDSA, PublicKey
 from comity._ledger.cbor import encode
 from comity._ledger.errors import Malformed, Misuse
@@ -261,12 +262,6 @@ def _replacement_refusal(present: object, change: Fields) -> Outcome | None:
 
 
 # Contracts.
-
-
-def contract_version(working: WorkingSet, name: str) -> int:
-    """Return the version of a contract that is in force, or 0 if the network does not use it."""
-    row = working.row(f"contract/{name}")
-    return 0 if row is None else int(row[0])
 
 
 def _contract_refusal(ctx: Context, change: Fields) -> Outcome | None:

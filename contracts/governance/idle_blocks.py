@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from comity._contracts.governance.changes import contract_version
-from comity._contracts.governance.record import schedule
+from comity._contracts.governance.record import contract_version, schedule
 from comity._contracts.kernel.parameters import read_parameters
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 

@@ -1,6 +1,6 @@
 """The register of legal bases that a recognition may cite: agreement, article, and the dates from which it applies.
 
-Both authorities add and remove entries (`contracts.governance.v1_3.contract`).
+Both authorities add and remove entries (`contracts.governance.contract`).
 
 Guarantees: until the register gets its first entry, any basis may be cited. After that, a recognition must cite an
 entry with its date, and not before that date. Removing an entry leaves earlier recognitions valid.

@@ -173,3 +173,9 @@ def put_open(working: WorkingSet, names: tuple[str, ...]) -> None:
 
 def put_schedule(working: WorkingSet, waiting: tuple[tuple[int, str], ...]) -> None:
     working.put(SCHEDULE, tuple(value for entry in waiting for value in entry) or None)
+
+
+def contract_version(working: WorkingSet, name: str) -> int:
+    """Return the version of a contract that is in force, or 0 if the network does not use it."""
+    row = working.row(f"contract/{name}")
+    return 0 if row is None else int(row[0])

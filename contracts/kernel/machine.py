@@ -245,3 +245,9 @@ class Contract:
     sources: tuple[str, ...] = ()  # the conventions and standards that define the procedure
     codes: Mapping[str, Any] = field(default_factory=dict)  # the rule for each code that statements may carry
     listing: Listing | None = None  # who acts next, and how records are listed and found
+
+
+def kind_parts(kind: str) -> tuple[str, str]:
+    """Split a statement kind such as `escort.plan` into contract name and event."""
+    name, _, event = kind.partition(".")
+    return name, event

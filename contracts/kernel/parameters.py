@@ -2,7 +2,7 @@
 
 Each is a record `parameter/<name>` with `[format, value]`. The genesis state contains those in `GENESIS_PARAMETERS` and
 those that the genesis record names; all others use their default. They are changed through
-`contracts.governance.v1_3.contract`. A genesis record or proposal with an unknown name or an out-of-range value is not
+`contracts.governance.contract`. A genesis record or proposal with an unknown name or an out-of-range value is not
 accepted.
 
 Never change the name, limits or default of a released parameter: two releases would decide the same proposal

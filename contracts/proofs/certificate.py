@@ -58,10 +58,10 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
 
-from comity._contracts.catalogue import kind_parts
 from comity._contracts.escort.record import decode_movement
 from comity._contracts.escort.timeline import NO_SUPPLEMENT
 from comity._contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.working_set import UnreadableRecord
 from comity._contracts.proofs.crossing_history import DECLARATION, ESCORT, is_certificate_kind
 from comity._ledger.cbor import decode, encode

@@ -20,14 +20,14 @@ from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACTS, kind_parts
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import record as d
 from comity._contracts.declaration.newest import IMPORT_EVENTS
 from comity._contracts.escort import record as escort
+from comity._contracts.escort.history.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.incidents import SAME as CONSEQUENCE_SAME
-from comity._contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
-from comity._contracts.kernel.machine import ABSENT
+from comity._contracts.kernel.machine import ABSENT, kind_parts
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload
 from comity._ledger.errors import Untrue

@@ -70,7 +70,7 @@ from comity._ledger.tlog.note import NoteSigner, is_key_name
 from comity._ledger.tlog.policy import Policy
 
 MAX_PASS_BYTES = 16 * 1024
-# Copied from `contracts.escort.base.fields`, `contracts.kernel.parameters`, `contracts.escort.record` and
+# Copied from `contracts.escort.payloads.fields`, `contracts.kernel.parameters`, `contracts.escort.record` and
 # `contracts.declaration.record`, so that a gate starts quickly without importing them. A test keeps them equal.
 MAX_DECLARATIONS, MAX_CONTAINERS, MAX_SEALS = 20, 10, 32
 MAX_PASS_MINUTES = 1_440

@@ -25,7 +25,6 @@ from comity._contracts.escort.rules.outage import note_arrival
 from comity._contracts.escort.rules.quantities import goods_permille, scale_floor_g
 from comity._contracts.escort.rules.readings import record_reading
 from comity._contracts.escort.rules.vehicle_mass import last_weighing, road_times_ms
-from comity._contracts.escort.rules.versions import VERSION_7, rules_in_force
 from comity._contracts.escort.timeline import (
     GRAMS,
     PHASE_OF,
@@ -36,6 +35,7 @@ from comity._contracts.escort.timeline import (
     Supplement,
     Timeline,
 )
+from comity._contracts.escort.versions import VERSION_7, rules_in_force
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key, read_parameters
 from comity._contracts.kernel.working_set import WorkingSet

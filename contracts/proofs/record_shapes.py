@@ -20,7 +20,7 @@ from typing import Any
 from comity._contracts.declaration import additions, newest
 from comity._contracts.declaration import record as declaration
 from comity._contracts.declaration.consignment_record import Consignment
-from comity._contracts.document.v1.payloads import DESCRIPTIVE_FIELDS
+from comity._contracts.document.payloads import DESCRIPTIVE_FIELDS
 from comity._contracts.escort import additions as escort_additions
 from comity._contracts.escort import record as escort
 from comity._contracts.escort import timeline

@@ -14,13 +14,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity._contracts.catalogue import kind_parts
 from comity._contracts.declaration.additions import ImportDeclaration
 from comity._contracts.declaration.record import CLEARED, Declaration, declaration_key, decode_declaration
 from comity._contracts.escort import record as escort
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.timeline import Step
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.indexes import presented_for_movement
 from comity._contracts.official_documents.record import OfficialDocument, load_document

@@ -10,10 +10,17 @@ from typing import Any, cast
 
 from comity._contracts.catalogue import CONTRACT_NAMES, CONTRACTS
 from comity._contracts.governance.authority_keys import CA, LOG_KEY, AuthorityKeys
-from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.extra_cosigners import agreed_keys, read_agreed_cosigners
 from comity._contracts.governance.legal_basis import periods_from_row
-from comity._contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, last_change_key, pending_key
+from comity._contracts.governance.record import (
+    CONTRACT_LIST,
+    OPEN_LIST,
+    ROOT,
+    SCHEDULE,
+    contract_version,
+    last_change_key,
+    pending_key,
+)
 from comity._contracts.kernel.corridor import parse_corridor
 from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, parameter_key, parameter_value
 from comity._contracts.kernel.working_set import WorkingSet

@@ -23,7 +23,7 @@ from enum import StrEnum
 from typing import Any
 
 from comity._contracts.corridors.in_force import corridor_in_state
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.machine import OFFICER, REGISTRAR, TERMINAL
 from comity._contracts.kernel.outcome import Outcome

@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
+from comity._contracts.declaration.net_mass import net_masses
 from comity._contracts.declaration.record import Content
-from comity._contracts.declaration.v3.net_mass import net_masses
 from comity._contracts.escort.record import Movement
 from comity._contracts.queries.figures.loads import add_onward_loads, arrived_trucks
 from comity._contracts.queries.figures.trade import (

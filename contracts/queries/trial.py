@@ -6,14 +6,15 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity._contracts.catalogue import CONTRACT_NAMES, kind_parts
+from comity._contracts.catalogue import CONTRACT_NAMES
+from comity._contracts.declaration.content_rules import Fault
 from comity._contracts.declaration.mistyped_masses import mistyped_mass
-from comity._contracts.declaration.v3.content_rules import Fault
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.proposals import live_proposals
 from comity._contracts.escort.record import Movement
 from comity._contracts.execute import BlockExecution
 from comity._contracts.kernel.containment import ContainedError
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import R, RevertibleWorkingSet, StateView, WorkingSet
 from comity._contracts.queries.repeated_notes import repeated_findings

@@ -10,7 +10,7 @@ from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin, get_type_hints, is_typeddict
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions
-from comity._contracts.document.v1.payloads import DESCRIPTIVE_FIELDS
+from comity._contracts.document.payloads import DESCRIPTIVE_FIELDS
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.queries.names import states_of
 from comity._contracts.view_types.common import EndingView, EventView

@@ -6,8 +6,12 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from comity._contracts.kernel.fast_replace import make_replacer
+from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet, encode_record, record_fields
 from comity._ledger.cbor import encode, head
+
+MAX_KEYS = 8
+ENROLLED = "enrolled"
 
 PARTICIPANT_TAG = "participant.v1"
 LONGER_STARTS = {count: head(4, count + 1) + encode(PARTICIPANT_TAG) for count in (11, 12, 13)}
@@ -161,3 +165,18 @@ def load_authority(working: WorkingSet, name: str) -> AuthorityRecord | None:
 def lookup(state: StateView, participant_id: str) -> Participant | None:
     """Return a participant from the current state, or None. Gateways use this to identify a caller."""
     return load_participant(WorkingSet(state), participant_id)
+
+
+def key_refusal(key: EnrolledKey | None, time_ms: int) -> Outcome | None:
+    """Return the first reason why a key is not valid at `time_ms`, or None if it is valid."""
+    if key is None:
+        return Outcome.KEY_UNKNOWN
+    if time_ms < key.valid_from_ms:
+        return Outcome.KEY_NOT_YET_VALID
+    if key.state == SUSPENDED:
+        return Outcome.KEY_SUSPENDED
+    if key.state == REVOKED:
+        return Outcome.KEY_REVOKED
+    if key.expired(time_ms):
+        return Outcome.KEY_EXPIRED
+    return None

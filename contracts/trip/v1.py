@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.escort.base.fields import TIME
-from comity._contracts.escort.rules.payloads import schemas
-from comity._contracts.escort.rules.versions import VERSION_4
+from comity._contracts.escort.payloads.events import schemas
+from comity._contracts.escort.payloads.fields import TIME
 from comity._contracts.escort.trip_request import DECLINED, LAPSED, PLANNED, REQUESTED, WITHDRAWN, Trip
+from comity._contracts.escort.versions import VERSION_4
 from comity._contracts.kernel.deadlines import ceil_s
 from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.kernel.listing import Listing, Summary, Task

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.escort.rules.payloads import with_any_plate
+from comity._contracts.escort.payloads.events import with_any_plate
 from comity._contracts.trip.v1 import TRIP
 
 TRIP_2 = replace(TRIP, version=2, schemas={**TRIP.schemas, "request": with_any_plate(TRIP.schemas["request"])})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity._contracts.escort.rules.lane_payloads import CONTAINER_FIELDS
+from comity._contracts.escort.payloads.lanes import CONTAINER_FIELDS
 from comity._contracts.trip.v2 import TRIP_2
 
 _REQUEST = TRIP_2.schemas["request"]

@@ -12,9 +12,8 @@ from typing import Any
 from comity._contracts.declaration.export_trucks import is_lot
 from comity._contracts.declaration.import_coverage import is_import_statement
 from comity._contracts.declaration.import_decisions import may_have_reloaded
-from comity._contracts.declaration.procedure_marks import REFUSING, procedure_in
+from comity._contracts.declaration.procedure_marks import REFUSING, REFUSING_REASON_CODES, procedure_in
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.v6.refusals import REFUSING_REASON_CODES
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.verdict.remark import Remark

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.record import ROOT as GOVERNED
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.deadlines import cancel_deadline
 from comity._contracts.kernel.identifiers import parse_ucr
 from comity._contracts.kernel.listing import Listing, Summary, Task

@@ -62,7 +62,7 @@ from comity._api.bridge.drivers.mqtt_connection import MQTT_3, MQTT_5
 from comity._api.bridge.fleet.fleet import MESSAGES, SEALS, TRACCAR, MessageSource, TruckConfig
 from comity._api.bridge.fleet.truck import FleetRules
 from comity._api.bridge.report import Unreadable
-from comity._contracts.escort.base.fields import MAX_CORRIDOR_M
+from comity._contracts.escort.payloads.fields import MAX_CORRIDOR_M
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity._contracts.queries.route_deviation import positions_of
 from comity._ledger.errors import Misuse

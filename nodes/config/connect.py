@@ -129,8 +129,9 @@ from comity._api.connect.followers import events
 from comity._api.documents.formats.exporting import format_names
 from comity._api.documents.inbound.procedure import APPROVAL_KINDS, REFUSAL_KINDS
 from comity._api.runtime.proxies import is_loopback
-from comity._contracts.catalogue import CONTRACTS, kind_parts
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.queries.kinds import UnknownKindError, select_kinds

@@ -76,7 +76,7 @@ from comity._api.bridge.lane.core.rules import LaneRules, SideExit
 from comity._api.bridge.lane.devices.message import READING_FIELDS
 from comity._api.bridge.lane.devices.parsing import ReaderConfig
 from comity._contracts.escort.lane_steps import LANE_STEPS
-from comity._contracts.escort.rules.lane_payloads import MAX_SYSTEMS
+from comity._contracts.escort.payloads.lanes import MAX_SYSTEMS
 from comity._contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload

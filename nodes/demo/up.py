@@ -32,7 +32,7 @@ from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.official_documents.kinds import BY_AGENCY
 from comity._contracts.queries.dwell import post_code
 from comity._contracts.queries.terminal_gaps import STEPS_REQUIRED
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
+from comity._contracts.registry.record import MAX_KEYS
 from comity._ledger.algorithms import PrivateKey
 from comity._ledger.binding import genesis_sha256_of
 from comity._ledger.keys.loader import private_key

@@ -18,23 +18,24 @@ from comity._contracts.declaration.procedure_marks import (
     POSSIBLY_REFUSING,
     PROCEDURE_MARKS,
     REFUSING,
+    REFUSING_REASON_CODES,
     RELEASED_STATES,
     RELEASING,
     RETURN_CODE,
 )
 from comity._contracts.declaration.record import Recognition
-from comity._contracts.declaration.v6.refusals import REFUSING_REASON_CODES
 from comity._contracts.escort.alarms import ALARM_PREFIX
+from comity._contracts.escort.history.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.proposals import REPORTED_STEPS
 from comity._contracts.escort.record import BROKEN, OPENED, progress_names
 from comity._contracts.escort.record_extension import MovementExtension
-from comity._contracts.escort.rules.quantities import MEASURED
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.timeline import (
     BY_RULE,
     JOURNEY,
     MAX_READINGS_KEPT,
+    MEASURED,
     Amendment,
     Breach,
     CustodyPeriod,
@@ -48,7 +49,6 @@ from comity._contracts.escort.timeline import (
     Supplement,
     Timeline,
 )
-from comity._contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity._contracts.kernel.note_roles import LIFTING_SHA256
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT, Note
 from comity._contracts.kernel.parameters import PARAMETERS

@@ -18,11 +18,11 @@ from comity._api.runtime.logs import configure_logs
 from comity._contracts.declaration.additions import MAX_IMPORTS_KEPT
 from comity._contracts.declaration.consignment import MAX_UNDER_WAY
 from comity._contracts.declaration.content_schemas import MAX_LISTED_ITEMS
-from comity._contracts.document.v1.payloads import MAX_GOODS_LINES
-from comity._contracts.escort.base.fields import MAX_DECLARATIONS
+from comity._contracts.document.payloads import MAX_GOODS_LINES
+from comity._contracts.escort.payloads.fields import MAX_DECLARATIONS
 from comity._contracts.escort.rules.goods_lines import MAX_TRUCK_LINES
 from comity._contracts.governance.payloads import MAX_CHANGES
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
+from comity._contracts.registry.record import MAX_KEYS
 from comity._nodes.validator.indexes.log_index import MAX_NAMES_SCANNED
 from comity._nodes.validator.storage.checksummed_stores import open_checksummed
 from tests.benchmarks import daily_costs

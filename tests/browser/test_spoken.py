@@ -13,9 +13,9 @@ from comity._api.bridge.health import DEVICE_FAULT, DEVICE_SILENT, SESSION_LOST
 from comity._api.bridge.lane.core.readings import LaneReadings
 from comity._api.protocol.problems import PROBLEMS
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.escort.history.v1_2 import guards
+from comity._contracts.escort.history.v3 import guards as guards_3
 from comity._contracts.escort.incidents import ABORTED, INCIDENTS
-from comity._contracts.escort.v1_2 import guards
-from comity._contracts.escort.v3 import guards as guards_3
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.reasons import REASON_CODES
 from tests.support.browser.console import LANGUAGES

@@ -17,7 +17,7 @@ from comity._api.gateway.routes.records.citations import Citations
 from comity._api.messages import LANGUAGES, catalogue
 from comity._api.protocol.conditions import CONDITION_TYPES
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.declaration.v3.payloads import PARTY_ROLES
+from comity._contracts.declaration.content_payloads import PARTY_ROLES
 from comity._contracts.escort import record as movement
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.timeline import FINDING_KINDS
@@ -25,7 +25,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.proofs.journey.differences import DIFFERENCES
 from comity._contracts.reference.json_schema import payload_schema
-from comity._contracts.registry.v1_2 import contract as registry
+from comity._contracts.registry import contract as registry
 from comity._ledger.evidence.bundle import Claim
 
 FILES = {f"{page}/{name}": text for page in ("verify", "console") for name, text in pages_of(page).items()}

@@ -19,7 +19,7 @@ from typing import Any
 from comity import _contracts as contracts
 from comity._contracts.catalogue import CONTRACTS, MANDATORY_CONTRACTS
 from comity._contracts.declaration import field_forms, quantities
-from comity._contracts.escort.rules import quantities as movement_quantities
+from comity._contracts.escort import timeline
 from comity._contracts.escort.timeline import FINDING_KINDS
 from comity._contracts.kernel import canonical, container_types, identifiers, released_tables
 from comity._contracts.kernel.machine import Contract, Machine, refusals
@@ -191,7 +191,7 @@ def table_lines() -> list[str]:
         "genesis_parameters": GENESIS_PARAMETERS,
         "bindable_roles": BINDABLE_ROLES,
         "mass_units": quantities._MILLIGRAMS,
-        "measured_units": sorted(movement_quantities.MEASURED),
+        "measured_units": sorted(timeline.MEASURED),
         "container_tares": container_types._USUAL_G,
         "dry_container_tares": (container_types._DRY_G, container_types._DRY_HIGH_G, container_types._DRY_45_FEET_G),
         "sealable_fields": field_forms.SEALABLE_FIELDS,

@@ -12,10 +12,11 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from comity._contracts.declaration.v1 import contract as d
+from comity._contracts.declaration import record as d
+from comity._contracts.declaration.history import v1
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.execute import BlockExecution, next_deadline_ms
 from comity._contracts.kernel.deadlines import due_at
 from comity._contracts.kernel.machine import ABSENT
@@ -238,8 +239,8 @@ class Crossings(RuleBasedStateMachine):
         record = self._declaration_state(ucr)
         status = ABSENT if record is None else record.status
         recognition = d.NONE if record is None else record.recognition.state
-        events = [event for state, event in d.TRANSITIONS if state == status]
-        events += [event for state, event in d.RECOGNITION_TRANSITIONS if state == recognition]
+        events = [event for state, event in v1.TRANSITIONS if state == status]
+        events += [event for state, event in v1.RECOGNITION_TRANSITIONS if state == recognition]
         happy = {ABSENT: "lodge", d.LODGED: "register", d.REGISTERED: "accept", d.ACCEPTED: "release"}
         event = happy[status] if choice % 2 and status in happy else events[choice % len(events)] if events else "clear"
         table = s.STATUS_EVENTS if event in s.STATUS_EVENTS else s.RECOGNITION_EVENTS

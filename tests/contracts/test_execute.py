@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from comity._contracts.escort.v1_2 import contract as e
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity._contracts.kernel.machine import ContractBug
 from comity._contracts.kernel.outcome import Outcome

@@ -8,7 +8,7 @@ from difflib import unified_diff
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions
-from comity._contracts.escort.v1_2.contract import ESCORT_2
+from comity._contracts.escort.history.v1_2.contract import ESCORT_2
 from comity._contracts.kernel.machine import Contract
 from comity._contracts.kernel.schema import Field, Schema, boolean
 from tests.contracts import frozen

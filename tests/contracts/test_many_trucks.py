@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity._contracts.declaration.v1 import contract as d
+from comity._contracts.declaration import record as d
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
 from tests.support.contracts import corridor as c

@@ -13,12 +13,12 @@ from typing import Any
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
+from comity._contracts.examples.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity._contracts.execute import BlockExecution, genesis_state
 from comity._contracts.governance.record import load_proposal
 from comity._contracts.kernel.official_time import DAY_MS, date_of
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity._ledger.algorithms import PublicKey
 from tests.contracts import matrix_document, matrix_escort_4, matrix_scales
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words

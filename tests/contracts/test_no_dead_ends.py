@@ -7,7 +7,7 @@ from collections.abc import Hashable, Iterator
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS, newest_versions
-from comity._contracts.declaration.v1 import contract as d
+from comity._contracts.declaration import record as d
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.phytosanitary.v1_support import CN, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.reaching import Move, Reached, search

@@ -16,12 +16,12 @@ import pytest
 
 from comity._contracts import execute
 from comity._contracts.catalogue import CONTRACTS, read_record
+from comity._contracts.examples.phytosanitary import v1 as p
 from comity._contracts.execute import contract_key
 from comity._contracts.kernel.machine import ABSENT, Context
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.plain_record import create_record, load_plain, plain_contract
 from comity._contracts.kernel.working_set import RecordCache, UnreadableRecord, WorkingSet
-from comity._contracts.phytosanitary import v1 as p
 from comity._ledger.cbor import decode, encode
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s

@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.declaration.v1 import contract as d
-from comity._contracts.escort.v1_2 import contract as e
-from comity._contracts.escort.v3.contract import TRANSITIONS_3
+from comity._contracts.declaration.history import v1 as d
+from comity._contracts.escort.history.v1_2 import contract as e
+from comity._contracts.escort.history.v3.contract import TRANSITIONS_3
 from comity._contracts.kernel.machine import ABSENT, ROLES, Transitions
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import SCHEMAS
-from comity._contracts.registry.v1_2 import contract as r
+from comity._contracts.registry import contract as r
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s
 

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from comity._contracts.escort.v1_2 import contract as e
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.views import declaration_view, movement_view, participant_view
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s

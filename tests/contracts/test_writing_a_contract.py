@@ -17,7 +17,7 @@ def _lines(text: str) -> list[str]:
 
 def test_the_code_of_the_page_is_the_complete_shipped_file_in_order() -> None:
     blocks = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
-    shipped = (ROOT / "contracts" / "phytosanitary" / "v1.py").read_text()
+    shipped = (ROOT / "contracts" / "examples" / "phytosanitary" / "v1.py").read_text()
     assert _lines("\n".join(blocks)) == _lines(shipped)
     assert all(block.strip("\n") in shipped for block in blocks), "blank lines inside a block are the file's too"
 

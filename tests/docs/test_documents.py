@@ -95,7 +95,7 @@ def test_known_faults_stand_on_one_page() -> None:
     ("page", "link"),
     [
         ("readings.md", "## Tolerances\n\n*Source: [`{0}`](../../{0})*".format("contracts/escort/rules/quantities.py")),
-        ("contract-declaration.md", "| [text is not reserved](../../contracts/declaration/v6/notes.py) |"),
+        ("contract-declaration.md", "| [text is not reserved](../../contracts/declaration/rules/notes.py) |"),
     ],
     ids=["docstring", "guard"],
 )

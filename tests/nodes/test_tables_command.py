@@ -12,7 +12,7 @@ import pytest
 from comity._api.documents.inbound.value_gaps import REASONS
 from comity._api.messages import catalogue
 from comity._contracts.audit.notices import AUTHORITY_KEYS, NOTICED_KINDS
-from comity._contracts.escort.rules.payloads import RESULTS
+from comity._contracts.escort.payloads.events import RESULTS
 from comity._contracts.queries.dwell import INTERVALS
 from comity._ledger.audit.attention import Category
 from comity._ledger.audit.report import AuditCheck

@@ -35,7 +35,11 @@ def test_the_client_imports_no_contract_version():
 def test_a_payload_is_checked_without_the_earlier_versions():
     found = modules_after("from comity._contracts.payloads import SCHEMAS; SCHEMAS['escort.plan']")
     assert "contracts.escort.rules.definition" in found
-    assert not found & {"contracts.escort.v1_2.contract", "contracts.escort.v3.contract", "contracts.phytosanitary.v1"}
+    assert not found & {
+        "contracts.escort.history.v1_2.contract",
+        "contracts.escort.history.v3.contract",
+        "contracts.examples.phytosanitary.v1",
+    }
 
 
 def test_each_version_can_be_the_first_that_a_program_imports():

@@ -31,10 +31,11 @@ SUBJECTS: dict[str, str] = {
     "TOML in any file": "ledger.parsing.toml_text",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
     "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
-    "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
+    "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT"
+    " contracts.declaration.payloads:MAX_REASONS,MAX_AUTHORITY_CHARS,MAX_VERSION"
     " contracts.declaration.private_fields",
-    "declaration, from version 3": "contracts.declaration.v3.payloads contracts.declaration.additions"
-    " contracts.declaration.v3.crossings contracts.declaration.v5.imports contracts.declaration.v6.shared_numbers",
+    "declaration, from version 3": "contracts.declaration.content_payloads contracts.declaration.additions"
+    " contracts.declaration.rules.* contracts.declaration.payloads:MAX_MOVEMENTS_NAMED",
     "a declaration's quantities": "contracts.declaration.mistyped_masses",
     "one record's share of a total": "contracts.queries.figures.shares",
     "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
@@ -42,12 +43,12 @@ SUBJECTS: dict[str, str] = {
     "private fields": "contracts.declaration.commitments contracts.proofs.disclosure",
     "printed certificate": "contracts.proofs.pdf_attachments api.gateway.routes.proofs.party_names",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
-    "movement": "contracts.escort.base.fields contracts.escort.v3.exception_guards contracts.escort.rules.*"
-    " contracts.escort.timeline",
+    "movement": "contracts.escort.payloads.fields contracts.escort.history.v3.exception_guards contracts.escort.rules.*"
+    " contracts.escort.payloads.events contracts.escort.payloads.lanes contracts.escort.timeline",
     "notes on a record": "contracts.kernel.notes",
     "official document": "contracts.document.* contracts.official_documents.*"
     " api.gateway.routes.files.official_documents",
-    "phytosanitary certificate": "contracts.phytosanitary.*",
+    "phytosanitary certificate": "contracts.examples.phytosanitary.*",
     "participant": "contracts.registry.*",
     "register of vehicles": "contracts.equipment.*",
     "corridor": "contracts.kernel.corridor contracts.corridors.file",

@@ -47,7 +47,7 @@ PARTS = {
     "The checks of every statement (`contracts/execute.py`, `kernel`)": ("kernel",),
     "Who may sign, and who changes the rules (`contracts/registry`, `governance`)": ("registry", "governance"),
     "The customs rules (the other contracts)": ("declaration", "documents", "escort", "other_rules"),
-    "Earlier versions of `escort`": ("earlier_rules",),
+    "Earlier contract versions (`history`)": ("earlier_rules",),
     "Ordering and peers (`consensus`, `nodes/validator/ordering`, `membership`, `transport`)": ("consensus", "peers"),
     "Executing and signing blocks (`nodes/validator/execution`, `finality`, `components.py`, `peer_messages.py`)": (
         "execution",

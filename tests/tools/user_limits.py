@@ -19,8 +19,8 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 | goods items in a declaration | {contracts.declaration.content_schemas:MAX_LISTED_ITEMS} |
 | containers in a declaration | {contracts.declaration.content_schemas:MAX_DECLARED_CONTAINERS} |
 | length of a UCR | {contracts.kernel.identifiers:MAX_UCR_CHARS} |
-| length of a party's name | {contracts.declaration.v3.payloads:MAX_NAME_CHARS} |
-| length of a description of goods | {contracts.declaration.v3.payloads:MAX_DESCRIPTION_CHARS} |
+| length of a party's name | {contracts.declaration.content_payloads:MAX_NAME_CHARS} |
+| length of a description of goods | {contracts.declaration.content_payloads:MAX_DESCRIPTION_CHARS} |
 | trucks under way with one declaration | {contracts.declaration.consignment:MAX_UNDER_WAY} |
 | import declarations recorded against one export | {contracts.declaration.additions:MAX_IMPORTS_KEPT} |
 | size of a file to import | {api.documents.formats.interface:MAX_FILE_BYTES} |
@@ -34,21 +34,21 @@ of each field, and [bounds in the source](../contribute/bounds.md) lists the lim
 
 | what | at most |
 | --- | --- |
-| declarations on one truck | {contracts.escort.base.fields:MAX_DECLARATIONS} |
-| containers on one truck | {contracts.escort.base.fields:MAX_CONTAINERS} |
-| seals in force on one truck | {contracts.escort.base.fields:MAX_SEALS} |
+| declarations on one truck | {contracts.escort.payloads.fields:MAX_DECLARATIONS} |
+| containers on one truck | {contracts.escort.payloads.fields:MAX_CONTAINERS} |
+| seals in force on one truck | {contracts.escort.payloads.fields:MAX_SEALS} |
 | the same, with those that have been replaced | {contracts.escort.rules.room:MAX_SHARED_SEALS} |
 | length of a seal's number | {contracts.kernel.identifiers:MAX_SEAL_CHARS} |
 | length of a number plate | {contracts.kernel.identifiers:MAX_PLATE_CHARS} |
-| places on a route | {contracts.escort.base.fields:MAX_ROUTE_PLACES} |
+| places on a route | {contracts.escort.payloads.fields:MAX_ROUTE_PLACES} |
 | time allowed to reach the border or the destination | {contracts.kernel.parameters:PARAMETERS.leg_limit_s} |
-| the same, once both sides raise `leg_limit_s` | {contracts.escort.base.fields:MAX_LEG_LIMIT_S} |
-| positions in one track | {contracts.escort.base.fields:MAX_BATCH_FIXES} |
-| removals of goods from one movement | {contracts.escort.rules.payloads:MAX_REMOVALS} |
+| the same, once both sides raise `leg_limit_s` | {contracts.escort.payloads.fields:MAX_LEG_LIMIT_S} |
+| positions in one track | {contracts.escort.payloads.fields:MAX_BATCH_FIXES} |
+| removals of goods from one movement | {contracts.escort.payloads.events:MAX_REMOVALS} |
 | declarations taken off one movement | {contracts.escort.rules.guards:MAX_PARTED} |
 | given-up trips that an export remembers | {contracts.escort.rules.second_attempts:MAX_GIVEN_UP_TRIPS} |
-| movements in one joint ruling | {contracts.escort.rules.payloads:MAX_RULED_MOVEMENTS} |
-| statements that one ruling declares wrong | {contracts.escort.rules.payloads:MAX_DENIED} |
+| movements in one joint ruling | {contracts.escort.payloads.events:MAX_RULED_MOVEMENTS} |
+| statements that one ruling declares wrong | {contracts.escort.payloads.events:MAX_DENIED} |
 | how long before its plan a ruling may date a movement | {contracts.escort.rules.ruling_guards:MAX_BACKDATING_MS} |
 | length of a reason or a note | {contracts.kernel.schema:MAX_TEXT_CHARS} |
 
@@ -61,10 +61,10 @@ Further ones are accepted, and the log keeps all of them. A firm gets only
 
 | what | at most |
 | --- | --- |
-| holders of one document | {contracts.document.v1.payloads:MAX_HOLDERS} |
+| holders of one document | {contracts.document.payloads:MAX_HOLDERS} |
 | goods lines on one truck | {contracts.escort.rules.goods_lines:MAX_TRUCK_LINES} |
-| lines of goods in one document | {contracts.document.v1.payloads:MAX_GOODS_LINES} |
-| documents presented for one declaration or movement | {contracts.document.v4:MAX_SHARED_PRESENTED} |
+| lines of goods in one document | {contracts.document.payloads:MAX_GOODS_LINES} |
+| documents presented for one declaration or movement | {contracts.document.rules.presenting:MAX_SHARED_PRESENTED} |
 | times that a document is replaced | {contracts.official_documents.record:MAX_REPLACEMENTS} |
 | trucks under way with one document | {contracts.official_documents.write_offs:MAX_TRUCKS_UNDER_WAY} |
 
@@ -96,10 +96,10 @@ Further ones are accepted, and the log keeps all of them. A firm gets only
 
 | what | at most |
 | --- | --- |
-| valid keys of one participant | {contracts.registry.v1_2.contract:MAX_KEYS} |
-| time until a new key becomes valid | {contracts.registry.v3.contract:MAX_KEY_WAIT_MS} |
+| valid keys of one participant | {contracts.registry.record:MAX_KEYS} |
+| time until a new key becomes valid | {contracts.registry.rules.keys:MAX_KEY_WAIT_MS} |
 | rows in one list of participants or tares | {api.documents.formats.row_lists:MAX_LIST_ROWS} |
-| open proposals of one authority | {contracts.governance.v1_3.contract:MAX_OPEN_PROPOSALS} |
+| open proposals of one authority | {contracts.governance.rules.proposals:MAX_OPEN_PROPOSALS} |
 | changes in one proposal | {contracts.governance.payloads:MAX_CHANGES} |
 | posts in a corridor | {contracts.kernel.corridor:MAX_CORRIDOR_POSTS} |
 | validators of one authority at founding | {nodes.setup.provisioning.rehearsal_network:MAX_NODES_PER_AUTHORITY} |

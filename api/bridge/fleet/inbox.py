@@ -21,7 +21,7 @@ from typing import Any, Final
 
 from comity._api.bridge.fleet.truck import PendingStatement, TruckState
 from comity._api.bridge.report import Report
-from comity._contracts.escort.base.fields import MAX_BATCH_FIXES
+from comity._contracts.escort.payloads.fields import MAX_BATCH_FIXES
 from comity._contracts.escort.telemetry import Fix
 from comity._ledger import cbor
 

@@ -34,7 +34,6 @@ from comity._api.documents.inbound.procedure import (
     plan_event,
     plan_returned_truck,
 )
-from comity._contracts.catalogue import kind_parts
 from comity._contracts.declaration.additions import CANCELLED
 from comity._contracts.declaration.export_trucks import listed_trucks
 from comity._contracts.declaration.procedure_marks import POSSIBLY_REFUSING
@@ -42,6 +41,7 @@ from comity._contracts.declaration.record import Declaration, declaration_key
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.escort.record import movement_key
 from comity._contracts.escort_views.movement import movement_view
+from comity._contracts.kernel.machine import kind_parts
 
 _View = Mapping[str, Any]
 

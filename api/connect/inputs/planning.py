@@ -27,11 +27,12 @@ from comity._api.connect.links import UNLINKED, DeclarationLink, Links
 from comity._api.documents.inbound.inputs import DeclarationFile, Group, ReceiptFile
 from comity._api.documents.inbound.procedure import APPROVAL_KINDS, undecided
 from comity._api.protocol.payload_fields import fields_of
-from comity._contracts.catalogue import contract_of, kind_parts
+from comity._contracts.catalogue import contract_of
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.execute import main_state
 from comity._contracts.kernel.identifiers import NATIONAL_NUMBERS, IdentifierError, parse_declaration_number
 from comity._contracts.kernel.identify import normalise_identifier
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.schema import Field
 from comity._contracts.payloads import SCHEMAS
 

@@ -33,9 +33,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from comity._contracts.catalogue import kind_parts
 from comity._contracts.declaration.record import ACCEPTED, UNDER_CONTROL
 from comity._contracts.event_traits import events_with
+from comity._contracts.kernel.machine import kind_parts
 from comity._contracts.kernel.outcome import Outcome
 
 _REQUEST, _RESULT = "request_amendment", "control_result"

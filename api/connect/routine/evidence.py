@@ -13,8 +13,8 @@ from comity._contracts.escort.rules.attested_tares import attested_sum_g, contai
 from comity._contracts.escort.rules.containers import is_unusual, look_up_container_tares
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext
 from comity._contracts.escort.rules.equipment_history import gain_over_lightest_g
-from comity._contracts.escort.rules.versions import VERSION_8
 from comity._contracts.escort.timeline import CONFIRMED, GRAMS
+from comity._contracts.escort.versions import VERSION_8
 from comity._contracts.kernel.machine import TERMINAL
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant

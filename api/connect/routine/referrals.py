@@ -11,8 +11,8 @@ from comity._api.connect.routine.sampling import is_selected
 from comity._contracts.escort.additions import IN_SHARE, NOT_ROUTINE
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
-from comity._contracts.escort.rules.versions import rules_in_force
 from comity._contracts.escort.timeline import CLOSED
+from comity._contracts.escort.versions import rules_in_force
 from comity._contracts.kernel.machine import OFFICER
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.registry.record import load_participant

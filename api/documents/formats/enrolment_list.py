@@ -44,8 +44,8 @@ from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.payloads import validate_payload, validate_subject
 from comity._contracts.queries.terminal_gaps import Gap, terminal_gap
 from comity._contracts.registry.record import REVOKED, SUSPENDED
+from comity._contracts.registry.rules.keys import MAX_KEY_LIFE_MS
 from comity._contracts.registry.terminal_steps import STEPS
-from comity._contracts.registry.v3.contract import MAX_KEY_LIFE_MS
 from comity._ledger.algorithms import EDDSA, ES256, PublicKey
 from comity._ledger.errors import LedgerError
 

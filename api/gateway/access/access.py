@@ -70,7 +70,7 @@ from comity._api.gateway.access.viewers import (
 )
 from comity._api.protocol.problems import Problem
 from comity._api.protocol.tokens import UnverifiedToken, audience_of, parse_token, verify_token
-from comity._contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
+from comity._contracts.catalogue import CONTRACTS, contract_of, read_record
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.escort.base.guards import place_of
 from comity._contracts.escort.finding_kinds import FINDING_ROWS
@@ -84,17 +84,16 @@ from comity._contracts.escort.record import (
     movement_authors,
     movement_members,
 )
+from comity._contracts.governance.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity._contracts.governance.record import decode_proposal, pending_key, proposal_key
 from comity._contracts.governance.replaced_keys import registrar_topic, replacement_in
-from comity._contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
-from comity._contracts.kernel.machine import AGENCY, REGISTRAR, TERMINAL
+from comity._contracts.kernel.machine import AGENCY, REGISTRAR, TERMINAL, kind_parts
 from comity._contracts.kernel.working_set import WorkingSet, row_of
 from comity._contracts.official_documents.record import agency_group
 from comity._contracts.proofs.expected_trucks import expects
-from comity._contracts.registry.record import Participant, participant_key
+from comity._contracts.registry.record import Participant, key_refusal, participant_key
 from comity._contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 from comity._contracts.registry.terminal_steps import is_customs_lane, steps_required_key
-from comity._contracts.registry.v1_2.contract import key_refusal
 from comity._ledger.algorithms import PublicKey
 from comity._ledger.binding import is_bound
 from comity._ledger.errors import LedgerError, Misuse

@@ -25,7 +25,7 @@ from comity._api.gateway.files.storage.threads import in_file_thread, in_storage
 from comity._api.gateway.files.store import AttachmentStore
 from comity._api.gateway.upstream.pool import ValidatorPool
 from comity._api.protocol.problems import Problem
-from comity._contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
+from comity._contracts.governance.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity._ledger.binding import is_bound
 from comity._ledger.errors import Untrue
 from comity._ledger.statement import Statement, verify_statement

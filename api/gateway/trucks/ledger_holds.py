@@ -48,8 +48,8 @@ from comity._api.protocol.problems import Problem
 from comity._contracts.escort.alarms import alarm_source
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.holds import standing_stops
+from comity._contracts.escort.payloads.events import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.record import DISPUTED, HELD, Movement, decode_movement, movement_key
-from comity._contracts.escort.rules.payloads import MAX_RULED_MOVEMENTS
 from comity._contracts.escort.timeline import CLOSED, CONFIRMED, ENDED, PHASE_OF
 from comity._contracts.event_traits import kinds_with
 from comity._contracts.kernel.machine import CARRIER, ESEAL, TRUCK

@@ -1,7 +1,7 @@
 """The rules of `escort` from version 4 on: they record what was seen, and never certify something false.
 
-There is one rule set. A version is a list of flags (`versions`), and each rule asks for its flag where it applies.
-Only versions 4 and 5 run the modules `superseded_*`, so that their blocks replay. Versions 1 to 3 have own folders.
+There is one rule set. A version is a list of flags (`contracts.escort.versions`), and each rule asks for its flag where
+it applies. Only versions 4 and 5 run the modules `superseded_*`, so that their blocks replay.
 
 To follow a statement, begin at its row in `events`. The row names its senders, its guards and its change. The change is
 made on a working copy (`draft`), which a guard can examine (`result_checks`) before `commit` turns it into the record.
@@ -28,7 +28,6 @@ enough to follow an ordinary crossing.
 
 1. What must hold, and what can be sent
     - `invariants`: the six rules that every transition keeps
-    - `versions`: each version's flags
     - `events`: the table of events
     - `kinds`: the kinds of steps
 
@@ -105,12 +104,7 @@ enough to follow an ordinary crossing.
     - `equipment_history`: a truck's earlier trips
     - `procedural_findings`: findings that are not about the goods
 
-10. Fields
-    - `payloads`: each event's fields
-    - `general_payloads`: those of the general events
-    - `lane_payloads`: those of lanes
-
-11. Only to replay old blocks
+10. Only to replay old blocks
     - `superseded_version_4`: the rules of version 4
     - `superseded_counts`: how versions 4 and 5 count goods
     - `superseded_displacement`: a shortfall after a late ruling

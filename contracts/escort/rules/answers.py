@@ -9,12 +9,12 @@ from comity._contracts.declaration.quantities import to_millionths
 from comity._contracts.escort import record as states
 from comity._contracts.escort.dismissals import ATTESTED_TARE
 from comity._contracts.escort.finding_kinds import FINDING_ROWS, Confirmation, FindingKind
+from comity._contracts.escort.payloads.events import MAX_SHARES
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.rules.findings import STATED_TARE, is_unknown_tare, is_weighed, open_finding
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.load_parts import take_as_missing
 from comity._contracts.escort.rules.mass import take_amount
-from comity._contracts.escort.rules.payloads import MAX_SHARES
 from comity._contracts.escort.rules.quantities import differs_from
 from comity._contracts.escort.rules.seals import end_seals
 from comity._contracts.escort.rules.second_source import answer_again

@@ -9,11 +9,11 @@ from dataclasses import replace
 
 from comity._contracts.declaration.additions import CANCELLED, ImportDeclaration
 from comity._contracts.declaration.given_up_trips import given_up_trips
+from comity._contracts.declaration.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.declaration.v6.open_refusals import record_lost_list, with_marked_refusals
 from comity._contracts.escort import record as states
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 
 _ENDINGS_AT_HOME = (states.REFUSED, states.RETURNED, states.ABORTED)
 

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 from comity._contracts.escort import record as states
 from comity._contracts.escort.account import account
-from comity._contracts.escort.base.fields import MAX_FINDINGS
 from comity._contracts.escort.holds import standing_stops
+from comity._contracts.escort.payloads.fields import MAX_FINDINGS
 from comity._contracts.escort.record import Custody, Movement, movement_key
 from comity._contracts.escort.record_extension import EMPTY_EXTENSION
 from comity._contracts.escort.rules import superseded_version_4 as version_4

@@ -15,7 +15,6 @@ from comity._contracts.escort.additions import Additions
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.kinds import StepKind
-from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.rules.yards import has_truck, is_sent_by_yard
 from comity._contracts.escort.timeline import (
     ABOARD,
@@ -35,6 +34,7 @@ from comity._contracts.escort.timeline import (
     appended,
     shortened,
 )
+from comity._contracts.escort.versions import Rules
 from comity._contracts.kernel.machine import DEADLINE, Context, DeadlineContext, Issuer
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import Parameters

@@ -63,10 +63,10 @@ from comity._contracts.escort.rules.result_checks import (
     yard_keeps_customs_shares,
 )
 from comity._contracts.escort.rules.second_source import second_answer_is_by_another
-from comity._contracts.escort.rules.versions import Rules, only_if
 from comity._contracts.escort.special_cases import ENDINGS
 from comity._contracts.escort.timeline import CLOSED, DEPARTING, ENDED, JOURNEY, OFFERED, PLANNED, RECEIVED, RETURNING
 from comity._contracts.escort.trip_request import request_is_open
+from comity._contracts.escort.versions import Rules, only_if
 from comity._contracts.kernel.machine import (
     ABSENT,
     CARRIER,

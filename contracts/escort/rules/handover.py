@@ -48,7 +48,6 @@ from comity._contracts.escort.rules.readings import (
     record_non_custodian_reading,
     record_reading,
 )
-from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.timeline import (
     BREACH,
     CONFIRMED,
@@ -61,6 +60,7 @@ from comity._contracts.escort.timeline import (
     Reading,
     Step,
 )
+from comity._contracts.escort.versions import Rules
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 

@@ -23,8 +23,8 @@ from comity._contracts.escort.rules.crossing import adverse_inspections
 from comity._contracts.escort.rules.draft import MovementDraft, RecordContext, Terms
 from comity._contracts.escort.rules.findings import open_finding, open_findings_for
 from comity._contracts.escort.rules.quantities import agrees
-from comity._contracts.escort.rules.versions import Rules, rules_in_force
 from comity._contracts.escort.timeline import GRAMS, PLANNED
+from comity._contracts.escort.versions import Rules, rules_in_force
 from comity._contracts.kernel.machine import Context
 
 

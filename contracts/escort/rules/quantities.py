@@ -25,13 +25,11 @@ from comity._contracts.declaration.quantities import item_quantities, to_million
 from comity._contracts.escort.account import apportion
 from comity._contracts.escort.rules.bookings import available_g
 from comity._contracts.escort.rules.draft import MovementDraft
-from comity._contracts.escort.timeline import ABOARD, GRAMS, Lot, Measure
+from comity._contracts.escort.timeline import ABOARD, GRAMS, MEASURED, Lot, Measure
 from comity._contracts.kernel.machine import TERMINAL
 
 PACKAGES = "XPK"
 _WIDER_FLOOR_G = 50_000
-# Units that are measured rather than counted. A count has no tolerance.
-MEASURED = frozenset(("LTR", "HLT", "MTQ", "MTK", "MTR", "KGM", "TNE", "LPA", "BLL"))
 _ONE = to_millionths("1")
 
 

@@ -21,8 +21,8 @@ from comity._contracts.escort.rules.goods_lines import has_room_for
 from comity._contracts.escort.rules.order import movements_of
 from comity._contracts.escort.rules.quantities import tare_of
 from comity._contracts.escort.rules.settlement import used_g, write_off
-from comity._contracts.escort.rules.versions import Rules, rules_in_force
 from comity._contracts.escort.timeline import DEPARTING, GRAMS, OFFERED, PLANNED
+from comity._contracts.escort.versions import Rules, rules_in_force
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from comity._contracts.escort.account import crossed_at_ms
-from comity._contracts.escort.base.fields import MAX_SEALS
 from comity._contracts.escort.finding_kinds import FINDING_ROWS, FindingKind
+from comity._contracts.escort.payloads.fields import MAX_SEALS
 from comity._contracts.escort.required_documents import REFUSALS
 from comity._contracts.escort.rules.bookings import final_booking
 from comity._contracts.escort.rules.crossing import obstacles

@@ -12,8 +12,9 @@ from dataclasses import replace
 
 from comity._contracts.declaration.record import load_declaration
 from comity._contracts.escort.account import CROSSED, apportion, crossed_at_ms, total_g
-from comity._contracts.escort.base.fields import MAX_DECLARATIONS
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.payloads.events import MAX_SHARES
+from comity._contracts.escort.payloads.fields import MAX_DECLARATIONS
 from comity._contracts.escort.rules.answers import close_findings
 from comity._contracts.escort.rules.draft import MovementDraft, Terms
 from comity._contracts.escort.rules.findings import open_finding
@@ -31,7 +32,6 @@ from comity._contracts.escort.rules.mass import (
     take_amount,
     take_back_gain,
 )
-from comity._contracts.escort.rules.payloads import MAX_SHARES
 from comity._contracts.escort.rules.quantities import agrees, tolerance_g
 from comity._contracts.escort.timeline import (
     ABOARD,

@@ -9,12 +9,12 @@ from itertools import pairwise
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.payloads.events import RULED_TIMES
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.bookings import is_unweighed
 from comity._contracts.escort.rules.draft import Terms, is_late
 from comity._contracts.escort.rules.kinds import StepKind
 from comity._contracts.escort.rules.mass import imbalance
-from comity._contracts.escort.rules.payloads import RULED_TIMES
 from comity._contracts.escort.rules.ruled_account import MASS_FIELDS, ImpossibleAccount
 from comity._contracts.escort.rules.rulings import (
     BEFORE_CROSSING,
@@ -26,8 +26,8 @@ from comity._contracts.escort.rules.rulings import (
     ruled_entries,
     sign,
 )
-from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.timeline import MISREAD
+from comity._contracts.escort.versions import Rules
 from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.withdrawn_signers import Withdrawal, withdrawal_of

@@ -51,6 +51,7 @@ from comity._contracts.escort import record as states
 from comity._contracts.escort.account import crossed_at_ms
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.finding_kinds import FindingKind
+from comity._contracts.escort.payloads.events import RULED_TIMES
 from comity._contracts.escort.proposals import decided_ms
 from comity._contracts.escort.record import Movement, load_movement, movement_key
 from comity._contracts.escort.rules import superseded_counts as counts
@@ -68,7 +69,6 @@ from comity._contracts.escort.rules.load_parts import ruled_removals, undo_remov
 from comity._contracts.escort.rules.mass import take_amount, take_over_account
 from comity._contracts.escort.rules.order import crossing_ms
 from comity._contracts.escort.rules.passed_stops import lifts_passed_stop, without_lifted_suspensions
-from comity._contracts.escort.rules.payloads import RULED_TIMES
 from comity._contracts.escort.rules.quantities import agrees
 from comity._contracts.escort.rules.ruled_account import rule_account, ruled_goods_g
 from comity._contracts.escort.rules.seals import restate_seals, seals_in_force
@@ -79,7 +79,6 @@ from comity._contracts.escort.rules.superseded_displacement import (
     pass_on_shortfall,
 )
 from comity._contracts.escort.rules.verdicts import awaits_amendment
-from comity._contracts.escort.rules.versions import Rules, only_if
 from comity._contracts.escort.rules.wrong_declarations import drop_ruled_away
 from comity._contracts.escort.timeline import (
     BREACH,
@@ -96,6 +95,7 @@ from comity._contracts.escort.timeline import (
     Ruling,
     appended,
 )
+from comity._contracts.escort.versions import Rules, only_if
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.overdrafts import mark_overdrawn

@@ -33,7 +33,7 @@ from comity._contracts.escort.rules.order import (
 )
 from comity._contracts.escort.rules.settlement import is_under_way, used_g, write_off
 from comity._contracts.escort.rules.superseded_precedence import abroad_g, exceeds
-from comity._contracts.escort.rules.versions import Rules
+from comity._contracts.escort.versions import Rules
 from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.official_documents.allocation import (

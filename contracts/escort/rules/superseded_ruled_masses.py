@@ -14,8 +14,8 @@ from comity._contracts.escort.rules.rulings import (
     ruled_entries,
     ruled_shares_g,
 )
-from comity._contracts.escort.rules.versions import Rules
 from comity._contracts.escort.timeline import ABOARD, DELIVERED, TAKEN_OFF
+from comity._contracts.escort.versions import Rules
 from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 

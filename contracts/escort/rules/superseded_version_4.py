@@ -12,8 +12,8 @@ from comity._contracts.escort.rules.crossing import UNWEIGHED_LOAD
 from comity._contracts.escort.rules.draft import MovementDraft, Violation, is_late
 from comity._contracts.escort.rules.invariants import violations
 from comity._contracts.escort.rules.result_checks import BREACH_OUTCOMES, checks_result, rejection
-from comity._contracts.escort.rules.versions import only_if
 from comity._contracts.escort.timeline import JOURNEY, PLANNED
+from comity._contracts.escort.versions import only_if
 from comity._contracts.kernel.machine import TERMINAL, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.requirements import requirements

@@ -18,8 +18,17 @@ from comity._contracts.declaration.record import Declaration, declaration_key, d
 from comity._contracts.escort.account import account
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import INTACT, LOADED, PLANNED, Movement
-from comity._contracts.escort.rules.quantities import MEASURED
-from comity._contracts.escort.timeline import ABOARD, DESTROYED, GRAMS, LOST, MISSING, RETURNED, SEIZED, Timeline
+from comity._contracts.escort.timeline import (
+    ABOARD,
+    DESTROYED,
+    GRAMS,
+    LOST,
+    MEASURED,
+    MISSING,
+    RETURNED,
+    SEIZED,
+    Timeline,
+)
 from comity._contracts.kernel.goods_tolerances import check_goods_tolerances, goods_permille
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.proofs.assessment.certificate import assess_certificate

@@ -33,9 +33,9 @@ from typing import Any, NamedTuple
 
 from comity._contracts.declaration.export_trucks import is_far_beyond, shipped_g, truck_count
 from comity._contracts.declaration.import_procedures import counted_imports
+from comity._contracts.declaration.net_mass import net_masses, states_net_mass
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities
 from comity._contracts.declaration.record import ACCEPTED, CLEARED, NONE, RELEASED, UNDER_CONTROL, Declaration
-from comity._contracts.declaration.v3.net_mass import net_masses, states_net_mass
 
 HEADING_DIGITS = 4
 # Used instead of a heading for a goods list that has several.

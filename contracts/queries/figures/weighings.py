@@ -22,8 +22,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
+from comity._contracts.declaration.net_mass import net_masses
 from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.v3.net_mass import net_masses
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement
 from comity._contracts.escort.rules.order import started_ms

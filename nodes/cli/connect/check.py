@@ -31,10 +31,10 @@ from comity._api.connect.transports.webhooks import WebhookSender
 from comity._api.protocol.required_versions import refusal_text, versions_in_force
 from comity._api.runtime.listeners import bind_listeners, close_listeners
 from comity._api.tables.database import TablesDatabase
-from comity._contracts.catalogue import contract_of, kind_parts
+from comity._contracts.catalogue import contract_of
 from comity._contracts.escort.base.guards import place_of
 from comity._contracts.escort.lane_steps import LANE_STEPS
-from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL, kind_parts
 from comity._contracts.payloads import SCHEMAS
 from comity._contracts.queries.terminal_gaps import terminal_gap
 from comity._contracts.registry.record import REVOKED

@@ -252,7 +252,7 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
 
     Then run `comity sign --kind escort.position --payload PAYLOAD` and `comity attachment put OUT --kind telemetry`.
     """
-    from comity._contracts.escort.base.fields import MAX_BATCH_FIXES
+    from comity._contracts.escort.payloads.fields import MAX_BATCH_FIXES
     from comity._contracts.escort.telemetry import Fix, batch_payload, encode_telemetry, parse_telemetry, summary_of
     from comity._ledger import cbor
 

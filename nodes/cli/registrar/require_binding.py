@@ -61,7 +61,7 @@ def require_binding(
     bound_roles, and registrars are always included. The other authority approves PROPOSAL with `comity governance
     approve`. From then on, programs of these roles that do not bind are refused.
     """
-    from comity._contracts.governance.v4.binding import SINCE_VERSION
+    from comity._contracts.governance.binding import SINCE_VERSION
 
     private = private_key(key)
     with open_client(gateway) as client:

@@ -6,7 +6,7 @@ count against that participant's limits, and the replay would lock it out.
 
 from __future__ import annotations
 
-from comity._contracts.governance.v4.binding import must_bind, other_ledger_detail, required_roles
+from comity._contracts.governance.binding import must_bind, other_ledger_detail, required_roles
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant

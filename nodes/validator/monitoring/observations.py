@@ -13,7 +13,7 @@ from pathlib import Path
 from comity._api.gateway.expiry import expiry_observations
 from comity._api.protocol.conditions import CONTAINED_ERROR_SHOWN_S, Observation
 from comity._contracts.catalogue import CONTRACT_NAMES
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.parameters import parameter_value
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity._contracts.queries.terminal_gaps import Gap

@@ -23,7 +23,7 @@ from comity._api.bridge.drivers.mqtt import Message
 from comity._api.bridge.fleet.fleet import Fleet
 from comity._api.bridge.fleet.inbox import Inbox
 from comity._api.bridge.fleet.truck import DATED_BY_ARRIVAL, PendingStatement
-from comity._contracts.escort.v3.payloads import _SCHEMAS
+from comity._contracts.escort.history.v3.payloads import _SCHEMAS
 from comity._nodes.config.bridge import load_fleet_config
 from tests.api.bridge.drivers.jt808_and_seals_support import FILE
 from tests.support.contracts.corridor import make_mrn

@@ -8,7 +8,7 @@ import pytest
 from comity._api.gateway.records.trips import BoardRows
 from comity._api.proto import validator_pb2 as wire
 from comity._contracts.catalogue import read_record
-from comity._contracts.escort.base.fields import MAX_DECLARATIONS, MAX_ROUTE_PLACES, MAX_SEALS
+from comity._contracts.escort.payloads.fields import MAX_DECLARATIONS, MAX_ROUTE_PLACES, MAX_SEALS
 from tests.support.tables.log import played
 
 BUDGET_BYTES = 200_000

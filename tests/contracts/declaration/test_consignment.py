@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.declaration import consignment as g
+from comity._contracts.declaration import record as d
 from comity._contracts.declaration.record import Recognition, decode_declaration
-from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.kernel.parameters import read_parameters
 from comity._ledger import cbor
 from tests.support.contracts import corridor as c

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity._contracts.declaration.v6.notes import note_discarded_amendment
+from comity._contracts.declaration.rules.notes import note_discarded_amendment
 from comity._contracts.kernel.notes import MAX_NOTES_KEPT
 from tests.support.contracts.notes import stored_note
 from tests.support.harnesses.memory_post import AGRO, KZ, KZ_SYSTEM, MACHINES, MemoryPost, grams

@@ -11,8 +11,8 @@ from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_
 from comity._api.documents.attachments.sealing import seal_content
 from comity._contracts.declaration import goods_list as g
 from comity._contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
+from comity._contracts.declaration.history import v1 as d
 from comity._contracts.declaration.private_fields import every_private_field, reveal
-from comity._contracts.declaration.v1 import contract as d
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError

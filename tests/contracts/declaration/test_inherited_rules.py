@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from comity._contracts.declaration import consignment, numbers
+from comity._contracts.declaration import consignment
 from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.history import v1, v2
 from comity._contracts.declaration.record import number_key
-from comity._contracts.declaration.v1 import contract as v1
-from comity._contracts.declaration.v2 import contract as v2
+from comity._contracts.declaration.rules import amendments, number_corrections, numbers
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
 from tests.contracts.verdict.records_support import UCR
@@ -62,18 +62,18 @@ def test_a_decision_gives_a_number_only_to_a_declaration_without_one():
 
 def test_a_decision_without_a_number_keeps_the_present_one():
     record = declaration(status="registered", amendment=declaration().content)
-    assert v1.refuse_amendment(statement(record, reason="wrong")).number == record.number
+    assert amendments.refuse_amendment(statement(record, reason="wrong")).number == record.number
 
 
 def test_a_former_number_is_freed_without_a_replacement_and_the_present_one_stays():
     ctx = statement(declaration(), CN, wrong=c.make_cn_number(50))
-    assert numbers.replacement_number_is_valid(ctx) is None
-    assert numbers.correct_number(ctx).recognition == declaration().recognition
+    assert number_corrections.replacement_number_is_valid(ctx) is None
+    assert number_corrections.correct_number(ctx).recognition == declaration().recognition
 
 
 def test_a_corrected_number_leads_to_its_declaration():
     ctx = statement(declaration(), wrong=declaration().number, number=c.make_kz_number(50))
-    numbers.correct_number(ctx)
+    number_corrections.correct_number(ctx)
     assert ctx.working.row(number_key("KZ", c.make_kz_number(50))) == (UCR,)
 
 

@@ -7,7 +7,7 @@ import pytest
 from comity._contracts.declaration.citations import CITATION_KIND
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.newest import SEALED_GROUPS
-from comity._contracts.declaration.v6 import sealed_groups
+from comity._contracts.declaration.rules import sealed_groups
 from tests.contracts.declaration.sealing_support import PARTIES, PRICE, content_with, sealed_export
 from tests.support.harnesses.memory_post import AGRO, CN, KZ_SYSTEM, MACHINES, MemoryPost
 from tests.support.lots.lot import number

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.incidents import INCIDENTS_2
-from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import movement_view

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.escort.history.v3.contract import ESCORT_3
 from comity._contracts.escort.record import decode_movement, movement_parties
-from comity._contracts.escort.v3.contract import ESCORT_3
 from comity._contracts.kernel.machine import OFFICER, TERMINAL
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts import border as b

@@ -4,14 +4,14 @@ import re
 from dataclasses import fields
 from pathlib import Path
 
-from comity._contracts.escort import rules
-from comity._contracts.escort.rules.versions import Rules
+from comity._contracts import escort
+from comity._contracts.escort.versions import Rules
 
-SOURCES = {path.name: path.read_text(encoding="utf-8") for path in Path(rules.__file__).parent.glob("*.py")}
+SOURCES = {path: path.read_text(encoding="utf-8") for path in Path(escort.__file__).parent.rglob("*.py")}
 
 
 def asked_for(name):
-    return {file for file, text in SOURCES.items() if re.search(rf"\brules\.{name}\b", text)}
+    return {path.name for path, text in SOURCES.items() if re.search(rf"\brules\.{name}\b", text)}
 
 
 def test_some_rule_asks_for_each_flag():

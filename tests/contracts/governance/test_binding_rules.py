@@ -5,8 +5,8 @@ from hashlib import sha256
 
 import pytest
 
+from comity._contracts.governance.binding import genesis_sha256_in, must_bind, required_roles
 from comity._contracts.governance.record import ROOT
-from comity._contracts.governance.v4.binding import genesis_sha256_in, must_bind, required_roles
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import encode_parameter, parameter_key
 from comity._contracts.kernel.working_set import UnreadableRecord

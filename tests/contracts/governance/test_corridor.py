@@ -86,7 +86,9 @@ def test_a_corridor_waits_for_a_pending_change_of_its_zones():
 
 
 def test_a_contradiction_with_a_route_names_the_limits(monkeypatch):
-    monkeypatch.setattr("comity._contracts.governance.v5.contradiction", lambda *_: Outcome.PARAMETERS_CONTRADICT)
+    monkeypatch.setattr(
+        "comity._contracts.governance.rules.corridor.contradiction", lambda *_: Outcome.PARAMETERS_CONTRADICT
+    )
     ledger = governed()
     ledger.propose("kz-kgd/1", parameter("corridor", TWO_CROSSINGS))
     assert "wider than corridor_m" in ledger.detail

@@ -13,9 +13,10 @@ import pytest
 
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
-from comity._contracts.governance.changes import KINDS, contract_version
+from comity._contracts.governance.changes import KINDS
+from comity._contracts.governance.contract import GOVERNANCE
 from comity._contracts.governance.payloads import CHANGE_FIELDS
-from comity._contracts.governance.v1_3.contract import GOVERNANCE
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, find_contradiction
 from comity._contracts.kernel.working_set import WorkingSet

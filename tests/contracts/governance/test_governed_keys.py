@@ -11,8 +11,7 @@ from comity._contracts.governance.record import APPROVED, last_change_key, propo
 from comity._contracts.governance.replaced_keys import replacement_in, waiting_replacement
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
-from comity._contracts.registry.record import REVOKED, participant_key
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
+from comity._contracts.registry.record import MAX_KEYS, REVOKED, participant_key
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from comity._ledger.cbor import encode
 from tests.support.contracts import corridor as c

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from comity._contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
+from comity._contracts.governance.rules.proposals import MAX_OPEN_PROPOSALS
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_authority

@@ -9,7 +9,7 @@ from comity._contracts.governance import changes, extra_cosigners, key_decisions
 from comity._contracts.governance.authority_keys import read_authority_keys
 from comity._contracts.governance.document_changes import kind_refusal
 from comity._contracts.governance.legal_basis import legal_basis_key, periods_after_change, put_legal_basis_periods
-from comity._contracts.governance.v1_3.contract import an_authority
+from comity._contracts.governance.rules.proposals import an_authority
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from tests.support.contracts.corridor import DictState

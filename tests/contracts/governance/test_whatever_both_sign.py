@@ -9,9 +9,9 @@ import pytest
 
 from comity._contracts.catalogue import newest_versions
 from comity._contracts.governance.authority_keys import read_authority_keys
-from comity._contracts.governance.changes import contract_version
 from comity._contracts.governance.extra_cosigners import agreed_text, fingerprint, read_agreed_cosigners
 from comity._contracts.governance.legal_basis import legal_basis_periods
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity._contracts.kernel.working_set import WorkingSet

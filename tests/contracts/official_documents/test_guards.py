@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from comity._contracts.document.v1 import guards
+from comity._contracts.document.rules import targets
 from comity._contracts.kernel.outcome import Outcome as O
 from comity._contracts.official_documents.indexes import held
 from comity._contracts.official_documents.record import MAX_REPLACEMENTS
@@ -79,7 +79,7 @@ def test_the_image_of_a_finding_is_attached(ledger):
 def test_replacements_and_the_documents_of_a_declaration_are_limited(ledger, monkeypatch):
     change_certificate(ledger, replacements=MAX_REPLACEMENTS)
     assert ledger.try_issue("phytosanitary", "2", replaces=NAME, **CERTIFICATE) is O.DOCUMENT_LIMIT_REACHED
-    monkeypatch.setattr(guards, "MAX_PRESENTED", 1)
+    monkeypatch.setattr(targets, "MAX_PRESENTED", 1)
     outcomes = [ledger.try_issue("quota", number, ucr=UCR, mass_g=s.T) for number in "12"]
     assert outcomes == [O.ACCEPTED, O.DOCUMENT_LIMIT_REACHED]
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity._contracts.document.v1.payloads import parse_code_prefix
+from comity._contracts.document.payloads import parse_code_prefix
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.official_documents.ids import document_id, parse_document_id, parse_kind_name
 from comity._contracts.official_documents.requirements import MAX_RULE_CHARS, Rule, parse_rule

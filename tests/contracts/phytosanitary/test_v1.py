@@ -13,13 +13,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.catalogue import EXAMPLES, MANDATORY_CONTRACTS, default_versions, newest_versions
+from comity._contracts.examples.phytosanitary import v1 as p
 from comity._contracts.execute import contract_key, genesis_state
 from comity._contracts.kernel.machine import ABSENT, DEADLINE
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import PayloadError
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.payloads import validate_subject
-from comity._contracts.phytosanitary import v1 as p
 from comity._ledger.cbor import encode
 from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 from tests.support.contracts import corridor as c

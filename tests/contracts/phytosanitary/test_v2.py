@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.examples.phytosanitary import v2 as p
 from comity._contracts.kernel.machine import DEADLINE
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
-from comity._contracts.phytosanitary import v2 as p
 from tests.contracts.border_corrections_support import UCRS, groupage
 from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 from tests.support.contracts import corridor as c

@@ -7,7 +7,7 @@ import pytest
 
 from comity._api.messages import catalogue
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.document.v1.payloads import FINDING_CODES
+from comity._contracts.document.payloads import FINDING_CODES
 from comity._contracts.escort import account, record, timeline
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.rules import amendments

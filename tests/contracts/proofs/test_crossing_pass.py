@@ -9,7 +9,7 @@ import pytest
 
 from comity._contracts.declaration import record as declaration_record
 from comity._contracts.escort import record as mv
-from comity._contracts.escort.base import fields as escort_fields
+from comity._contracts.escort.payloads import fields as escort_fields
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.parameters import PARAMETERS, IntegerParameter, encode_parameter, parameter_key
 from comity._contracts.proofs import crossing_pass

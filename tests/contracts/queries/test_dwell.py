@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity._contracts.escort.v3.contract import ESCORT_3
+from comity._contracts.escort.history.v3.contract import ESCORT_3
 from comity._contracts.kernel.identifiers import IdentifierError
 from comity._contracts.queries import dwell
 from comity._contracts.queries.dwell import (

@@ -4,11 +4,10 @@ import pytest
 
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord, WorkingSet
-from comity._contracts.registry.record import decode_participant
+from comity._contracts.registry.record import MAX_KEYS, decode_participant
 from comity._contracts.registry.struck_bases import is_struck, set_struck
 from comity._contracts.registry.succession import successor_in_row
 from comity._contracts.registry.terminal_steps import Standing, standing_of
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
 from comity._ledger.algorithms import EDDSA, ES256, PrivateKey
 from comity._ledger.cbor import encode
 from tests.support.contracts import corridor as c
@@ -61,8 +60,8 @@ def test_a_key_that_has_ended_makes_room_for_a_new_one(ledger, ending):
 
 
 def test_a_key_of_an_algorithm_that_was_added_after_the_version_cannot_be_enrolled(ledger, monkeypatch):
-    for version in ("v1_2", "v3"):
-        monkeypatch.setattr(f"comity._contracts.registry.{version}.contract.KEY_ALGORITHMS_1", (EDDSA,))
+    for module in ("contract", "rules.keys"):
+        monkeypatch.setattr(f"comity._contracts.registry.{module}.KEY_ALGORITHMS_1", (EDDSA,))
     key = PrivateKey.generate(ES256).public
     assert ledger.send("registry.rotate", KZ, TRUCK, {"key": key.cose_key}) is Outcome.KEY_MALFORMED
 

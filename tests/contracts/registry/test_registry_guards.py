@@ -7,11 +7,10 @@ from comity._contracts.kernel.machine import AGENCY
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import WorkingSet
 from comity._contracts.registry.record import load_participant
+from comity._contracts.registry.rules.main_registrar import authority_matches_registrar, subject_is_main_registrar
+from comity._contracts.registry.rules.participants import kinds_are_known_and_for_an_agency
 from comity._contracts.registry.succession import acts_for
 from comity._contracts.registry.terminal_steps import Standing, is_customs_lane, standing_of
-from comity._contracts.registry.v1_2.contract import authority_matches_registrar
-from comity._contracts.registry.v4.contract import kinds_are_known_and_for_an_agency
-from comity._contracts.registry.v4.emergencies import subject_is_main_registrar
 from tests.support.contracts.customs import lane
 from tests.support.harnesses.memory_post import CN_REGISTRAR, GATE, KZ, KZ_REGISTRAR, MemoryPost
 

@@ -47,63 +47,71 @@ CHANGES = {
     "the mass tolerance refers to the lesser weighing": Change("kernel/parameters.py", "max(one_g,", "min(one_g,"),
     "a deadline fires a millisecond later": Change("kernel/deadlines.py", "* 1000 > time_ms", "* 1000 >= time_ms"),
     "a key is valid a millisecond later": Change(
-        "registry/v1_2/contract.py", "time_ms < key.valid_from_ms", "time_ms <= key.valid_from_ms"
+        "registry/record.py", "time_ms < key.valid_from_ms", "time_ms <= key.valid_from_ms"
     ),
     "official time is UTC": Change("kernel/official_time.py", "time_ms + ahead_min * MINUTE_MS", "time_ms"),
     "a late statement is not counted against its signer": Change(
         "execute.py", "participant.flagged + 1", "participant.flagged"
     ),
-    "a number of today is ahead": Change("declaration/numbers.py", "isoformat() > today", "isoformat() >= today"),
+    "a number of today is ahead": Change("declaration/rules/numbers.py", "isoformat() > today", "isoformat() >= today"),
     "a coded reason is stored differently": Change("kernel/reasons.py", "]}: {first}", "]} - {first}"),
     "a dry container weighs more": Change("kernel/container_types.py", "(2_400_000, 4_0", "(2_500_000, 4_1"),
     "pounds become a unit of mass": Change("declaration/quantities.py", '"GRM": 10**3', '"GRM": 10**3, "LBR": 453_592'),
     "a cancelled import keeps its figures": Change(
-        "declaration/v3/imports.py", "CANCELLED), figures=None, figures_statement=None)", "CANCELLED))"
+        "declaration/rules/imports.py", "CANCELLED), figures=None, figures_statement=None)", "CANCELLED))"
     ),
     "an ended declaration forgets its status": Change(
-        "declaration/v2/contract.py", "ended_from=ctx.record.status", 'ended_from=""'
+        "declaration/rules/decisions.py", "ended_from=ctx.record.status", 'ended_from=""'
     ),
     "a withdrawn import keeps its refused trucks": Change(
-        "declaration/v6/refusals.py", 'if ctx.payload.get("refused") is False:', "if False:"
+        "declaration/rules/refusals.py", 'if ctx.payload.get("refused") is False:', "if False:"
     ),
     "a time without recognition is forgotten": Change(
-        "declaration/v3/crossings.py", "after.with_additions(unrecognised=periods)", "after"
+        "declaration/rules/recognition.py", "after.with_additions(unrecognised=periods)", "after"
     ),
     "a new version leaves the write-offs as they were": Change(
-        "declaration/v4/contract.py", "    write_off(ctx, after)", "    pass"
+        "declaration/rules/movements.py", "    write_off(ctx, after)", "    pass"
     ),
     "a renewed document stays recognised": Change(
-        "document/v1/effects.py", "if record.recognition == RECOGNISED:", "if False:"
+        "document/rules/issuing.py", "if record.recognition == RECOGNISED:", "if False:"
     ),
-    "a replacement is not counted": Change("document/v1/effects.py", "old.replacements + 1", "old.replacements"),
+    "a replacement is not counted": Change("document/rules/issuing.py", "old.replacements + 1", "old.replacements"),
     "a recognition may be of any version": Change(
-        "document/v1/guards.py", "if version == ctx.record.version:", "if True:"
+        "document/rules/recognition.py", "if version == ctx.record.version:", "if True:"
     ),
-    "a goods line has no limit of its own": Change("document/v2.py", "if record.unit == kinds.MASS:", "if False:"),
-    "who presents a document is forgotten": Change("document/v4.py", "key)) > count:", "key)) > count + 1:"),
+    "a goods line has no limit of its own": Change(
+        "document/history/v2.py", "if record.unit == kinds.MASS:", "if False:"
+    ),
+    "who presents a document is forgotten": Change(
+        "document/rules/presenting.py", "key)) > count:", "key)) > count + 1:"
+    ),
     "a replaced key never expires": Change(
-        "registry/v1_2/contract.py", "old = replace(old, valid_until_ms=end_ms)", "pass"
+        "registry/rules/keys.py", "old = replace(old, valid_until_ms=end_ms)", "pass"
     ),
     "revoking all keys only suspends them": Change(
-        "registry/v1_2/contract.py", "_keys_changed(ctx, REVOKED,", "_keys_changed(ctx, SUSPENDED,"
+        "registry/rules/keys.py", "_keys_changed(ctx, REVOKED,", "_keys_changed(ctx, SUSPENDED,"
     ),
-    "a successor is not stored": Change("registry/v3/contract.py", "None if name is None else (name,)", "None"),
-    "an agency gets no kinds": Change("registry/v4/contract.py", 'sorted(ctx.payload.get("document_kinds", ()))', "()"),
-    "a terminal gets every step": Change("registry/v5.py", ' if each in ctx.payload.get("steps", ())', ""),
+    "a successor is not stored": Change("registry/rules/participants.py", "None if name is None else (name,)", "None"),
+    "an agency gets no kinds": Change(
+        "registry/rules/participants.py", 'sorted(ctx.payload.get("document_kinds", ()))', "()"
+    ),
+    "a terminal gets every step": Change(
+        "registry/rules/participants.py", ' if each in ctx.payload.get("steps", ())', ""
+    ),
     "one authority approves alone": Change(
-        "governance/v1_3/contract.py", "if not all(record.approved_by", "if not any(record.approved_by"
+        "governance/rules/proposals.py", "if not all(record.approved_by", "if not any(record.approved_by"
     ),
     "a proposal takes effect a block later": Change(
-        "governance/v1_3/contract.py", "entry[0] <= height", "entry[0] < height"
+        "governance/scheduled.py", "entry[0] <= height", "entry[0] < height"
     ),
     "a proposal lapses a second later": Change(
-        "governance/v1_3/contract.py", "parameters.proposal_lapse_s", "parameters.proposal_lapse_s + 1"
+        "governance/rules/proposals.py", "parameters.proposal_lapse_s", "parameters.proposal_lapse_s + 1"
     ),
     "a side approves twice": Change(
-        "governance/v1_3/contract.py", "if ctx.record.approved_by(ctx.issuer.authority) else", "if False else"
+        "governance/rules/proposals.py", "if ctx.record.approved_by(ctx.issuer.authority) else", "if False else"
     ),
     "a decision may name another statement": Change(
-        "governance/v1_3/contract.py", 'if ctx.payload["proposal"] == ctx.record.statement else', "if True else"
+        "governance/rules/proposals.py", 'if ctx.payload["proposal"] == ctx.record.statement else', "if True else"
     ),
 }
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
-from comity._contracts.declaration.v1 import contract as d
-from comity._contracts.escort.v1_2 import contract as e
+from comity._contracts.declaration import record as d
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.kernel.machine import ABSENT
 from tests.support.contracts import corridor as c
 

@@ -13,8 +13,8 @@ from hashlib import sha256
 from pathlib import Path
 
 from comity._consensus.messages import Entry, HardState, SnapshotMetadata
+from comity._contracts.examples.phytosanitary.v1 import Certificate
 from comity._contracts.execute import genesis_state
-from comity._contracts.phytosanitary.v1 import Certificate
 from comity._ledger.algorithms import EDDSA, PrivateKey
 from comity._ledger.chain.chain import Chain
 from comity._ledger.statement import Statement, sign_statement

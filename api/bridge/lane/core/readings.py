@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from comity._api.bridge.drivers.indicators.driver import EMPTY_G
-from comity._contracts.escort.base.fields import MAX_CONTAINERS
+from comity._contracts.escort.payloads.fields import MAX_CONTAINERS
 
 INTACT: Final = "intact"
 NONE, OCCUPIED, PARTIAL, WHOLE, SEVERAL = PRESENCES = ("none", "occupied", "partial", "whole", "several")

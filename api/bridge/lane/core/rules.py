@@ -7,8 +7,8 @@ from typing import Annotated, Final
 
 from comity._api.protocol.lanes import MAX_TRUCKS_ASIDE
 from comity._api.runtime.settings import Key, Matches, OneOf, Range
-from comity._contracts.escort.base.fields import MAX_SEALS
 from comity._contracts.escort.lane_steps import NORMAL, STRICTNESS, WEIGH_IN, WEIGH_OUT
+from comity._contracts.escort.payloads.fields import MAX_SEALS
 
 SEAL_CLASSES: Final = ("I", "S", "H")
 

@@ -12,9 +12,9 @@ from comity._api.bridge.lane.core.events import Fields
 from comity._api.bridge.lane.core.movement_status import READ
 from comity._api.bridge.lane.core.readings import INTACT, YES
 from comity._api.bridge.lane.core.visit import Visit
-from comity._contracts.escort.base.fields import MAX_CONTAINERS, MAX_SEALS, MAX_TARE_G
 from comity._contracts.escort.lane_steps import NORMAL, WEIGH_IN, WEIGH_OUT
-from comity._contracts.escort.rules.lane_payloads import MAX_TAGS
+from comity._contracts.escort.payloads.fields import MAX_CONTAINERS, MAX_SEALS, MAX_TARE_G
+from comity._contracts.escort.payloads.lanes import MAX_TAGS
 
 # The other events have no fields for readings, so a `read` goes before them.
 CARRY_READINGS: Final = ("load", "offer", "accept", READ)

@@ -16,7 +16,7 @@ from comity._api.documents.formats.errors import FormatError
 from comity._api.documents.formats.report import Report
 from comity._api.documents.formats.xml import Element
 from comity._api.messages import Message
-from comity._contracts.document.v1.payloads import MAX_GOODS_LINES
+from comity._contracts.document.payloads import MAX_GOODS_LINES
 from comity._contracts.kernel.schema import MAX_TEXT_CHARS
 
 # UN/EDIFACT 1001. 657 is the certificate for re-export; 856 is used for the EU's animal health certificates.

@@ -45,8 +45,7 @@ from comity._contracts.declaration.required_documents import declaration_coverag
 from comity._contracts.escort.record import load_movement
 from comity._contracts.escort.rules.queries import awaits_crossing, crossing_obstacles, is_in_force, required_documents
 from comity._contracts.escort.timeline import FINDING_KINDS
-from comity._contracts.governance.changes import contract_version
-from comity._contracts.governance.record import authorities
+from comity._contracts.governance.record import authorities, contract_version
 from comity._contracts.kernel.parameters import (
     Parameters,
 )

@@ -38,10 +38,10 @@ from comity._api.gateway.routes.remote_state import evaluate
 from comity._api.gateway.routes.reports.filters import PostDep
 from comity._api.gateway.routes.spelling import require_one_of
 from comity._api.protocol.problems import Problem
-from comity._contracts.catalogue import contract_of, kind_parts, read_record
+from comity._contracts.catalogue import contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
 from comity._contracts.escort.rules.queries import expected_gross_g
-from comity._contracts.kernel.machine import ROLES, Contract
+from comity._contracts.kernel.machine import ROLES, Contract, kind_parts
 from comity._contracts.official_documents.kinds import document_kinds
 from comity._contracts.queries import lists
 from comity._contracts.queries.figures.posts import AT_POSTS, concerns_post

@@ -48,9 +48,9 @@ from comity._api.gateway.routes.records.work import DESCRIBED
 from comity._api.gateway.routes.remote_state import evaluate_on_snapshot, parameters_of
 from comity._api.protocol.payload_json import payload_from_json
 from comity._api.protocol.problems import Problem
-from comity._contracts.catalogue import contract_of, kind_parts, read_record
+from comity._contracts.catalogue import contract_of, read_record
 from comity._contracts.equipment.subjects import ledger_subject
-from comity._contracts.kernel.machine import REGISTRAR
+from comity._contracts.kernel.machine import REGISTRAR, kind_parts
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import StateView, WorkingSet
 from comity._contracts.queries.expiry_limit import expiry_fault, issuer_of_new_expiry

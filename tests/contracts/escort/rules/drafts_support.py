@@ -4,8 +4,8 @@ from dataclasses import replace
 from functools import cache
 
 from comity._contracts.declaration.record import declaration_key
+from comity._contracts.escort import versions
 from comity._contracts.escort.record import movement_key
-from comity._contracts.escort.rules import versions
 from comity._contracts.escort.rules.draft import MovementDraft
 from comity._contracts.escort.timeline import Lot, Removal
 from comity._contracts.kernel.machine import Context

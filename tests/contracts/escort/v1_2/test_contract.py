@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.declaration import record as d
 from comity._contracts.declaration.record import declaration_key
-from comity._contracts.declaration.v1 import contract as d
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.incidents import HELD, INCIDENTS_2
-from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.execute import next_deadline_ms
 from comity._contracts.kernel.machine import ABSENT
 from comity._contracts.kernel.outcome import Outcome

@@ -13,8 +13,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity._contracts.escort.base.positions import MAX_FORMER_TRUCKS
+from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.record import Movement, decode_movement, movement_key, movement_parties
-from comity._contracts.escort.v1_2 import contract as e
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import movement_view
 from comity._ledger.cbor import decode, encode

@@ -11,7 +11,7 @@ import pytest
 from comity._contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity._contracts.governance import record as g
 from comity._contracts.governance.changes import changes_refusal
-from comity._contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
+from comity._contracts.governance.rules.proposals import MAX_OPEN_PROPOSALS
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key
 from comity._contracts.kernel.working_set import WorkingSet

@@ -7,8 +7,7 @@ from typing import Any
 import pytest
 
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.registry.record import lookup
-from comity._contracts.registry.v1_2.contract import MAX_KEYS
+from comity._contracts.registry.record import MAX_KEYS, lookup
 from comity._ledger.algorithms import ES256, PrivateKey
 from tests.support.contracts import corridor as c
 

@@ -10,7 +10,7 @@ from comity._api.gateway.routes.records.predicted_verdicts import assigned_impor
 from comity._contracts.declaration.freed_trucks import freed_by_assignment
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.declaration.views import declaration_view
-from comity._contracts.governance.changes import contract_version
+from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.kernel.working_set import WorkingSet

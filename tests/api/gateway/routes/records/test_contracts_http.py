@@ -8,9 +8,9 @@ import pytest
 from comity._api.gateway.models.records import ProblemDocument, RecordDocument
 from comity._api.protocol.problems import problem_from_rejection, type_of
 from comity._contracts.catalogue import CONTRACTS, read_record
+from comity._contracts.examples.phytosanitary.v1 import Certificate
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import UnreadableRecord
-from comity._contracts.phytosanitary.v1 import Certificate
 from tests.support.gateway.fake_validator import signed_statement
 from tests.support.gateway.people import MRNS, ROLES, UCR, declaration, movement, put_declaration, put_movement
 from tests.support.harnesses.served_gateway import ServedGateway

@@ -16,8 +16,8 @@ from comity._api.gateway.models.records import (
 )
 from comity._api.gateway.routes.records import work
 from comity._api.protocol.problems import type_of
+from comity._contracts.declaration.history.v1 import DECLARATION
 from comity._contracts.declaration.record import Goods, Recognition
-from comity._contracts.declaration.v1.contract import DECLARATION
 from comity._contracts.escort.record import DISPUTED, HELD, IncidentReport
 from comity._contracts.execute import contract_key
 from comity._contracts.queries.lists import ALL, MOVEMENTS, list_query

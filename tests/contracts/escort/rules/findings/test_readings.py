@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from comity._contracts.escort.additions import Clearance
-from comity._contracts.escort.rules import payloads, quantities, readings, reports
+from comity._contracts.escort.payloads import events as payloads
+from comity._contracts.escort.rules import quantities, readings, reports
 from comity._contracts.escort.rules.findings import STATED_TARE
 from comity._contracts.escort.timeline import Measure
 from comity._contracts.kernel.identifiers import IdentifierError

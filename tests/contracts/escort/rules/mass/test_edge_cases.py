@@ -2,7 +2,7 @@
 
 import pytest
 
-from comity._contracts.escort.rules.payloads import MAX_REMOVALS
+from comity._contracts.escort.payloads.events import MAX_REMOVALS
 from tests.contracts.escort.rules.edge_cases_support import BOXES, removal, stowage, stowed
 from tests.contracts.escort.versions_support import only_version_5
 from tests.support.contracts.documents import ROADS

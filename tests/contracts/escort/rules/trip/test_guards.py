@@ -4,8 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from comity._contracts.escort import versions
 from comity._contracts.escort.base.guards import may_act_on_route
-from comity._contracts.escort.rules import endings, guards, versions
+from comity._contracts.escort.rules import endings, guards
 from comity._contracts.escort.timeline import Undo
 from comity._contracts.kernel.corridor import Corridor
 from comity._contracts.kernel.outcome import Outcome

@@ -1,0 +1,102 @@
+"""Keeps harmless notes from filling a record, and notes the changes that the record would not otherwise show.
+
+## Many notes
+
+A note that would [fill a declaration](docs/reference/verdicts.md#later-events) replaces the oldest harmless note of the
+side that has more of those. Pending notes, notes with findings and their retractions are not harmless. If no note is,
+the list fills up, and the export's trucks cannot be shown to be in order. The log keeps every note.
+
+Retracted findings take three places. So validators refuse a note with findings, on a declaration or a movement, that
+repeats a standing one of its signer in every field. Notes whose texts differ can still fill the list, because no
+program can tell them from further findings.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from comity._contracts.declaration.note_retraction import (
+    EXCESS_NOTE,
+    RETRACT_NOTE,
+    Notes,
+    retraction_guard,
+    sign_retraction,
+)
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.kernel.harmless_notes import make_room
+from comity._contracts.kernel.machine import OFFICER, AllowedSender, Context, Contract, Transition, refuses
+from comity._contracts.kernel.note_roles import RETRACTION
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RECORDED, add_note, any_authority
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.reasons import reason_guard
+
+
+# Released verifiers know the contract's note only by its text, and disregard it once the excess has ended.
+@refuses(Outcome.NOTE_TEXT_RESERVED)
+def text_is_not_reserved(ctx: Context) -> Outcome | None:
+    """The text is not the one by which the contract reports an excess."""
+    return Outcome.NOTE_TEXT_RESERVED if EXCESS_NOTE.fullmatch(ctx.payload.get("note", "")) else None
+
+
+@refuses(Outcome.DECLARATION_OFFICER_NEEDED)
+def only_officer_declines_retraction(ctx: Context) -> Outcome | None:
+    """Only an officer settles the first signature of a retraction."""
+    signatures = {each.statement for each in ctx.record.notes if each.kind == RETRACTION}
+    if OFFICER in ctx.issuer.roles or ctx.payload.get("settles") not in signatures:
+        return None
+    return Outcome.DECLARATION_OFFICER_NEEDED
+
+
+def drop_harmless_note(ctx: Context, after: Declaration) -> Declaration:
+    notes = make_room(ctx.record.notes, after.notes)
+    return after if notes == after.notes else after.with_additions(notes=notes)
+
+
+def _with_reference(ctx: Context, record: Declaration, text: str) -> Declaration:
+    """Add a note of the contract's own, unless it could push out an adverse one."""
+    if len(record.notes) >= MAX_NOTES_KEPT:
+        return record
+    notes = add_note(replace(ctx, payload={"kind": "reference", "note": text}), record.notes)
+    return record.with_additions(notes=make_room(record.notes, notes))
+
+
+def note_amended_figures(ctx: Context, after: Declaration) -> Declaration:
+    """Add a note after the partner's remarks, because an import does not store when its figures changed."""
+    if not any(each.kind == "remark" and each.authority == after.partner for each in after.notes):
+        return after
+    return _with_reference(ctx, after, f"the figures of import {ctx.payload['number']} were amended")
+
+
+# Rejecting the correction instead would let a declarant put it off with one request after another.
+def note_discarded_amendment(ctx: Context, after: Declaration) -> Declaration:
+    """Tell the declarant that a correction has ended its request."""
+    before: Declaration = ctx.record
+    if before.amendment is None or after.amendment is not None:
+        return after
+    text = f"version {after.version} by customs has discarded the amendment"
+    request = before.additions.amendment_statement  # version 2 did not store it
+    return _with_reference(ctx, after, text if request is None else f"{text} {request.hex()}")
+
+
+def _signed_notes(ctx: Context) -> Notes:
+    """Return the notes without those that the contract wrote about an excess."""
+    return tuple(each for each in ctx.record.notes if not (each.result and EXCESS_NOTE.fullmatch(each.text)))
+
+
+def retract_note(ctx: Context) -> Declaration:
+    return drop_harmless_note(ctx, ctx.record.with_additions(notes=sign_retraction(ctx, ctx.record.notes)))
+
+
+def with_retraction(contract: Contract) -> Contract:
+    note_can_be_retracted = retraction_guard(
+        _signed_notes,
+        Outcome.DECLARATION_NOTE_NOT_RETRACTABLE,
+        Outcome.DECLARATION_RETRACTION_ALREADY_SIGNED,
+    )
+    guards = (reason_guard(Outcome.DECLARATION_REASON_MISSING), note_can_be_retracted)
+    row = Transition((AllowedSender(OFFICER, any_authority),), retract_note, (RECORDED,), guards)
+    machines = []
+    for machine in contract.machines:
+        added = {(RECORDED, "retract_note"): row} if machine.name == "notes" else {}
+        machines.append(replace(machine, transitions=machine.transitions | added))
+    return replace(contract, machines=tuple(machines), schemas={**contract.schemas, "retract_note": RETRACT_NOTE})

@@ -1,1 +1,0 @@
-"""Version 3 of the contract `declaration`: the data of both national declarations, and the import procedure."""

@@ -1,1 +1,0 @@
-"""Version 5 of `declaration`."""

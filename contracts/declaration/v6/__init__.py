@@ -1,1 +1,0 @@
-"""Version 6 of `declaration`."""

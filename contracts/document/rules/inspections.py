@@ -1,0 +1,46 @@
+"""Inspection results. Each is of one load, and a result or a mass that differs opens a finding on its movement."""
+
+from __future__ import annotations
+
+from comity._contracts.document import payloads as v1
+from comity._contracts.document.payloads import CONFORMS
+from comity._contracts.document.rules.targets import reject
+from comity._contracts.escort.changeover import timeline_of
+from comity._contracts.escort.record import load_movement
+from comity._contracts.escort.timeline import NO_SUPPLEMENT, Supplement
+from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.official_documents.record import VALID, OfficialDocument
+
+
+def inspected_load(ctx: Context) -> Supplement:
+    movement = load_movement(ctx.working, ctx.payload["mrn"])
+    return NO_SUPPLEMENT if movement is None else timeline_of(movement).supplement
+
+
+@refuses(Outcome.INSPECTED_LOAD_DIFFERS)
+def inspected_load_is_current(ctx: Context) -> Outcome | None:
+    """An inspection names no load that the movement has not had. One that found nothing names the present load."""
+    inspection = ctx.payload.get("inspection", {})
+    if "load" not in inspection:
+        return None
+    named, present = inspection["load"], inspected_load(ctx).load_number
+    if named == present or (named < present and inspection["result"] != v1.CONFORMS):
+        return None
+    ctx.detail = f"inspection.load: expected {present}, got {named}"
+    return Outcome.INSPECTED_LOAD_DIFFERS
+
+
+@refuses(Outcome.INSPECTION_NOT_WAIVABLE)
+def inspection_can_be_relied_on(ctx: Context) -> Outcome | None:
+    """It is a valid inspection of that movement, by that method, that found nothing; and no waiver is recorded yet."""
+    record: OfficialDocument = ctx.record
+    inspection = record.details().get("inspection")
+    if inspection is None or record.state != VALID or record.waived:
+        return Outcome.INSPECTION_NOT_WAIVABLE
+    expected = (record.mrn, inspection["method"])
+    if (ctx.payload["mrn"], ctx.payload["method"]) != expected:
+        return reject(ctx, Outcome.INSPECTION_NOT_WAIVABLE, f"mrn and method: expected {' and '.join(expected)}")
+    if inspection["result"] != CONFORMS:
+        return reject(ctx, Outcome.INSPECTION_NOT_WAIVABLE, f"its result is {inspection['result']}")
+    return None

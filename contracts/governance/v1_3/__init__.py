@@ -1,1 +1,0 @@
-"""Versions 1 to 3 of the contract `governance`."""

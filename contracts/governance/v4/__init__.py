@@ -1,1 +1,0 @@
-"""Version 4 of `governance`: a statement is valid on one ledger only."""

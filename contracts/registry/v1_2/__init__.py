@@ -1,1 +1,0 @@
-"""Versions 1 and 2 of the contract `registry`."""

@@ -1,1 +1,0 @@
-"""Version 4 of `registry`: agencies that issue official documents."""
