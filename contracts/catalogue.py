@@ -10,16 +10,19 @@ every network.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache, partial
 from pkgutil import resolve_name
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from comity._contracts.kernel.contract_validation import InvalidContract, check_contract
 from comity._contracts.kernel.lazy import LazyDict
 from comity._contracts.kernel.machine import Contract, RecordType
 from comity._contracts.kernel.working_set import UnreadableRecord
+
+if TYPE_CHECKING:
+    from comity._contracts.declaration.rules.movements import Movements
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
@@ -27,46 +30,19 @@ MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
 EXAMPLES = ("phytosanitary",)
 
 
-def _declaration_4() -> Contract:
-    # A declaration acts on its movements, but its folder must not import `escort`.
-    from comity._contracts.declaration.history.v4 import declaration_4
-    from comity._contracts.escort.rules import queries as movements
-
-    return declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow)
-
-
-def _declaration_5() -> Contract:
-    from comity._contracts.declaration.history.v5 import declaration_5
-    from comity._contracts.escort.rules import queries as movements
-
-    return declaration_5(_declaration_4(), movements.carries_declaration)
-
-
-def _declaration_6() -> Contract:
-    from comity._contracts.declaration.contract import declaration_6
-    from comity._contracts.declaration.history.v4 import declaration_4
-    from comity._contracts.declaration.history.v5 import declaration_5
-    from comity._contracts.declaration.rules.notes import with_retraction
-    from comity._contracts.escort.rules import queries as movements
-
-    base = declaration_4(movements.write_off_again, movements.uncovered_crossing, movements.can_follow_and_carry)
-    version_5 = declaration_5(base, movements.carries_declaration)
-    return with_retraction(declaration_6(version_5, movements.is_with_destination, movements.carries_declaration))
-
-
 # Where each version is defined, as `module:name` below `comity._contracts`.
-_DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
-    ("registry", 1): "registry.contract:REGISTRY",
-    ("registry", 2): "registry.contract:REGISTRY_2",
+_DEFINITIONS: dict[tuple[str, int], str] = {
+    ("registry", 1): "registry.history.v1:REGISTRY_1",
+    ("registry", 2): "registry.history.v2:REGISTRY_2",
     ("registry", 3): "registry.history.v3:REGISTRY_3",
     ("registry", 4): "registry.history.v4:REGISTRY_4",
-    ("registry", 5): "registry.history.v5:REGISTRY_5",
-    ("declaration", 1): "declaration.history.v1:DECLARATION",
-    ("declaration", 2): "declaration.history.v2:DECLARATION_2",
-    ("declaration", 3): "declaration.history.v3:DECLARATION_3",
-    ("declaration", 4): _declaration_4,
-    ("declaration", 5): _declaration_5,
-    ("declaration", 6): _declaration_6,
+    ("registry", 5): "registry.contract:REGISTRY",
+    ("declaration", 1): "declaration.history.v1:declaration_1",
+    ("declaration", 2): "declaration.history.v2:declaration_2",
+    ("declaration", 3): "declaration.history.v3:declaration_3",
+    ("declaration", 4): "declaration.history.v4:declaration_4",
+    ("declaration", 5): "declaration.history.v5:declaration_5",
+    ("declaration", 6): "declaration.contract:declaration",
     ("escort", 1): "escort.history.v1_2.contract:ESCORT",
     ("escort", 2): "escort.history.v1_2.contract:ESCORT_2",
     ("escort", 3): "escort.history.v3.contract:ESCORT_3",
@@ -78,15 +54,15 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
     ("escort", 9): "escort.rules.definition:ESCORT_9",
     ("escort", 10): "escort.rules.definition:ESCORT_10",
     ("escort", 11): "escort.rules.definition:ESCORT_11",
-    ("governance", 1): "governance.contract:GOVERNANCE",
-    ("governance", 2): "governance.contract:GOVERNANCE_2",
-    ("governance", 3): "governance.contract:GOVERNANCE_3",
+    ("governance", 1): "governance.history.v1_2:GOVERNANCE_1",
+    ("governance", 2): "governance.history.v1_2:GOVERNANCE_2",
+    ("governance", 3): "governance.history.v3:GOVERNANCE_3",
     ("governance", 4): "governance.history.v4:GOVERNANCE_4",
-    ("governance", 5): "governance.history.v5:GOVERNANCE_5",
-    ("document", 1): "document.contract:DOCUMENT",
+    ("governance", 5): "governance.contract:GOVERNANCE",
+    ("document", 1): "document.history.v1:DOCUMENT_1",
     ("document", 2): "document.history.v2:DOCUMENT_2",
     ("document", 3): "document.history.v3:DOCUMENT_3",
-    ("document", 4): "document.history.v4:DOCUMENT_4",
+    ("document", 4): "document.contract:DOCUMENT",
     ("trip", 1): "trip.v1:TRIP",
     ("trip", 2): "trip.v2:TRIP_2",
     ("trip", 3): "trip.v3:TRIP_3",
@@ -100,9 +76,16 @@ _DEFINITIONS: dict[tuple[str, int], str | Callable[[], Contract]] = {
 }
 
 
+def _movements() -> Movements:
+    """A declaration acts on its movements, but its folder must not import `escort`."""
+    from comity._contracts.escort.rules import queries
+
+    return queries
+
+
 def _load(name: str, version: int) -> Contract:
-    source = _DEFINITIONS[name, version]
-    contract: Contract = resolve_name(f"comity._contracts.{source}") if isinstance(source, str) else source()
+    definition = resolve_name(f"comity._contracts.{_DEFINITIONS[name, version]}")
+    contract: Contract = definition(_movements()) if name == "declaration" else definition
     check_contract(contract)
     if (contract.name, contract.version) != (name, version):
         raise InvalidContract(f"expected contract {name} version {version}, got {contract.name} {contract.version}")

@@ -609,24 +609,24 @@ export const DECLARATION_REPLAY = {
     "released request_amendment": [
       "released"
     ],
-    "released accept_amendment": [
-      "released"
-    ],
-    "released refuse_amendment": [
-      "released"
-    ],
-    "released correct": [
-      "released"
-    ],
     "cleared request_amendment": [
       "cleared"
+    ],
+    "released accept_amendment": [
+      "released"
     ],
     "cleared accept_amendment": [
       "cleared",
       "released"
     ],
+    "released refuse_amendment": [
+      "released"
+    ],
     "cleared refuse_amendment": [
       "cleared"
+    ],
+    "released correct": [
+      "released"
     ],
     "cleared correct": [
       "cleared",

@@ -1,5 +1,6 @@
 """The contract `declaration`: one electronic declaration, and its recognition by the other authority.
 
-A recognition is valid only for the version on which the partner decided; `v5.contract` has its table.
+Begin at `contract`, which is the table of the newest version. `rules` has its guards and effects by subject, `payloads`
+its fields, and `history` the earlier versions. The other modules define the record and read it.
 Duties are not computed.
 """

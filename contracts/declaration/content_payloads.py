@@ -1,4 +1,4 @@
-"""The payloads of version 3 of `declaration`. Each accepts everything that versions 1 and 2 accept.
+"""The schemas of a declaration's content and of an import's figures. They extend those of `content_schemas`.
 
 The gross mass of the whole stays required, because `escort` limits what trucks may carry by that figure alone.
 `contracts.declaration.private_fields` says which fields may be sealed, and which are by default.
@@ -35,7 +35,6 @@ from comity._contracts.declaration.field_forms import (
     parse_sealed_name,
     parse_tariff_code,
 )
-from comity._contracts.declaration.payloads import MAX_VERSION, NUMBER
 from comity._contracts.declaration.private_fields import parse_currency
 from comity._contracts.declaration.quantities import (
     DECIMAL_PATTERN,
@@ -50,7 +49,6 @@ from comity._contracts.kernel.schema import (
     Field,
     Schema,
     Type,
-    boolean,
     choice,
     identifier,
     integer,
@@ -59,7 +57,6 @@ from comity._contracts.kernel.schema import (
     sha256,
     text,
 )
-from comity._ledger.statement import MAX_IAT_S
 
 MAX_NAME_CHARS = 300
 MAX_DESCRIPTION_CHARS = 1024  # four lines of 250 characters, and their separators
@@ -108,7 +105,7 @@ def _maps(schema: Schema, name: str, most: int) -> Type:
     return list_of(map_of(schema, name=name), 1, most)
 
 
-def extended(schema: Schema, *fields: Field) -> Schema:
+def _extended(schema: Schema, *fields: Field) -> Schema:
     """Return the schema with these fields: one of a known name replaces it, the others follow at the end."""
     merged = {field.name: field for field in (*schema.fields, *fields)}
     return replace(schema, fields=tuple(merged.values()))
@@ -225,7 +222,7 @@ ORIGINAL = Schema(
         optional("date", _DATE, "the date that the file has"),
     )
 )
-DOCUMENT_3 = extended(
+DOCUMENT_3 = _extended(
     DOCUMENT,
     Field("kind", text(40), meaning="`invoice`, `cmr`, or a national code such as `04021`"),
     Field("number", text(100)),
@@ -246,7 +243,7 @@ _NATIONAL_FIELDS = optional(
 _PACKAGE_KIND = optional("package_kind", text(16), "UN/ECE Recommendation 21, such as `BG`")
 _NET_MASS = optional("mass_g", MASS, "net mass")
 
-GOODS_ITEM_3 = extended(
+GOODS_ITEM_3 = _extended(
     GOODS_ITEM_2,
     optional("description", text(MAX_DESCRIPTION_CHARS), "required: open, or as a commitment"),
     _NET_MASS,
@@ -289,7 +286,7 @@ LISTED_CERTIFICATES = Schema(
     )
 )
 _LIST_FIELDS = {field.name: field for field in GOODS_LIST.fields}
-GOODS_LIST_3 = extended(
+GOODS_LIST_3 = _extended(
     GOODS_LIST,
     replace(_LIST_FIELDS["mass_g"], required=False, meaning="the net masses that items have, together"),
     replace(_LIST_FIELDS["hs"], required=False, meaning="the codes that no code of `tariff_codes` begins with"),
@@ -303,11 +300,13 @@ GOODS_LIST_3 = extended(
     optional("certificates", _maps(LISTED_CERTIFICATES, "listed certificates", len(CERTIFICATE_KINDS)), "among them"),
 )
 
-COMMITMENT_3 = extended(COMMITMENT, Field("name", identifier(parse_sealed_name, "name of a field that may be private")))
+COMMITMENT_3 = _extended(
+    COMMITMENT, Field("name", identifier(parse_sealed_name, "name of a field that may be private"))
+)
 _CONTENT_FIELDS = {field.name: field for field in CONTENT_2.fields}
 _COMMITMENTS = replace(_CONTENT_FIELDS["commitments"], type=_maps(COMMITMENT_3, "commitment", MAX_OPENINGS))
 
-CONTENT_3 = extended(
+CONTENT_3 = _extended(
     CONTENT_2,
     replace(_CONTENT_FIELDS["consignor"], type=_NAME),
     replace(_CONTENT_FIELDS["consignee"], type=_NAME),
@@ -350,44 +349,3 @@ IMPORT_FIGURES = Schema(
         _CONTENT_FIELDS["envelope_sha256"],
     )
 )
-
-NUMBER_FIELD = Field("number", NUMBER, meaning="the partner's number of the import declaration")
-_FIGURES = Field("figures", map_of(IMPORT_FIGURES, name="import figures"), meaning="as the importer declared them")
-NOTE = optional("note", text())
-RECEIPT = Schema(
-    (
-        optional("code", text(16), "such as `P` in China"),
-        optional("time_ms", integer(1, MAX_IAT_S * 1000), "when the national system decided"),
-    )
-)
-_RECEIPT = optional("receipt", map_of(RECEIPT, name="receipt"), "the national system's message that is recorded")
-_REASON = Field("reason", text())
-
-IMPORT_SCHEMAS: dict[str, Schema] = {
-    "declare_import": Schema(
-        (
-            NUMBER_FIELD,
-            optional("version", integer(1, MAX_VERSION), "of the export declaration; refused if it has another"),
-            replace(_FIGURES, required=False),
-            _RECEIPT,
-            NOTE,
-        ),
-        meaning="The partner records one of its own import declarations for these goods.",
-    ),
-    "amend_import": Schema(
-        (NUMBER_FIELD, _FIGURES, NOTE), meaning="The partner adds or replaces the figures of an import declaration."
-    ),
-    "control_import": Schema(
-        (NUMBER_FIELD, optional("control", choice("documentary", "physical", "scan")), _RECEIPT, NOTE),
-        meaning="The partner orders a control of the documents or goods of an import declaration.",
-    ),
-    "release_import": Schema(
-        (NUMBER_FIELD, optional("guarantee", boolean(), "true if released against a guarantee"), _RECEIPT, NOTE),
-        meaning="The partner releases the goods of an import declaration.",
-    ),
-    "clear_import": Schema((NUMBER_FIELD, _RECEIPT, NOTE), meaning="The partner closes an import declaration."),
-    "cancel_import": Schema(
-        (NUMBER_FIELD, _REASON, _RECEIPT),
-        meaning="The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.",
-    ),
-}

@@ -1,6 +1,6 @@
 """Finds a mass that can only be a typing error, so that its sender learns of it at once.
 
-This is a guard of version 6, so it must never change. Under earlier versions only intake and dry runs apply it.
+A guard of version 6 decides by it, so it must never change. Under earlier versions only intake and dry runs apply it.
 It looks only at the new content or figures, so a record's old mistake never keeps it from being corrected.
 """
 

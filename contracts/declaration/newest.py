@@ -9,7 +9,6 @@ from comity._contracts.declaration.content_payloads import DOCUMENT_3 as DOCUMEN
 from comity._contracts.declaration.content_payloads import GOODS_ITEM_3 as GOODS_ITEM
 from comity._contracts.declaration.content_payloads import (
     IMPORT_FIGURES,
-    IMPORT_SCHEMAS,
     MAX_DESCRIPTION_CHARS,
     MAX_DOCUMENTS,
     MAX_NATIONAL_FIELDS,
@@ -17,9 +16,7 @@ from comity._contracts.declaration.content_payloads import (
 )
 from comity._contracts.declaration.content_rules import Fault, consistency_fault, figures_fault, mass_fault
 from comity._contracts.declaration.field_forms import SEALED_GROUPS
-from comity._contracts.declaration.payloads import MAX_MOVEMENTS_NAMED
-
-IMPORT_EVENTS = (*IMPORT_SCHEMAS, "assign_import")
+from comity._contracts.declaration.payloads import IMPORT_EVENTS, MAX_MOVEMENTS_NAMED
 
 __all__ = [
     "CONTENT",
@@ -27,7 +24,6 @@ __all__ = [
     "GOODS_ITEM",
     "IMPORT_EVENTS",
     "IMPORT_FIGURES",
-    "IMPORT_SCHEMAS",
     "MAX_DESCRIPTION_CHARS",
     "MAX_DOCUMENTS",
     "MAX_MOVEMENTS_NAMED",

@@ -15,7 +15,7 @@ from comity._contracts.declaration.consignment import remaining_g, tolerance_g
 from comity._contracts.declaration.list_summary import listed_codes
 from comity._contracts.declaration.quantities import KILOGRAM, item_quantities, to_millionths
 from comity._contracts.declaration.record import Content, Declaration
-from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import Parameters
 from comity._contracts.kernel.working_set import WorkingSet
@@ -124,12 +124,6 @@ def declaration_coverage(
         tolerance_permille=parameters.mass_tolerance_permille,
     )
     return matcher.cover_goods(goods)
-
-
-@refuses(*REFUSALS)
-def required_documents_are_present(ctx: Context) -> Outcome | None:
-    """Every document that both authorities require of these goods is valid, and has enough quantity left."""
-    return release_refusal(ctx, Matcher)
 
 
 def release_refusal(ctx: Context, kind: type[Matcher]) -> Outcome | None:

@@ -12,8 +12,7 @@ from typing import Any
 
 from comity._contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity._contracts.declaration.private_fields import COMMITMENTS, ENVELOPE, private_fields_fault
-from comity._contracts.declaration.record import Content, content_of
-from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.declaration.record import Content
 from comity._contracts.kernel.outcome import Outcome
 
 
@@ -48,31 +47,7 @@ def open_fields(content: Content) -> dict[str, list[object]]:
     }
 
 
-def reveals_sealed_field(before: Content, payload: Mapping[str, Any]) -> bool:
-    """Return whether new content shows a value of a sealed kind that was not open before."""
-    after = content_of(payload)
-    sealed = sealed_field_kinds(before)
-    if not sealed:
-        return False
-    known, shown = open_fields(before), open_fields(after)
-    if any(value not in known[sort] for sort in sealed for value in shown[sort]):
-        return True
-    # Contracts cannot see inside a goods list, so it must keep sealing the same kinds of field.
-    of_items = {sort for sort in sealed if sort.startswith("goods/")}
-    if "documents" in payload.get("goods_list", ()):
-        of_items |= sealed & {"documents"}
-    return after.listed is not None and not of_items <= sealed_field_kinds(after)
-
-
 def sealed_field_kinds(content: Content) -> set[str]:
     """Return the kinds of field that a content has sealed, such as `consignee` and `goods/value`."""
     listed = () if content.listed is None else content.listed.sealed
     return {_field_kind(name) for name, _ in content.commitments} | {f"goods/{name}" for name in listed}
-
-
-@refuses(Outcome.SEALED_FIELD_OPENED)
-def sealed_fields_stay_sealed(ctx: Context) -> Outcome | None:
-    """Content written by customs does not reveal anything that the declarant has sealed."""
-    content = ctx.payload.get("content")
-    opened = content is not None and reveals_sealed_field(ctx.record.content, content)
-    return Outcome.SEALED_FIELD_OPENED if opened else None

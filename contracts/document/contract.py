@@ -6,14 +6,24 @@ withdraw its own act. The issuer can also renew a document under its number, or 
 The kinds of document, and the goods that need them, are data that both authorities agree on
 (`contracts.official_documents.kinds` and `requirements`). `declaration` checks the required documents at release.
 `escort` checks them at the start and the handover, and writes off their quantities.
+
+This is the whole table of the newest version. Each function is in the module of `rules` that it is named with, and
+`payloads` has the fields. Earlier versions are in `history`.
 """
 
 from __future__ import annotations
 
 from comity._contracts.document.payloads import SCHEMAS
-from comity._contracts.document.rules import acknowledgement, inspections, issuing, presenting, sides, targets
-from comity._contracts.document.rules import issuing as guards
-from comity._contracts.document.rules import recognition as recognition_rules
+from comity._contracts.document.rules import (
+    acknowledgement,
+    inspections,
+    issuing,
+    named_trucks,
+    notes,
+    presenting,
+    recognition,
+    sides,
+)
 from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.machine import (
     ABSENT,
@@ -22,24 +32,22 @@ from comity._contracts.kernel.machine import (
     DECLARANT,
     OFFICER,
     SYSTEM,
-    AllowedSender,
-    Context,
     Contract,
     DeadlineRule,
     Deadlines,
-    Guard,
     Machine,
     RecordType,
-    Side,
     Subject,
-    Transition,
-    Transitions,
-    refusals,
-    refuses,
 )
-from comity._contracts.kernel.notes import with_notes
+from comity._contracts.kernel.notes import (
+    RECORDED,
+    any_authority,
+    notes_machine,
+    reference_guard,
+)
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.reasons import with_reason_codes
+from comity._contracts.kernel.reasons import reason_guard
+from comity._contracts.kernel.tables import EventRow, in_order, senders_on, table
 from comity._contracts.official_documents.ids import parse_document_id
 from comity._contracts.official_documents.record import (
     EXPIRED,
@@ -55,89 +63,6 @@ from comity._contracts.official_documents.record import (
     load_document,
 )
 
-
-@refuses(*refusals(issuing.fields_fault))
-def fields_fit_kind(ctx: Context) -> Outcome | None:
-    """It has the quantity that its kind counts, and says whom or what it is for."""
-    return issuing.fields_fault(ctx)
-
-
-@refuses(*refusals(targets.consignment_fault))
-def document_fits_consignment(ctx: Context) -> Outcome | None:
-    """The declaration or movement is the sender's own, may use the document, and does not have it yet."""
-    return targets.consignment_fault(ctx)
-
-
-def _customs(side: Side) -> tuple[AllowedSender, ...]:
-    return (AllowedSender(OFFICER, side), AllowedSender(SYSTEM, side))
-
-
-_ISSUER = (AllowedSender(AGENCY, sides.issuing_agency), *_customs(sides.issuing))
-_PARTNER = (AllowedSender(AGENCY, sides.partner_agency), *_customs(sides.partner))
-_USERS = (AllowedSender(DECLARANT, sides.holder), AllowedSender(CARRIER, sides.holder), *_customs(sides.either_side))
-
-_ISSUE_GUARDS = (
-    guards.sender_may_issue,
-    guards.id_matches_number,
-    guards.parties_are_known,
-    fields_fit_kind,
-    guards.validity_fits_kind,
-    guards.consignment_is_known,
-    guards.replaced_document_is_own,
-)
-_RENEW = Transition(_ISSUER, issuing.renew, (VALID,), (guards.sender_may_issue, guards.validity_fits_kind))
-
-
-def _issuer_row(state: str, *conditions: Guard) -> Transition:
-    return Transition(_ISSUER, issuing.issuer_decides(state), (state,), (guards.sender_may_decide, *conditions))
-
-
-def _partner_row(recognition: str, *conditions: Guard) -> Transition:
-    return Transition(_PARTNER, recognition_rules.partner_decides(recognition), (recognition,), conditions)
-
-
-TRANSITIONS: Transitions = {
-    (ABSENT, "issue"): Transition(_ISSUER, issuing.issue, (VALID,), _ISSUE_GUARDS),
-    (VALID, "renew"): _RENEW,
-    (EXPIRED, "renew"): _RENEW,
-    (VALID, "suspend"): _issuer_row(SUSPENDED),
-    (SUSPENDED, "resume"): _issuer_row(VALID, guards.signed_after_suspension),
-    (VALID, "withdraw"): _issuer_row(WITHDRAWN),
-    (SUSPENDED, "withdraw"): _issuer_row(WITHDRAWN),
-    (VALID, "present"): Transition(_USERS, presenting.present, (VALID,), (document_fits_consignment,)),
-    **{
-        (state, "acknowledge"): Transition(
-            _customs(sides.either_side), acknowledgement.record_acknowledgement, (state,), (guards.side_is_unaware,)
-        )
-        for state in (VALID, SUSPENDED, WITHDRAWN, EXPIRED)
-    },
-}
-
-_RECOGNISE = _partner_row(
-    RECOGNISED,
-    recognition_rules.document_has_not_ended,
-    recognition_rules.version_is_current,
-    recognition_rules.signed_after_last_decision,
-)
-_WAIVE = Transition(
-    _PARTNER,
-    recognition_rules.partner_decides(RECOGNISED, waived=True),
-    (RECOGNISED,),
-    (inspections.inspection_can_be_relied_on,),
-)
-RECOGNITION_TRANSITIONS: Transitions = {
-    (NONE, "recognise"): _RECOGNISE,
-    (REFUSED, "recognise"): _RECOGNISE,
-    (WITHDRAWN, "recognise"): _RECOGNISE,
-    (NONE, "waive"): _WAIVE,
-    (RECOGNISED, "waive"): _WAIVE,
-    (NONE, "refuse"): _partner_row(REFUSED, recognition_rules.document_has_not_ended),
-    (RECOGNISED, "suspend_recognition"): _partner_row(SUSPENDED, recognition_rules.document_has_not_ended),
-    (SUSPENDED, "resume_recognition"): _RECOGNISE,
-    (RECOGNISED, "withdraw_recognition"): _partner_row(WITHDRAWN),
-    (SUSPENDED, "withdraw_recognition"): _partner_row(WITHDRAWN),
-}
-
 _STATES = {
     VALID: "the issuing side vouches for it",
     SUSPENDED: "the issuing side does not vouch for it until it resumes it",
@@ -152,11 +77,161 @@ _RECOGNITIONS = {
     SUSPENDED: "the partner does not rely on it until it resumes its recognition",
     WITHDRAWN: "the partner no longer relies on it",
 }
+
+
+_ISSUER = (*senders_on(sides.issuing_agency, AGENCY), *senders_on(sides.issuing, OFFICER, SYSTEM))
+_PARTNER = (*senders_on(sides.partner_agency, AGENCY), *senders_on(sides.partner, OFFICER, SYSTEM))
+_CUSTOMS = senders_on(sides.either_side, OFFICER, SYSTEM)
+_reason_is_given = reason_guard(Outcome.DOCUMENT_REASON_MISSING)
+
+_DOCUMENT = table(
+    EventRow(
+        name="issue",
+        states=(ABSENT,),
+        senders=_ISSUER,
+        guards=(
+            issuing.sender_may_issue,
+            issuing.id_matches_number,
+            issuing.parties_are_known,
+            issuing.fields_fit_kind,
+            issuing.validity_fits_kind,
+            issuing.consignment_is_known,
+            issuing.replaced_document_is_own,
+            inspections.inspected_load_is_current,
+            named_trucks.truck_can_use_it,
+            issuing.no_open_note_is_left_behind,
+            presenting.sender_keeps_to_its_share,
+        ),
+        effect=presenting.recording_presenter(
+            in_order(issuing.issue, issuing.limit_goods_lines, inspections.record_inspection, named_trucks.give_truck)
+        ),
+        to=(VALID,),
+    ),
+    EventRow(
+        name="renew",
+        states=(VALID, EXPIRED),
+        senders=_ISSUER,
+        guards=(issuing.sender_may_issue, issuing.validity_fits_kind),
+        effect=issuing.renew,
+        to=(VALID,),
+    ),
+    EventRow(
+        name="suspend",
+        states=(VALID,),
+        senders=_ISSUER,
+        guards=(_reason_is_given, issuing.sender_may_decide),
+        effect=issuing.issuer_decides(SUSPENDED),
+        to=(SUSPENDED,),
+    ),
+    EventRow(
+        name="resume",
+        states=(SUSPENDED,),
+        senders=_ISSUER,
+        guards=(_reason_is_given, issuing.sender_may_decide, issuing.signed_after_suspension),
+        effect=issuing.issuer_decides(VALID),
+        to=(VALID,),
+    ),
+    EventRow(
+        name="withdraw",
+        states=(VALID, SUSPENDED),
+        senders=_ISSUER,
+        guards=(_reason_is_given, issuing.sender_may_decide),
+        effect=issuing.issuer_decides(WITHDRAWN),
+        to=(WITHDRAWN,),
+    ),
+    EventRow(
+        name="present",
+        states=(VALID,),
+        senders=(*senders_on(sides.holder, DECLARANT, CARRIER), *_CUSTOMS),
+        guards=(
+            named_trucks.document_fits_consignment,
+            named_trucks.truck_can_use_it,
+            presenting.no_stopped_document_is_displaced,
+            presenting.sender_keeps_to_its_share,
+        ),
+        effect=presenting.recording_presenter(presenting.present),
+    ),
+    EventRow(
+        name="acknowledge",
+        states=(VALID, SUSPENDED, WITHDRAWN, EXPIRED),
+        senders=_CUSTOMS,
+        guards=(acknowledgement.side_is_unaware,),
+        effect=acknowledgement.acknowledge,
+    ),
+)
+
+_MAY_RECOGNISE = (
+    recognition.document_has_not_ended,
+    recognition.version_is_current,
+    recognition.signed_after_last_decision,
+)
+_RECOGNITION = table(
+    EventRow(
+        name="recognise",
+        states=(NONE, REFUSED, WITHDRAWN),
+        senders=_PARTNER,
+        guards=_MAY_RECOGNISE,
+        effect=recognition.partner_decides(RECOGNISED),
+        to=(RECOGNISED,),
+    ),
+    EventRow(
+        name="waive",
+        states=(NONE, RECOGNISED),
+        senders=_PARTNER,
+        guards=(inspections.inspection_can_be_relied_on,),
+        effect=recognition.partner_decides(RECOGNISED, waived=True),
+        to=(RECOGNISED,),
+    ),
+    EventRow(
+        name="refuse",
+        states=(NONE,),
+        senders=_PARTNER,
+        guards=(_reason_is_given, recognition.document_has_not_ended),
+        effect=recognition.partner_decides(REFUSED),
+        to=(REFUSED,),
+    ),
+    EventRow(
+        name="suspend_recognition",
+        states=(RECOGNISED,),
+        senders=_PARTNER,
+        guards=(_reason_is_given, recognition.document_has_not_ended),
+        effect=recognition.partner_decides(SUSPENDED),
+        to=(SUSPENDED,),
+    ),
+    EventRow(
+        name="resume_recognition",
+        states=(SUSPENDED,),
+        senders=_PARTNER,
+        guards=(_reason_is_given, *_MAY_RECOGNISE),
+        effect=recognition.partner_decides(RECOGNISED),
+        to=(RECOGNISED,),
+    ),
+    EventRow(
+        name="withdraw_recognition",
+        states=(RECOGNISED, SUSPENDED),
+        senders=_PARTNER,
+        guards=(_reason_is_given,),
+        effect=recognition.partner_decides(WITHDRAWN),
+        to=(WITHDRAWN,),
+    ),
+)
+
+_NOTES = table(
+    EventRow(
+        name="note",
+        states=(RECORDED,),
+        senders=senders_on(any_authority, OFFICER, SYSTEM),
+        guards=(reference_guard(Outcome.DOCUMENT_NOTE_REFERENCE_UNKNOWN),),
+        effect=notes.note,
+    ),
+)
+
 _EXPIRY = DeadlineRule(EXPIRED, "its last day has passed", issuing.expire)
 
-_WITHOUT_NOTES = Contract(
+
+DOCUMENT = Contract(
     name="document",
-    version=1,
+    version=4,
     title="Certificates, approvals, inspection results and permits of one side, recognised by the other",
     subject=Subject(parse_document_id, "document id"),
     record=RecordType(
@@ -170,7 +245,7 @@ _WITHOUT_NOTES = Contract(
     machines=(
         Machine(
             "document",
-            TRANSITIONS,
+            _DOCUMENT,
             lambda record, payload: record.state,
             Outcome.DOCUMENT_TRANSITION_NOT_ALLOWED,
             _STATES,
@@ -179,13 +254,14 @@ _WITHOUT_NOTES = Contract(
         ),
         Machine(
             "recognition",
-            RECOGNITION_TRANSITIONS,
+            _RECOGNITION,
             lambda record, payload: record.recognition,
             Outcome.DOCUMENT_RECOGNITION_NOT_ALLOWED,
             _RECOGNITIONS,
             begins=(NONE,),
             by_itself={(RECOGNISED, NONE): "the issuer renews it"},
         ),
+        notes_machine(_NOTES, Outcome.DOCUMENT_TRANSITION_NOT_ALLOWED),
     ),
     schemas=SCHEMAS,
     unknown=Outcome.DOCUMENT_UNKNOWN,
@@ -194,7 +270,4 @@ _WITHOUT_NOTES = Contract(
     deadlines=Deadlines("document", lambda record: record.due_s, {VALID: _EXPIRY, SUSPENDED: _EXPIRY}),
     listing=deferred_listing("document.listing:LISTING"),
     sources=("ISPM 12 (phytosanitary certificates)", "WCO SAFE Framework of Standards (mutual recognition)"),
-)
-DOCUMENT = with_notes(
-    with_reason_codes(_WITHOUT_NOTES, Outcome.DOCUMENT_REASON_MISSING), Outcome.DOCUMENT_NOTE_REFERENCE_UNKNOWN
 )

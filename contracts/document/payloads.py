@@ -13,6 +13,8 @@ from comity._contracts.kernel.identifiers import (
     parse_participant_id,
     parse_ucr,
 )
+from comity._contracts.kernel.notes import NOTE_SCHEMA
+from comity._contracts.kernel.reasons import OPTIONAL_REASON, REASON_CODE
 from comity._contracts.kernel.schema import (
     Field,
     Schema,
@@ -77,7 +79,7 @@ _UCR = identifier(parse_ucr, "UCR")
 _MRN = identifier(parse_mrn, "MRN")
 _MASS = integer(1, MAX_QUANTITY_G)
 _CODE = _formed(identifier(parse_code_prefix, "beginning of a tariff code"), _CODE_PATTERN, "1001")
-_REASON = Field("reason", text())
+_REASON = (OPTIONAL_REASON, REASON_CODE)
 _NOTE = _optional("note", text())
 _VERSION = _optional("version", integer(1, 1_000_000), "of the document that was examined; 1 if left out")
 _FILES = _optional(
@@ -86,10 +88,10 @@ _FILES = _optional(
 
 GOODS_LINE = Schema(
     (
-        _optional("hs", _CODE, "if any line has none, the document covers any goods"),
+        _optional("hs", _CODE, "the document covers any goods only if no line has one"),
         _optional("description", text()),
         _optional("scientific_name", text(200), "such as `Triticum aestivum`"),
-        _optional("mass_g", _MASS, "net mass, for information"),
+        _optional("mass_g", _MASS, "the net mass of these goods that it covers"),
     )
 )
 FINDING = Schema(
@@ -104,9 +106,10 @@ INSPECTION = Schema(
     (
         Field("method", choice(*METHODS)),
         Field("result", choice(*RESULTS)),
-        _optional("mass_g", _MASS, "as weighed"),
+        _optional("mass_g", _MASS, "of the goods, without the vehicle; it is compared with the movement's"),
         _optional("equipment", text(200), "the scanner or weighbridge"),
         _optional("findings", list_of(map_of(FINDING, name="inspection finding"), 1, MAX_FINDINGS)),
+        _optional("load", integer(0, 2**32), "the movement's `load_number` when it was inspected"),
     )
 )
 DETAIL = Schema((Field("name", text(100)), Field("text", text())))
@@ -139,16 +142,17 @@ SCHEMAS: dict[str, Schema] = {
         (Field("valid_until", _DATE, meaning="the new last day"), _FILES),
         meaning="The issuing side extends a document. The earlier recognition lasts until the earlier last day.",
     ),
-    "suspend": Schema((_REASON,), meaning="The issuing side suspends a document."),
-    "resume": Schema((_REASON,), meaning="The issuing side makes a suspended document valid again."),
-    "withdraw": Schema((_REASON,), meaning="The issuing side withdraws a document permanently."),
+    "suspend": Schema(_REASON, meaning="The issuing side suspends a document."),
+    "resume": Schema(_REASON, meaning="The issuing side makes a suspended document valid again."),
+    "withdraw": Schema(_REASON, meaning="The issuing side withdraws a document permanently."),
     "present": Schema(
         (_optional("ucr", _UCR), _optional("mrn", _MRN)),
         exactly_one=("ucr", "mrn"),
         meaning="Its holder or customs adds a document to a declaration or movement, without an amendment.",
     ),
     "acknowledge": Schema(
-        (_NOTE,), meaning="An officer has seen that trucks are under way with a document that is no longer in force."
+        (_NOTE,),
+        meaning="An officer has seen that trucks have used a document that is overdrawn or no longer in force.",
     ),
     "recognise": Schema((_VERSION, _NOTE), meaning="The partner recognises a document."),
     "waive": Schema(
@@ -159,8 +163,9 @@ SCHEMAS: dict[str, Schema] = {
         ),
         meaning="The partner relies on an inspection result, and waives its own inspection of that movement.",
     ),
-    "refuse": Schema((_REASON,), meaning="The partner does not recognise a document."),
-    "suspend_recognition": Schema((_REASON,), meaning="The partner stops relying on a document for a time."),
-    "resume_recognition": Schema((_VERSION, _REASON), meaning="The partner relies on the document again."),
-    "withdraw_recognition": Schema((_REASON,), meaning="The partner withdraws its recognition."),
+    "refuse": Schema(_REASON, meaning="The partner does not recognise a document."),
+    "suspend_recognition": Schema(_REASON, meaning="The partner stops relying on a document for a time."),
+    "resume_recognition": Schema((_VERSION, *_REASON), meaning="The partner relies on the document again."),
+    "withdraw_recognition": Schema(_REASON, meaning="The partner withdraws its recognition."),
+    "note": NOTE_SCHEMA,
 }

@@ -1,4 +1,4 @@
-"""Who must learn that a document is no longer in force, under version 2 of `document`."""
+"""Who must learn that a document is no longer in force."""
 
 from __future__ import annotations
 

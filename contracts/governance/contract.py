@@ -14,18 +14,14 @@ Validator membership is decided in the Raft log, by the document that the `membe
 (`ledger.tlog.membership`).
 
 `contracts.governance.changes` defines the kinds of change, and `contracts.governance.record` the records.
+
+This is the whole table of the newest version. Each function is in the module of `rules` that it is named with, and
+`payloads` has the fields. Earlier versions are in `history`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import replace
-from typing import Any
-
-from comity._contracts.governance.changes import (
-    changes_refusal,
-)
-from comity._contracts.governance.payloads import SCHEMAS, SCHEMAS_3, parse_proposal_id
+from comity._contracts.governance.payloads import SCHEMAS, parse_proposal_id
 from comity._contracts.governance.record import (
     APPROVED,
     IN_FORCE,
@@ -39,108 +35,99 @@ from comity._contracts.governance.record import (
     load_proposal,
     proposal_key,
 )
-from comity._contracts.governance.rules.proposals import (
-    CHANGE_REFUSALS,
-    an_authority,
-    approve,
-    height_is_ahead,
-    id_is_in_own_namespace,
-    lapse,
-    membership_is_signed,
-    open_proposals_are_below_limit,
-    proposal_matches,
-    propose,
-    proposed_changes,
-    reject,
-    sender_side_is_proposer,
-    the_side_has_not_approved,
-    the_side_has_not_withdrawn,
-    withdraw,
-    withdraw_approved,
-)
+from comity._contracts.governance.rules import corridor, proposals
 from comity._contracts.kernel.deferred import deferred_listing, deferred_view
 from comity._contracts.kernel.machine import (
     ABSENT,
     REGISTRAR,
-    AllowedSender,
-    Context,
     Contract,
     DeadlineRule,
     Deadlines,
     Machine,
     RecordType,
     Subject,
-    Transition,
-    Transitions,
-    refuses,
+)
+from comity._contracts.kernel.notes import (
+    RECORDED,
+    any_authority,
+    notes_machine,
+    reference_guard,
+    store_note,
 )
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.tables import EventRow, senders_on, table
 
-# Sides.
+_REGISTRAR = senders_on(proposals.an_authority, REGISTRAR)
 
-
-# Guards.
-
-
-@refuses(*CHANGE_REFUSALS)
-def the_changes_can_be_made(ctx: Context) -> Outcome | None:
-    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
-    return changes_refusal(ctx, proposed_changes(ctx))
-
-
-# Effects.
-
-
-# Heights.
-
-
-# The table.
-
-
-_WHO = (AllowedSender(REGISTRAR, an_authority),)
-
-TRANSITIONS: Transitions = {
-    (ABSENT, "propose"): Transition(
-        _WHO,
-        propose,
-        (OPEN, APPROVED),
-        (
-            id_is_in_own_namespace,
-            open_proposals_are_below_limit,
-            height_is_ahead,
-            the_changes_can_be_made,
-            membership_is_signed,
+_PROPOSALS = table(
+    EventRow(
+        name="propose",
+        states=(ABSENT,),
+        senders=_REGISTRAR,
+        guards=(
+            proposals.id_is_in_own_namespace,
+            proposals.open_proposals_are_below_limit,
+            proposals.height_is_ahead,
+            proposals.changes_are_possible,
+            proposals.membership_is_signed,
+            corridor.corridor_stays_consistent,
         ),
+        effect=proposals.propose,
+        to=(OPEN, APPROVED),
     ),
-    (OPEN, "approve"): Transition(
-        _WHO,
-        approve,
-        (OPEN, APPROVED),
-        (
-            proposal_matches,
-            the_side_has_not_approved,
-            the_changes_can_be_made,
-            membership_is_signed,
+    EventRow(
+        name="approve",
+        states=(OPEN,),
+        senders=_REGISTRAR,
+        guards=(
+            proposals.proposal_matches,
+            proposals.the_side_has_not_approved,
+            proposals.changes_are_possible,
+            proposals.membership_is_signed,
+            corridor.corridor_stays_consistent,
         ),
+        effect=proposals.approve,
+        to=(OPEN, APPROVED),
     ),
-    (OPEN, "reject"): Transition(_WHO, reject, (REJECTED,), (proposal_matches, the_side_has_not_approved)),
-    (OPEN, "withdraw"): Transition(_WHO, withdraw, (WITHDRAWN,), (proposal_matches, sender_side_is_proposer)),
-    (APPROVED, "withdraw"): Transition(
-        _WHO,
-        withdraw_approved,
-        (APPROVED, WITHDRAWN),
-        (proposal_matches, the_side_has_not_withdrawn),
+    EventRow(
+        name="reject",
+        states=(OPEN,),
+        senders=_REGISTRAR,
+        guards=(proposals.proposal_matches, proposals.the_side_has_not_approved),
+        effect=proposals.reject,
+        to=(REJECTED,),
     ),
-}
+    EventRow(
+        name="withdraw",
+        states=(OPEN,),
+        senders=_REGISTRAR,
+        guards=(proposals.proposal_matches, proposals.sender_side_is_proposer),
+        effect=proposals.withdraw,
+        to=(WITHDRAWN,),
+    ),
+    EventRow(
+        name="withdraw",
+        states=(APPROVED,),
+        senders=_REGISTRAR,
+        guards=(proposals.proposal_matches, proposals.the_side_has_not_withdrawn),
+        effect=proposals.withdraw_approved,
+        to=(APPROVED, WITHDRAWN),
+    ),
+)
 
-
-def _state_of(record: Proposal, payload: Mapping[str, Any]) -> str | Outcome:
-    return record.state
-
+_NOTES = table(
+    EventRow(
+        name="note",
+        states=(RECORDED,),
+        senders=senders_on(any_authority, REGISTRAR),
+        guards=(reference_guard(Outcome.PROPOSAL_NOTE_REFERENCE_UNKNOWN),),
+        effect=store_note,
+    ),
+)
 
 GOVERNANCE = Contract(
     name="governance",
-    version=1,
+    version=5,
     title="Changes that both authorities must sign: parameters, contracts, keys, legal bases and membership",
     subject=Subject(parse_proposal_id, "proposal id"),
     listing=deferred_listing("governance.listing:LISTING"),
@@ -155,8 +142,8 @@ GOVERNANCE = Contract(
     machines=(
         Machine(
             "proposal",
-            TRANSITIONS,
-            _state_of,
+            _PROPOSALS,
+            lambda record, payload: record.state,
             Outcome.PROPOSAL_TRANSITION_NOT_ALLOWED,
             {
                 OPEN: "waits for the approval of every other authority",
@@ -173,6 +160,7 @@ GOVERNANCE = Contract(
                 (OPEN, SUPERSEDED): "another was approved first",
             },
         ),
+        notes_machine(_NOTES, Outcome.PROPOSAL_TRANSITION_NOT_ALLOWED),
     ),
     schemas=SCHEMAS,
     unknown=Outcome.PROPOSAL_UNKNOWN,
@@ -181,31 +169,6 @@ GOVERNANCE = Contract(
     deadlines=Deadlines(
         "proposal",
         lambda proposal: proposal.lapse_s,
-        {OPEN: DeadlineRule(LAPSED, "not approved by every authority in time", lapse)},
-    ),
-)
-
-# The same rules as version 1. It enables parameters (see `since`) that earlier releases do not know.
-GOVERNANCE_2 = replace(GOVERNANCE, version=2)
-
-
-@refuses(*CHANGE_REFUSALS, Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED)
-def the_changes_can_be_made_now(ctx: Context) -> Outcome | None:
-    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
-    return the_changes_can_be_made(ctx)
-
-
-def _with_dates(row: Transition) -> Transition:
-    guards = (the_changes_can_be_made_now if each is the_changes_can_be_made else each for each in row.guards)
-    return replace(row, guards=tuple(guards))
-
-
-# Version 3 adds extra cosigners and several dates per legal basis: a replaced date is valid until the next begins.
-GOVERNANCE_3 = replace(
-    GOVERNANCE,
-    version=3,
-    schemas=SCHEMAS_3,
-    machines=(
-        replace(GOVERNANCE.machines[0], transitions={key: _with_dates(row) for key, row in TRANSITIONS.items()}),
+        {OPEN: DeadlineRule(LAPSED, "not approved by every authority in time", proposals.lapse)},
     ),
 )

@@ -18,7 +18,7 @@ from hashlib import sha256
 
 from comity._contracts.kernel.canonical import canonical_text
 from comity._contracts.kernel.machine import Context, refuses
-from comity._contracts.kernel.official_time import date_of, local_date
+from comity._contracts.kernel.official_time import local_date
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.working_set import Row, WorkingSet
 from comity._ledger.cbor import encode
@@ -97,22 +97,14 @@ def periods_after_change(
 
 
 @refuses(Outcome.LEGAL_BASIS_UNKNOWN, Outcome.LEGAL_BASIS_NOT_EFFECTIVE)
-def legal_basis_is_registered(ctx: Context) -> Outcome | None:
-    """The legal basis is registered with this date, and the date has been reached; or the register has never had an
-    entry.
-    """
-    return _refusal_on(ctx, date_of(ctx.time_ms))
-
-
-@refuses(Outcome.LEGAL_BASIS_UNKNOWN, Outcome.LEGAL_BASIS_NOT_EFFECTIVE)
 def legal_basis_is_valid_today(ctx: Context) -> Outcome | None:
     """The legal basis is registered with this date and is valid today in the authority's country; or the register has
     never had an entry.
     """
-    return _refusal_on(ctx, local_date(ctx.issuer.country, ctx.time_ms, ctx.parameters.zones))
+    return basis_refusal_on(ctx, local_date(ctx.issuer.country, ctx.time_ms, ctx.parameters.zones))
 
 
-def _refusal_on(ctx: Context, today: str) -> Outcome | None:
+def basis_refusal_on(ctx: Context, today: str) -> Outcome | None:
     if ctx.working.row(REGISTER) is None:
         return None
     basis = ctx.payload["legal_basis"]

@@ -10,6 +10,7 @@ from comity._contracts.governance.document_changes import DOCUMENT_KIND, DOCUMEN
 from comity._contracts.kernel.canonical import canonical_text
 from comity._contracts.kernel.corridor import MAX_CORRIDOR_BYTES
 from comity._contracts.kernel.identifiers import IdentifierError, parse_date, parse_participant_id
+from comity._contracts.kernel.notes import NOTE_SCHEMA
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.schema import (
     Field,
@@ -237,7 +238,7 @@ _SIGNATURE = Field(
 _REASON = Field("reason", text())
 
 
-def _propose(change: Schema) -> Schema:
+def propose_schema(change: Schema) -> Schema:
     return Schema(
         (
             Field("title", text(MAX_TITLE_CHARS), meaning="the purpose, in one line"),
@@ -259,7 +260,7 @@ def _propose(change: Schema) -> Schema:
 
 
 SCHEMAS: dict[str, Schema] = {
-    "propose": _propose(CHANGE),
+    "propose": propose_schema(_CHANGE_5),
     "approve": Schema((_PROPOSAL, _SIGNATURE), meaning="A registrar approves a proposal for its authority."),
     "reject": Schema(
         (_PROPOSAL, _REASON), meaning="A registrar rejects a proposal for its authority, which closes it."
@@ -271,10 +272,5 @@ SCHEMAS: dict[str, Schema] = {
             " if every authority does so."
         ),
     ),
+    "note": NOTE_SCHEMA,
 }
-# Version 3 adds extra cosigners, and requires canonical names for a legal basis.
-SCHEMAS_3 = SCHEMAS | {"propose": _propose(CHANGE_3)}
-# Version 4 adds the kinds of document, and their requirements.
-SCHEMAS_4 = SCHEMAS | {"propose": _propose(CHANGE_4)}
-# Version 5 allows a parameter as long as a corridor.
-SCHEMAS_5 = SCHEMAS | {"propose": _propose(_CHANGE_5)}

@@ -12,7 +12,7 @@ ended, the kind `recovery` says that customs has begun to recover duties.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -23,8 +23,10 @@ from comity._contracts.kernel.machine import (
     AllowedSender,
     Context,
     Contract,
+    Guard,
     Machine,
     Transition,
+    Transitions,
     refuses,
 )
 from comity._contracts.kernel.note_roles import RETRACTION, NoteRole, note_role
@@ -170,38 +172,30 @@ def any_authority(ctx: Context) -> bool:
     return True
 
 
-def _stored_notes(record: Any) -> tuple[Note, ...]:
-    return notes_of(record.notes)
-
-
-def _with_stored_notes(record: Any, notes: tuple[Note, ...]) -> Any:
-    return replace(record, notes=tuple(map(tuple, notes)))
-
-
-def with_notes(
-    contract: Contract,
-    unknown_reference: Outcome,
-    *,
-    roles: tuple[str, ...] = (OFFICER, SYSTEM),
-    store: Callable[[Any, tuple[Note, ...]], Any] = _with_stored_notes,
-) -> Contract:
-    """Return the contract with the event `note`, as a machine of its own, so that it applies in every state.
-
-    The record has its notes in `notes`, as plain tuples unless `store` keeps them in another way.
-    """
-
+def reference_guard(unknown_reference: Outcome) -> Guard:
     @refuses(unknown_reference)
     def note_refers_to_what_exists(ctx: Context) -> Outcome | None:
         """A record of this ledger that the note refers to exists, and so does the pending note that it settles."""
-        ctx.detail = note_fault(ctx, _stored_notes(ctx.record))
+        ctx.detail = note_fault(ctx, notes_of(ctx.record.notes))
         return None if ctx.detail is None else unknown_reference
 
-    def note(ctx: Context) -> Any:
-        return store(ctx.record, add_note(ctx, _stored_notes(ctx.record)))
+    return note_refers_to_what_exists
 
-    who = tuple(AllowedSender(role, any_authority) for role in roles)
-    rows = {(RECORDED, "note"): Transition(who, note, (RECORDED,), (note_refers_to_what_exists,))}
+
+def store_note(ctx: Context) -> Any:
+    """The effect of `note` on a record that has its notes in `notes`, as plain tuples."""
+    return replace(ctx.record, notes=tuple(map(tuple, add_note(ctx, notes_of(ctx.record.notes)))))
+
+
+def notes_machine(transitions: Transitions, not_allowed: Outcome) -> Machine:
+    """Notes have a machine of their own, with the one state `RECORDED`, so that they apply in every state."""
     states = {RECORDED: "the record exists, in whatever state"}
-    not_allowed = contract.machines[0].not_allowed
-    machine = Machine("notes", rows, lambda record, payload: RECORDED, not_allowed, states, begins=(RECORDED,))
+    return Machine("notes", transitions, lambda record, payload: RECORDED, not_allowed, states, begins=(RECORDED,))
+
+
+def with_notes(contract: Contract, unknown_reference: Outcome) -> Contract:
+    """Return the contract with the event `note`, which either authority's officers and systems may send."""
+    who = (AllowedSender(OFFICER, any_authority), AllowedSender(SYSTEM, any_authority))
+    rows = {(RECORDED, "note"): Transition(who, store_note, (RECORDED,), (reference_guard(unknown_reference),))}
+    machine = notes_machine(rows, contract.machines[0].not_allowed)
     return replace(contract, machines=(*contract.machines, machine), schemas={**contract.schemas, "note": NOTE_SCHEMA})

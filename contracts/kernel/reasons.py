@@ -6,15 +6,12 @@ Released versions accept only `REASON_CODES_1`, so a new code needs a new contra
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
-from functools import wraps
 from types import MappingProxyType
-from typing import Any
 
-from comity._contracts.kernel.machine import OFFICER, Context, Contract, Effect, Guard, refuses
+from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.released_tables import REASON_CODES_1
-from comity._contracts.kernel.schema import Field, choice
+from comity._contracts.kernel.schema import Field, choice, text
 
 REASON_CODES: Mapping[str, str] = MappingProxyType(
     {
@@ -36,8 +33,8 @@ REASON_CODES: Mapping[str, str] = MappingProxyType(
         "other": "another reason, given as text",
     }
 )
-_REASON_FIELDS = ("reason", "reasons")
 REASON_CODE = Field("reason_code", choice(*REASON_CODES_1), False, "the reason, which each side reads in its language")
+OPTIONAL_REASON = Field("reason", text(), False)  # beside a code; `reason_guard` demands one of the two
 
 
 def reason_code_of(reason: str) -> str | None:
@@ -56,34 +53,14 @@ def reason_guard(missing: Outcome) -> Guard:
     return reason_is_given
 
 
-def with_reason_codes(contract: Contract, missing: Outcome) -> Contract:
-    """Return the contract with `reason_code` on every decision of an officer that requires a reason.
-
-    The text becomes optional. Effects see the code at the start of the text, so the record needs no new field.
-    """
-    reason_is_given = reason_guard(missing)
-    schemas, machines = dict(contract.schemas), []
-    for machine in contract.machines:
-        rows = dict(machine.transitions)
-        for (state, event), row in machine.transitions.items():
-            fields = contract.schemas[event].fields
-            needs_reason = any(each.name in _REASON_FIELDS and each.required for each in fields)
-            if needs_reason and any(who.role == OFFICER for who in row.who):
-                optional = (replace(each, required=False) if each.name in _REASON_FIELDS else each for each in fields)
-                schemas[event] = replace(schemas[event], fields=(*optional, REASON_CODE))
-                rows[state, event] = replace(row, effect=_coding(row.effect), guards=(reason_is_given, *row.guards))
-        machines.append(replace(machine, transitions=rows))
-    return replace(contract, machines=tuple(machines), schemas=schemas)
+def stated_reasons(ctx: Context) -> tuple[str, ...]:
+    """Return the statement's reasons as they are stored. A code begins the first, so no record needs a field for it."""
+    payload = ctx.payload
+    first, *others = payload.get("reasons", [payload.get("reason", "")])
+    if "reason_code" in payload:
+        first = f"{payload['reason_code']}: {first}" if first else payload["reason_code"]
+    return (first, *others)
 
 
-def _coding(effect: Effect) -> Effect:
-    @wraps(effect)
-    def coded(ctx: Context) -> Any:
-        payload = ctx.payload
-        if "reason_code" in payload:
-            first, *others = payload.get("reasons", [payload.get("reason")])
-            reason = payload["reason_code"] if first is None else f"{payload['reason_code']}: {first}"
-            ctx.payload = {**payload, "reason": reason, "reasons": [reason, *others]}
-        return effect(ctx)
-
-    return coded
+def stated_reason(ctx: Context) -> str:
+    return stated_reasons(ctx)[0]

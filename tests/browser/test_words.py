@@ -25,7 +25,7 @@ from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import PARAMETERS
 from comity._contracts.proofs.journey.differences import DIFFERENCES
 from comity._contracts.reference.json_schema import payload_schema
-from comity._contracts.registry import contract as registry
+from comity._contracts.registry import record as registry
 from comity._ledger.evidence.bundle import Claim
 
 FILES = {f"{page}/{name}": text for page in ("verify", "console") for name, text in pages_of(page).items()}

@@ -31,6 +31,8 @@ from comity._contracts.official_documents.kinds import DEFAULT_KINDS
 RELEASED = Path(__file__).with_name("released")
 _PACKAGE = contracts.__name__
 _is_limit = re.compile(r"_?MAX_[A-Z0-9_]+").fullmatch
+# These versions have always had this limit. When they were recorded, a wrapped effect hid it from `_look`.
+_UNRECORDED = dict.fromkeys((("declaration", 4), ("declaration", 5)), "limit MAX_MOVEMENTS_FOLLOWED 1000")
 
 
 def released() -> list[tuple[str, int]]:
@@ -65,6 +67,7 @@ def lines_of(contract: Contract) -> list[str]:
 def then_and_now(contract: Contract) -> tuple[list[str], list[str]]:
     """The record of a released version, and the lines that must equal it, both with their rows in one order."""
     then, now = path_of(contract.name, contract.version).read_text(encoding="utf-8").splitlines(), lines_of(contract)
+    now = [line for line in now if line != _UNRECORDED.get((contract.name, contract.version))]
     if contract.version >= {"escort": 4, "document": 2}.get(contract.name, sys.maxsize):
         # These versions share their code, and reading it cannot tell that a limit stands behind a later one's flag.
         # An inspection under `document` commits its movement with the same code.

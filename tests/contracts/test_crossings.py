@@ -12,8 +12,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import record as d
-from comity._contracts.declaration.history import v1
 from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.incidents import INCIDENTS
 from comity._contracts.escort.record import Movement
@@ -239,8 +239,10 @@ class Crossings(RuleBasedStateMachine):
         record = self._declaration_state(ucr)
         status = ABSENT if record is None else record.status
         recognition = d.NONE if record is None else record.recognition.state
-        events = [event for state, event in v1.TRANSITIONS if state == status]
-        events += [event for state, event in v1.RECOGNITION_TRANSITIONS if state == recognition]
+        events = [event for state, event in CONTRACTS["declaration", 1].machines[0].transitions if state == status]
+        events += [
+            event for state, event in CONTRACTS["declaration", 1].machines[1].transitions if state == recognition
+        ]
         happy = {ABSENT: "lodge", d.LODGED: "register", d.REGISTERED: "accept", d.ACCEPTED: "release"}
         event = happy[status] if choice % 2 and status in happy else events[choice % len(events)] if events else "clear"
         table = s.STATUS_EVENTS if event in s.STATUS_EVENTS else s.RECOGNITION_EVENTS

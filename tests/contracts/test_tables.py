@@ -8,15 +8,16 @@ from typing import Any
 import pytest
 
 from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.declaration.history import v1 as d
 from comity._contracts.escort.history.v1_2 import contract as e
 from comity._contracts.escort.history.v3.contract import TRANSITIONS_3
 from comity._contracts.kernel.machine import ABSENT, ROLES, Transitions
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.payloads import SCHEMAS
-from comity._contracts.registry import contract as r
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s
+
+STATUS_ROWS, RECOGNITION_ROWS = (machine.transitions for machine in CONTRACTS["declaration", 1].machines)
+PARTICIPANT_ROWS, KEY_ROWS = (machine.transitions for machine in CONTRACTS["registry", 1].machines)
 
 # from | event | roles | to. Written from the domain's tables, not from the code.
 DECLARATION_SPECIFICATION = """
@@ -199,12 +200,12 @@ def _columns(line: str) -> tuple[str, str, str, str]:
 
 _EVENT_NAMES = {kind.partition(".")[2] for kind in SCHEMAS}
 SPECIFIED: list[tuple[str, str, Transitions]] = [
-    ("status", DECLARATION_SPECIFICATION, d.TRANSITIONS),
-    ("recognition", RECOGNITION_SPECIFICATION, d.RECOGNITION_TRANSITIONS),
+    ("status", DECLARATION_SPECIFICATION, STATUS_ROWS),
+    ("recognition", RECOGNITION_SPECIFICATION, RECOGNITION_ROWS),
     ("movement v1", ESCORT_SPECIFICATION, e.TRANSITIONS),
     ("movement v2", ESCORT_2_SPECIFICATION, e.TRANSITIONS_2),
     ("movement", ESCORT_3_SPECIFICATION, {key: row for key, row in TRANSITIONS_3.items() if key[1] != "undo"}),
-    ("registry", REGISTRY_SPECIFICATION, {**r.PARTICIPANT_TRANSITIONS, **r.KEY_TRANSITIONS}),
+    ("registry", REGISTRY_SPECIFICATION, {**PARTICIPANT_ROWS, **KEY_ROWS}),
 ]
 
 
@@ -250,22 +251,22 @@ def _rows(table: Transitions) -> list[tuple[str, str]]:
     return list(table)
 
 
-@pytest.mark.parametrize(("state", "name"), _rows(d.TRANSITIONS))
+@pytest.mark.parametrize(("state", "name"), _rows(STATUS_ROWS))
 def test_each_row_of_the_status_leads_where_it_says(state: str, name: str) -> None:
     event = s.STATUS_EVENTS[name]
     for sender in event.senders:
         ledger = s.declaration_at(state)
         assert _send(ledger, "declaration", name, event, state, sender) is Outcome.ACCEPTED
-        assert ledger.declaration(c.UCR).status in d.TRANSITIONS[(state, name)].to
+        assert ledger.declaration(c.UCR).status in STATUS_ROWS[(state, name)].to
 
 
-@pytest.mark.parametrize(("state", "name"), _rows(d.RECOGNITION_TRANSITIONS))
+@pytest.mark.parametrize(("state", "name"), _rows(RECOGNITION_ROWS))
 def test_each_row_of_the_recognition_leads_where_it_says(state: str, name: str) -> None:
     event = s.RECOGNITION_EVENTS[name]
     for sender in event.senders:
         ledger = s.recognition_at(state)
         assert _send(ledger, "declaration", name, event, state, sender) is Outcome.ACCEPTED
-        assert ledger.declaration(c.UCR).recognition.state in d.RECOGNITION_TRANSITIONS[(state, name)].to
+        assert ledger.declaration(c.UCR).recognition.state in RECOGNITION_ROWS[(state, name)].to
 
 
 ESCORTS = {1: e.TRANSITIONS, 2: e.TRANSITIONS_2}
@@ -286,7 +287,7 @@ def _missing(states: tuple[str, ...], events: dict[str, s.Event], table: Transit
     return [key for key in itertools.product(states, events) if key not in table]
 
 
-@pytest.mark.parametrize(("state", "name"), _missing(s.STATUSES, s.STATUS_EVENTS, d.TRANSITIONS))
+@pytest.mark.parametrize(("state", "name"), _missing(s.STATUSES, s.STATUS_EVENTS, STATUS_ROWS))
 def test_a_status_event_that_the_table_does_not_have_is_refused(state: str, name: str) -> None:
     event = s.STATUS_EVENTS[name]
     expected = Outcome.DECLARATION_TRANSITION_NOT_ALLOWED
@@ -308,7 +309,7 @@ def _absent_payload(name: str) -> dict[str, Any]:
     return payloads[name]
 
 
-@pytest.mark.parametrize(("state", "name"), _missing(s.RECOGNITIONS, s.RECOGNITION_EVENTS, d.RECOGNITION_TRANSITIONS))
+@pytest.mark.parametrize(("state", "name"), _missing(s.RECOGNITIONS, s.RECOGNITION_EVENTS, RECOGNITION_ROWS))
 def test_a_recognition_event_that_the_table_does_not_have_is_refused(state: str, name: str) -> None:
     ledger = s.recognition_at(state)
     event = s.RECOGNITION_EVENTS[name]
@@ -365,12 +366,12 @@ def _ready(
 
 
 def test_each_status_event_is_accepted_from_exactly_its_authorised_senders() -> None:
-    ready = _ready("declaration", c.UCR, s.STATUS_EVENTS, d.TRANSITIONS, s.declaration_at)
+    ready = _ready("declaration", c.UCR, s.STATUS_EVENTS, STATUS_ROWS, s.declaration_at)
     _who_may("declaration", c.UCR, s.STATUS_EVENTS, ready)
 
 
 def test_each_recognition_event_is_accepted_from_exactly_its_authorised_senders() -> None:
-    ready = _ready("declaration", c.UCR, s.RECOGNITION_EVENTS, d.RECOGNITION_TRANSITIONS, s.recognition_at)
+    ready = _ready("declaration", c.UCR, s.RECOGNITION_EVENTS, RECOGNITION_ROWS, s.recognition_at)
     _who_may("declaration", c.UCR, s.RECOGNITION_EVENTS, ready)
 
 

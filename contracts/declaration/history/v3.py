@@ -1,108 +1,95 @@
-"""Version 3 of `declaration`."""
+"""Version 3 of `declaration`: a decision names no version, and a new version does not reach its movements' documents.
+
+Goods that crossed in breach of the rules do not keep their declaration from being invalidated or reopened.
+"""
 
 from __future__ import annotations
 
-from dataclasses import replace
+from functools import cache
 
-from comity._contracts.declaration.history import v2
-from comity._contracts.declaration.history.payloads import SCHEMAS_3
-from comity._contracts.declaration.record import Declaration
-from comity._contracts.declaration.required_documents import required_documents_are_present
-from comity._contracts.declaration.rules import imports, number_corrections, sides
-from comity._contracts.declaration.rules.amendments import tracking_content
-from comity._contracts.declaration.rules.content import (
-    content_is_consistent,
-    goods_fit_gross_mass,
-    private_fields_are_committed,
+from comity._contracts.declaration.history import v4, v5
+from comity._contracts.declaration.record import (
+    CLEARED,
+    RELEASED,
 )
-from comity._contracts.declaration.rules.exits import exits_account_for_the_goods
-from comity._contracts.declaration.rules.lodging import attach, attachments_are_new_and_fit, carrier_is_another
-from comity._contracts.declaration.rules.recognition import recognition_rows
-from comity._contracts.declaration.rules.representation import with_representation
+from comity._contracts.declaration.required_documents import REFUSALS, release_refusal
+from comity._contracts.declaration.rules import (
+    amendments,
+    content,
+    decisions,
+    exits,
+    numbers,
+    recognition,
+)
+from comity._contracts.declaration.rules.amendments import track_content
+from comity._contracts.declaration.rules.decisions import reason_is_given
+from comity._contracts.declaration.rules.movements import Movements
+from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, without
 from comity._contracts.kernel.machine import (
-    DECLARANT,
-    OFFICER,
-    SYSTEM,
-    AllowedSender,
-    Guard,
-    Transition,
-    Transitions,
+    Context,
+    Contract,
+    refuses,
 )
-from comity._contracts.kernel.notes import Note, with_notes
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.reasons import with_reason_codes
+from comity._contracts.kernel.tables import in_order
+from comity._contracts.official_documents.coverage import Matcher
 
-# Guards.
-
-
-# Effects.
-
-
-# Tables.
-
-# What takes the place of a guard of version 2.
-_GUARDS: dict[Guard, tuple[Guard, ...]] = {
-    v2.goods_fit_gross_mass: (goods_fit_gross_mass, content_is_consistent),
-    v2.private_fields_are_committed: (private_fields_are_committed,),
-    v2.all_has_left_or_the_rest_stays: (exits_account_for_the_goods,),
-    number_corrections.replacement_number_is_valid: (number_corrections.corrected_number_is_good,),
-}
-# The events that can change the content, or begin or end an amendment.
-_TRACKED = (
-    "request_amendment",
+_DECISIONS = (
+    "release",
+    "control",
+    "control_result",
     "accept_amendment",
     "refuse_amendment",
-    "control_result",
-    "correct",
-    "reject",
     "refuse",
-    "invalidate",
+    "correct",
+    "clear",
 )
+SCHEMAS_3 = without(v4.SCHEMAS_4, **dict.fromkeys(_DECISIONS, ("version", "amendment")))
 
 
-def _upgraded(event: str, row: Transition) -> Transition:
-    guards = tuple(new for old in row.guards for new in _GUARDS.get(old, (old,)))
-    if event == "name_carrier":
-        return replace(row, guards=(*guards, carrier_is_another))
-    if event == "release":
-        return replace(row, guards=(*guards, required_documents_are_present))
-    if event == "correct_number":
-        return replace(row, guards=guards, effect=number_corrections.renumber_import)
-    return replace(row, guards=guards, effect=tracking_content(row.effect) if event in _TRACKED else row.effect)
+@refuses(*REFUSALS)
+def required_documents_are_present(ctx: Context) -> Outcome | None:
+    """Every document that both authorities require of these goods is valid, and has enough quantity left."""
+    return release_refusal(ctx, Matcher)
 
 
-_DECLARANT_OR_CUSTOMS = (
-    AllowedSender(DECLARANT, sides.lodger),
-    *(AllowedSender(role, side) for side in (sides.home, sides.partner) for role in (OFFICER, SYSTEM)),
-)
-
-TRANSITIONS_3: Transitions = {
-    **{key: with_representation(key[1], _upgraded(key[1], row)) for key, row in v2.TRANSITIONS_2.items()},
-    **{
-        (state, "attach"): Transition(_DECLARANT_OR_CUSTOMS, attach, (state,), (attachments_are_new_and_fit,))
-        for state in v2.STATUSES
-    },
-}
-
-_STATUS, _RECOGNITION = v2.DECLARATION_2.machines
-_WITHOUT_NOTES = replace(
-    v2.DECLARATION_2,
-    version=3,
-    machines=(
-        replace(_STATUS, transitions=TRANSITIONS_3),
-        replace(_RECOGNITION, transitions=recognition_rows(_RECOGNITION.transitions)),
-        imports.IMPORT_MACHINE,
-    ),
-    schemas=SCHEMAS_3,
-)
+@refuses(Outcome.DECLARATION_HAS_EXITED)
+def nothing_has_left(ctx: Context) -> Outcome | None:
+    """No movement has carried its goods across the border."""
+    return Outcome.DECLARATION_HAS_EXITED if ctx.record.exits else None
 
 
-def _store_notes(record: Declaration, notes: tuple[Note, ...]) -> Declaration:
-    return record.with_additions(notes=notes)
-
-
-DECLARATION_3 = with_notes(
-    with_reason_codes(_WITHOUT_NOTES, Outcome.DECLARATION_REASON_MISSING),
-    Outcome.DECLARATION_NOTE_REFERENCE_UNKNOWN,
-    store=_store_notes,
-)
+@cache
+def declaration_3(escort: Movements) -> Contract:
+    is_corrected = (*content.IS_VALID, v5.sealed_fields_stay_sealed)
+    nothing_is_pending = (amendments.no_amendment_is_pending, decisions.no_invalidation_is_requested)
+    answers_it = (amendments.amendment_is_pending, numbers.number_is_given_once)
+    goods_are_at_home = (reason_is_given, exits.nothing_is_on_a_vehicle, nothing_has_left)
+    recognise = in_order(recognition.recognise, recognition.remember_gap)
+    return earlier_version(
+        v4.declaration_4(escort),
+        SCHEMAS_3,
+        Formerly("control", guards=()),
+        Formerly("control_result", guards=(amendments.correction_fits_result, *is_corrected)),
+        Formerly("refuse", guards=(reason_is_given,)),
+        Formerly("accept_amendment", guards=answers_it),
+        Formerly(
+            "accept_amendment", (RELEASED, CLEARED), effect=in_order(amendments.accept_after_release, track_content)
+        ),
+        Formerly("accept_amendment", (CLEARED,), to=(CLEARED,)),
+        Formerly("refuse_amendment", guards=(reason_is_given, *answers_it)),
+        Formerly(
+            "correct", guards=(reason_is_given, *is_corrected), effect=in_order(amendments.correct, track_content)
+        ),
+        Formerly("correct", (CLEARED,), to=(CLEARED,)),
+        Formerly("release", guards=(*nothing_is_pending, required_documents_are_present)),
+        Formerly(
+            "clear",
+            guards=(exits.nothing_is_on_a_vehicle, exits.exits_account_for_the_goods),
+            effect=in_order(exits.clear, decisions.remember_status),
+        ),
+        Formerly("invalidate", (RELEASED,), guards=goods_are_at_home),
+        Formerly("reopen", (RELEASED,), guards=goods_are_at_home),
+        Formerly("recognise", effect=recognise),
+        Formerly("resume_recognition", effect=recognise),
+    )

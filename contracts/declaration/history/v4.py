@@ -1,93 +1,97 @@
-"""Version 4 of the contract `declaration`: everything of version 3, and decisions that stay true.
+"""Version 4 of `declaration`: a recognition needs a number, and an import has no trucks.
 
-**A decision can name its version or amendment**, and is rejected if that is no longer current. With the parameter
-`named_decisions` it must; it is optional because a national message may not name one. Once there are two versions, our
-programs never fill in the current one for a message that names none: that would sign a claim that nobody made.
-
-**A new version does not escape the documents.** The content that the partner recognised is kept until it recognises
-another. The write-offs of the declaration's movements follow both, and goods are not cleared while their present
-content lacks a document that was required when they crossed.
-
-**Goods that crossed in breach of the rules have left**, so their declaration is not invalidated or reopened.
-
-**A number may have dots** in a country that has no format of its own (`contracts.declaration.rules.numbers`).
-
-`escort` builds on this contract, so the catalogue passes in the functions that read movements.
-
+It keeps one import for each number, so a cancelled one can leave the record.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache
 
-from comity._contracts.declaration.history import v1
-from comity._contracts.declaration.history.v3 import DECLARATION_3
+from comity._contracts.declaration.additions import (
+    CANCELLED,
+    DECLARED,
+    MAX_FIGURES_BYTES,
+    MAX_IMPORTS,
+    ImportDeclaration,
+)
+from comity._contracts.declaration.history import v5
 from comity._contracts.declaration.record import (
-    CLEARED,
     RECOGNISED,
-    RELEASED,
+    Declaration,
+    number_key,
 )
-from comity._contracts.declaration.required_documents import required_documents_are_present
-from comity._contracts.declaration.rules import amendments, movements
-from comity._contracts.declaration.rules.decisions import (
-    ANSWERS,
-    MUST_NAME,
-    documents_cover_the_goods,
-    subject_is_current,
+from comity._contracts.declaration.rules import (
+    imports,
+    number_corrections,
 )
-from comity._contracts.declaration.rules.movements import (
-    CanFollow,
-    FindShortfall,
-    WriteOff,
-    documents_covered,
-    with_movements,
+from comity._contracts.declaration.rules.decisions import reason_is_given
+from comity._contracts.declaration.rules.imports import entering, import_figures
+from comity._contracts.declaration.rules.movements import Movements
+from comity._contracts.declaration.rules.numbers import number_can_be_given
+from comity._contracts.kernel.earlier_versions import Formerly, earlier_version, with_field, with_machine, without
+from comity._contracts.kernel.machine import (
+    Context,
+    Contract,
+    refuses,
 )
-from comity._contracts.kernel.machine import Context, Contract, Guard, Transition, refuses
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.schema import Field, integer, sha256
+from comity._contracts.kernel.tables import in_order
 
-_MAY_NAME = (*MUST_NAME, "refuse", "correct", "clear")
-_VERSION = Field("version", integer(1, 2**32), False, "the version that the decision is about")
-_AMENDMENT = Field("amendment", sha256(), False, "the id of the statement that requested the amendment")
-
-# Guards.
-
-
-@refuses(Outcome.DECLARATION_HAS_EXITED)
-def nothing_has_left(ctx: Context) -> Outcome | None:
-    """No movement has carried its goods across the border, lawfully or not."""
-    count = ctx.record.consignment
-    return Outcome.DECLARATION_HAS_EXITED if count is not None and count.breached[0] else v1.nothing_has_left(ctx)
+SCHEMAS_4 = without(v5.SCHEMAS_5, ["assign_import"])
+SCHEMAS_4["recognise"] = replace(
+    with_field(SCHEMAS_4["recognise"], "number", required=True),
+    meaning="The partner recognises the present version, under its own number and a legal basis.",
+)
 
 
-# Effects.
+@refuses(Outcome.DECLARATION_LIMIT_REACHED)
+def import_fits_record(ctx: Context) -> Outcome | None:
+    """The export has at most 256 import declarations, with at most 256 KiB of figures together."""
+    others = [each for each in ctx.record.imports if each.number != ctx.payload["number"] and each.state != CANCELLED]
+    size = sum(len(each.figures or b"") for each in others) + len(import_figures(ctx).get("figures", b""))
+    if len(others) >= MAX_IMPORTS:
+        ctx.detail = f"expected at most {MAX_IMPORTS} import declarations, got one more"
+    elif size > MAX_FIGURES_BYTES:
+        ctx.detail = f"expected at most {MAX_FIGURES_BYTES} bytes of figures together, got {size}"
+    else:
+        return None
+    return Outcome.DECLARATION_LIMIT_REACHED
 
 
-def declaration_4(write_off: WriteOff, find_shortfall: FindShortfall, can_follow: CanFollow) -> Contract:
-    """Return the contract, which uses these functions for the movements of a declaration."""
-    guards: dict[Guard, Guard] = {
-        v1.nothing_has_left: nothing_has_left,
-        required_documents_are_present: documents_cover_the_goods,
-    }
-    covered, within_limit = documents_covered(find_shortfall), movements.within_limit(can_follow)
+def declare_import(ctx: Context) -> Declaration:
+    record: Declaration = ctx.record
+    number = ctx.payload["number"]
+    ctx.working.put(number_key(record.partner_country, number), (record.ucr,))
+    others = [each for each in record.imports if each.number != number]
+    if len(others) >= MAX_IMPORTS:  # the guard counted only those in force, so one of them is cancelled
+        others.remove(next(each for each in others if each.state == CANCELLED))
+    declared = ImportDeclaration(number, **entering(ctx, DECLARED), **import_figures(ctx))
+    return record.with_additions(imports=(*others, declared))
 
-    def upgraded(state: str, event: str, row: Transition) -> Transition:
-        own = tuple(guards.get(each, each) for each in row.guards)
-        if event in _MAY_NAME:
-            at = own.index(amendments.amendment_is_pending) + 1 if event in ANSWERS else 0
-            own = (*own[:at], subject_is_current, *own[at:])
-        revises = state in (RELEASED, CLEARED) and event in ("accept_amendment", "correct")
-        row = replace(row, guards=(*own, covered) if event == "clear" else (*own, within_limit) if revises else own)
-        if revises or event == "clear" or row.to == (RECOGNISED,):
-            row = replace(row, effect=with_movements(row.effect, write_off, find_shortfall))
-        return replace(row, to=(CLEARED, RELEASED)) if revises and state == CLEARED else row
 
-    machines = tuple(
-        replace(machine, transitions={key: upgraded(*key, row) for key, row in machine.transitions.items()})
-        for machine in DECLARATION_3.machines
+@cache
+def declaration_4(escort: Movements) -> Contract:
+    contract = earlier_version(
+        v5.declaration_5(escort),
+        SCHEMAS_4,
+        Formerly(
+            "correct_number",
+            guards=(
+                reason_is_given,
+                v5.wrong_number_belongs_to_declaration,
+                number_corrections.corrected_number_is_good,
+            ),
+            effect=in_order(number_corrections.correct_number, number_corrections.renumber_import),
+        ),
+        *v5.recognition_guards(number_can_be_given),
+        *v5.import_guards(import_fits_record, import_fits_record),
+        Formerly("declare_import", effect=declare_import),
+        Formerly("amend_import", effect=imports.amend_import),
+        Formerly("control_import", effect=imports.control_import),
+        Formerly("release_import", effect=imports.release_import),
+        Formerly("clear_import", effect=imports.clear_import),
+        Formerly("cancel_import", effect=imports.cancel_import),
     )
-    schemas = dict(DECLARATION_3.schemas)
-    for event in _MAY_NAME:
-        named = (_VERSION, _AMENDMENT) if event in ANSWERS else (_VERSION,)
-        schemas[event] = replace(schemas[event], fields=(*schemas[event].fields, *named))
-    return replace(DECLARATION_3, version=4, machines=machines, schemas=schemas)
+    recognised = {RECOGNISED: "the partner accepts the home authority's decision, under its own number"}
+    return with_machine(contract, "recognition", states={**contract.machines[1].states, **recognised})

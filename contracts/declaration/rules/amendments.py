@@ -11,13 +11,12 @@ trucks planned with the earlier version, up to the recognised mass.
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import wraps
 from typing import Any, cast
 
 from comity._contracts.declaration.record import ACCEPTED, NONE, Content, Declaration, Recognition, content_of
 from comity._contracts.declaration.rules.decisions import give_home_number, with_status
 from comity._contracts.declaration.rules.exits import noting_excess
-from comity._contracts.kernel.machine import Context, Effect, refuses
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 
 
@@ -96,22 +95,16 @@ def correct(ctx: Context) -> Declaration:
     return record.amended(**_next_version_after_release(record, content_of(ctx.payload["content"])))
 
 
-def tracking_content(effect: Effect) -> Effect:
-    """Extend an effect, so that the record names the statements that have its content and its pending amendment."""
-
-    @wraps(effect)
-    def tracked(ctx: Context) -> Declaration:
-        before: Declaration = ctx.record
-        after: Declaration = effect(ctx)
-        if after.version == before.version and after.amendment is before.amendment:
-            return after
-        if after.version != before.version:
-            after = noting_excess(ctx, after)
-        revision, amendment = before.additions.revision_statement, before.additions.amendment_statement
-        source = ctx.statement.id if "content" in ctx.payload else amendment
-        return after.with_additions(
-            revision_statement=revision if after.version == before.version else source,
-            amendment_statement=None if after.amendment is None else source,
-        )
-
-    return tracked
+def track_content(ctx: Context, after: Declaration) -> Declaration:
+    """Name the statements that have the content and the pending amendment, and note an excess over a new version."""
+    before: Declaration = ctx.record
+    if after.version == before.version and after.amendment is before.amendment:
+        return after
+    if after.version != before.version:
+        after = noting_excess(ctx, after)
+    revision, amendment = before.additions.revision_statement, before.additions.amendment_statement
+    source = ctx.statement.id if "content" in ctx.payload else amendment
+    return after.with_additions(
+        revision_statement=revision if after.version == before.version else source,
+        amendment_statement=None if after.amendment is None else source,
+    )

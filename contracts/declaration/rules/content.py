@@ -47,3 +47,6 @@ def masses_are_possible(ctx: Context) -> Outcome | None:
         _, ctx.detail = fault
         return Outcome.DECLARATION_LIMIT_REACHED
     return None
+
+
+IS_VALID = (goods_fit_gross_mass, content_is_consistent, private_fields_are_committed)

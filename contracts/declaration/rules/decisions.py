@@ -36,14 +36,17 @@ from comity._contracts.declaration.record import (
     number_key,
 )
 from comity._contracts.declaration.required_documents import REFUSALS, release_refusal
-from comity._contracts.kernel.machine import Context, Effect, refuses
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.reasons import reason_guard, stated_reasons
 from comity._contracts.official_documents.allocation import AllocatingMatcher
 
-ANSWERS = ("accept_amendment", "refuse_amendment")
-MUST_NAME = ("release", "control", "control_result", *ANSWERS)
+_ANSWERS = ("accept_amendment", "refuse_amendment")
+_MUST_NAME = ("release", "control", "control_result", *_ANSWERS)
 # The status after `reopen` if the record has no `ended_from`: a reverted release, or a final status from version 1.
 _REOPENS_TO = {REJECTED: LODGED, REFUSED: ACCEPTED, INVALIDATED: ACCEPTED, CLEARED: RELEASED, RELEASED: ACCEPTED}
+
+reason_is_given = reason_guard(Outcome.DECLARATION_REASON_MISSING)
 
 
 @refuses(Outcome.DECISION_SUBJECT_MISSING, Outcome.DECLARATION_VERSION_DIFFERS, Outcome.AMENDMENT_DIFFERS)
@@ -51,9 +54,9 @@ def subject_is_current(ctx: Context) -> Outcome | None:
     """The version and the amendment that it names are the present ones. With `named_decisions`, it names one."""
     record: Declaration = ctx.record
     payload, pending = ctx.payload, record.additions.amendment_statement
-    if ctx.parameters.named_decisions and (event := ctx.statement.kind.partition(".")[2]) in MUST_NAME:
+    if ctx.parameters.named_decisions and (event := ctx.statement.kind.partition(".")[2]) in _MUST_NAME:
         # An amendment that was requested under version 2 has no statement on record.
-        needed = "amendment" if event in ANSWERS and pending is not None else "version"
+        needed = "amendment" if event in _ANSWERS and pending is not None else "version"
         if needed not in payload:
             ctx.detail = f"{needed}: expected the field, got none"
             return Outcome.DECISION_SUBJECT_MISSING
@@ -108,7 +111,7 @@ def register(ctx: Context) -> Declaration:
 
 
 def reject(ctx: Context) -> Declaration:
-    return _with_final_status(ctx, REJECTED, tuple(ctx.payload["reasons"]))
+    return _with_final_status(ctx, REJECTED, stated_reasons(ctx))
 
 
 def accept(ctx: Context) -> Declaration:
@@ -120,7 +123,7 @@ def control(ctx: Context) -> Declaration:
 
 
 def refuse(ctx: Context) -> Declaration:
-    return _with_final_status(ctx, REFUSED, tuple(ctx.payload["reasons"]))
+    return _with_final_status(ctx, REFUSED, stated_reasons(ctx))
 
 
 @refuses(*REFUSALS)
@@ -154,17 +157,12 @@ def refuse_invalidation(ctx: Context) -> Declaration:
 
 
 def invalidate(ctx: Context) -> Declaration:
-    return _with_final_status(ctx, INVALIDATED, (ctx.payload["reason"],))
+    return _with_final_status(ctx, INVALIDATED, stated_reasons(ctx))
 
 
-def saving_previous_status(effect: Effect) -> Effect:
-    """Wrap an effect that ends a declaration, so that it stores the previous status for `reopen`."""
-
-    def ended(ctx: Context) -> Declaration:
-        moved: Declaration = effect(ctx)
-        return moved.amended(ended_from=ctx.record.status)
-
-    return ended
+def remember_status(ctx: Context, after: Declaration) -> Declaration:
+    """Store the status from which the declaration has ended, for `reopen`."""
+    return after.amended(ended_from=ctx.record.status)
 
 
 def _reopened_to(record: Declaration) -> str:

@@ -1,7 +1,12 @@
-"""What a declaration must know so that it is never cleared, or relied on, for goods that did not cross lawfully.
+"""The exit of the goods, which clears a declaration and ends the chance to invalidate it.
 
-It remembers when the partner did not recognise it, for rulings about the past. It is not cleared while more has left
-than it declares, and other evidence cannot clear goods that crossed in breach of the rules.
+A released declaration is cleared when the exit of its goods is confirmed: by movements that carried them across the
+border, or by another proof that the home authority names (the alternative evidence of article 335 of the implementing
+regulation (EU) 2015/2447). If not all have left, the home authority says why the rest will not. A declaration is not
+cleared while more has left than it declares, and no proof clears goods that crossed in breach of the rules.
+
+After goods have left, lawfully or not, the declaration can no longer be invalidated, as in article 148 (4) of the
+delegated regulation (EU) 2015/2446.
 """
 
 from __future__ import annotations
@@ -72,7 +77,16 @@ def nothing_is_on_a_vehicle(ctx: Context) -> Outcome | None:
     return Outcome.DECLARATION_IN_MOVEMENT if record.movements_open or loaded else None
 
 
+@refuses(Outcome.DECLARATION_HAS_EXITED)
+def nothing_has_left(ctx: Context) -> Outcome | None:
+    """No movement has carried its goods across the border, lawfully or not."""
+    count = ctx.record.consignment
+    has_breach = count is not None and count.breached[0]
+    return Outcome.DECLARATION_HAS_EXITED if has_breach or ctx.record.exits else None
+
+
 def clear(ctx: Context) -> Declaration:
     proof = ctx.payload.get("evidence")
     document = None if proof is None else Document(proof["kind"], proof["number"], proof["sha256"])
-    return with_status(ctx, CLEARED, exit_evidence=document)
+    reasons = (ctx.payload["rest"],) if "rest" in ctx.payload else ()
+    return with_status(ctx, CLEARED, exit_evidence=document, reasons=reasons)

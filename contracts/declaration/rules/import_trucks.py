@@ -1,4 +1,4 @@
-"""The import procedure of version 5: the partner can name an import's trucks, and no import leaves the record.
+"""The partner names the trucks of an import.
 
 ### The trucks of an import
 
@@ -34,45 +34,19 @@ asked](docs/reference/verdicts.md#imports).
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import wraps
 from typing import Any, cast
 
 from comity._contracts.declaration.additions import (
     CANCELLED,
-    DECLARED,
-    MAX_ASSIGNMENTS,
-    MAX_FIGURES_BYTES,
-    MAX_IMPORTS,
-    MAX_IMPORTS_KEPT,
     ImportDeclaration,
 )
-from comity._contracts.declaration.content_payloads import IMPORT_SCHEMAS, NOTE, NUMBER_FIELD
-from comity._contracts.declaration.payloads import MAX_MOVEMENTS_NAMED
-from comity._contracts.declaration.record import Declaration, number_key
-from comity._contracts.declaration.rules import imports as v3
-from comity._contracts.kernel.identifiers import parse_mrn
-from comity._contracts.kernel.machine import Context, Effect, Guard, Transition, Transitions, refuses
+from comity._contracts.declaration.record import Declaration
+from comity._contracts.declaration.rules.imports import misnumbered, record_limits
+from comity._contracts.declaration.rules.movements import Carries
+from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.schema import Field, Schema, identifier, list_of, sha256
-
-# Whether the movement with an MRN carries, or has carried, the statement's declaration.
-Carries = Callable[[Context, str], bool]
-
-ASSIGN_IMPORT = Schema(
-    (
-        NUMBER_FIELD,
-        Field(
-            "movements",
-            list_of(identifier(parse_mrn, "MRN"), 0, MAX_MOVEMENTS_NAMED, unique=True),
-            meaning="all the trucks with its goods; empty if it is cancelled and no goods stay refused",
-        ),
-        Field("cancellation", sha256(), False, "the statement that cancelled it, if its number was used again"),
-        NOTE,
-    ),
-    meaning="The partner says which trucks an import declaration concerns. This replaces any earlier list.",
-)
 
 
 def assigned_import(record: Declaration, payload: Mapping[str, Any]) -> ImportDeclaration | None:
@@ -102,45 +76,6 @@ def _detached(imports: Sequence[ImportDeclaration], number: str) -> tuple[Import
     return tuple(replace(each, follows_refusal=False) if each.number == number else each for each in imports)
 
 
-def _after_declaration(ctx: Context) -> tuple[ImportDeclaration, ...]:
-    number = ctx.payload["number"]
-    # A cancellation that is still unassigned says nothing about the refusal before it.
-    assigned = [each for each in ctx.record.all_imports if each.number == number and each.movements is not None]
-    follows_refusal = bool(assigned and assigned[-1].movements)
-    declared = ImportDeclaration(
-        number, **v3.entering(ctx, DECLARED), **v3.import_figures(ctx), follows_refusal=follows_refusal
-    )
-    return (*ctx.record.all_imports, declared)
-
-
-def _after_amendment(ctx: Context) -> tuple[ImportDeclaration, ...]:
-    current = v3.current_import(ctx)
-    return tuple(
-        replace(each, **v3.import_figures(ctx)) if each is current else each for each in ctx.record.all_imports
-    )
-
-
-# Guards.
-
-
-def _fit(imports_after: Callable[[Context], Sequence[ImportDeclaration]]) -> Guard:
-    @refuses(Outcome.DECLARATION_LIMIT_REACHED)
-    def imports_fit_record(ctx: Context) -> Outcome | None:
-        """The export has at most 1,024 import declarations, with 256 KiB of figures and 4,096 named trucks in all."""
-        imports = imports_after(ctx)
-        for what, count, limit in (
-            ("import declarations", len(imports), MAX_IMPORTS_KEPT),
-            ("bytes of figures", sum(len(each.figures or b"") for each in imports), MAX_FIGURES_BYTES),
-            ("named movements", sum(len(each.movements or ()) for each in imports), MAX_ASSIGNMENTS),
-        ):
-            if count > limit:
-                ctx.detail = f"expected at most {limit} {what} in all, got {count}"
-                return Outcome.DECLARATION_LIMIT_REACHED
-        return None
-
-    return imports_fit_record
-
-
 @refuses(Outcome.IMPORT_TRANSITION_NOT_ALLOWED, Outcome.NOTHING_CHANGES)
 def assignment_is_possible(ctx: Context) -> Outcome | None:
     """The list is new. If it is empty, or `cancellation` is given, the import declaration is a cancelled one."""
@@ -154,7 +89,10 @@ def assignment_is_possible(ctx: Context) -> Outcome | None:
     return Outcome.IMPORT_TRANSITION_NOT_ALLOWED
 
 
-def _carried(carries: Carries) -> Guard:
+assignment_fits = record_limits(_after_assignment)
+
+
+def carried(carries: Carries) -> Guard:
     @refuses(Outcome.DECLARATION_NOT_CARRIED)
     def movements_carry_the_export(ctx: Context) -> Outcome | None:
         """Each movement has this declaration, and is not a cancelled plan."""
@@ -168,69 +106,13 @@ def _carried(carries: Carries) -> Guard:
     return movements_carry_the_export
 
 
-# Effects.
-
-
-def declare_import(ctx: Context) -> Declaration:
-    record: Declaration = ctx.record
-    ctx.working.put(number_key(record.partner_country, ctx.payload["number"]), (record.ucr,))
-    imports = _after_declaration(ctx)
-    has_every_import = record.additions.has_every_import or len(imports) == MAX_IMPORTS
-    return record.with_additions(imports=imports, has_every_import=has_every_import)
-
-
 def assign_import(ctx: Context) -> Declaration:
     record: Declaration = ctx.record
     return record.with_additions(imports=_after_assignment(ctx))
 
 
-def _detaching(effect: Effect) -> Effect:
-    """Extend the correction of a number. An import that gets another number is not a refused one declared again."""
-
-    @wraps(effect)
-    def corrected(ctx: Context) -> Declaration:
-        wrong = v3.misnumbered(ctx)
-        after: Declaration = effect(ctx)
-        if wrong is None:
-            return after
-        return after.with_additions(imports=_detached(after.all_imports, ctx.payload["number"]))
-
-    return corrected
-
-
-def _keeping_cancellations(effect: Effect) -> Effect:
-    """Extend an effect of version 3, which keeps one import for each number, so that it drops none."""
-
-    @wraps(effect)
-    def kept(ctx: Context) -> Declaration:
-        after: Declaration = effect(ctx)
-        remaining = {each.since_statement for each in after.all_imports}
-        cancelled = (each for each in ctx.record.all_imports if each.state == CANCELLED)
-        dropped = [each for each in cancelled if each.since_statement not in remaining]
-        return after.with_additions(imports=(*dropped, *after.all_imports)) if dropped else after
-
-    return kept
-
-
-# The table.
-
-_LIMITS = {"declare_import": _fit(_after_declaration), "amend_import": _fit(_after_amendment)}
-
-
-def upgraded(event: str, row: Transition) -> Transition:
-    """Convert a transition of version 4."""
-    if event == "correct_number":
-        return replace(row, effect=_detaching(_keeping_cancellations(row.effect)))
-    if event not in IMPORT_SCHEMAS:
-        return row
-    guards = tuple(_LIMITS[event] if each is v3.import_fits_record else each for each in row.guards)
-    effect = declare_import if event == "declare_import" else _keeping_cancellations(row.effect)
-    return replace(row, guards=guards, effect=effect)
-
-
-def assignment_rows(carries: Carries) -> Transitions:
-    guards = (assignment_is_possible, _fit(_after_assignment), _carried(carries))
-    return {
-        (state, "assign_import"): Transition(v3.PARTNER, assign_import, (state,), guards)
-        for state in (*v3.IN_FORCE, CANCELLED)
-    }
+def detach_renumbered_import(ctx: Context, after: Declaration) -> Declaration:
+    """An import that gets another number is not a refused one declared again."""
+    if misnumbered(ctx) is None:
+        return after
+    return after.with_additions(imports=_detached(after.all_imports, ctx.payload["number"]))

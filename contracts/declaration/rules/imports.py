@@ -4,13 +4,13 @@ It is independent of the export's status and recognition, except that it begins 
 accepted the export. Each side decides on its own declaration, and keeps its own figures, so neither waits for the
 other. One export may become several imports.
 
-An import number leads to its export through the index `number/<country>/<number>`, as every national number does. So
-one import declaration belongs to one export.
+An import number leads to its export through the index `number/<country>/<number>`, as every national number does.
+`shared_numbers` lets one import cover several exports.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -18,8 +18,10 @@ from comity._contracts.declaration.additions import (
     CANCELLED,
     CLEARED,
     DECLARED,
+    MAX_ASSIGNMENTS,
     MAX_FIGURES_BYTES,
     MAX_IMPORTS,
+    MAX_IMPORTS_KEPT,
     RELEASED,
     RELEASED_ON_GUARANTEE,
     UNDER_CONTROL,
@@ -27,18 +29,12 @@ from comity._contracts.declaration.additions import (
 )
 from comity._contracts.declaration.content_rules import figures_fault
 from comity._contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
+from comity._contracts.declaration.procedure_marks import with_procedure
 from comity._contracts.declaration.record import NONE, Declaration, number_key
 from comity._contracts.declaration.rules import decisions, sides
-from comity._contracts.declaration.rules.numbers import number_can_be_given
-from comity._contracts.declaration.sealed_field_rules import sealed_field_kinds
 from comity._contracts.kernel.machine import (
-    OFFICER,
-    SYSTEM,
-    AllowedSender,
     Context,
-    Machine,
-    Transition,
-    Transitions,
+    Guard,
     refuses,
 )
 from comity._contracts.kernel.outcome import Outcome
@@ -59,9 +55,6 @@ def import_state(record: Declaration, payload: Mapping[str, Any]) -> str | Outco
     return NONE if found is None else found.state
 
 
-# Guards.
-
-
 @refuses(Outcome.DECLARATION_VERSION_DIFFERS)
 def named_version_is_current(ctx: Context) -> Outcome | None:
     """The version of the export declaration, if one is named, is the present one."""
@@ -76,31 +69,6 @@ def figures_are_well_formed(ctx: Context) -> Outcome | None:
         return None
     outcome, ctx.detail = fault
     return outcome
-
-
-@refuses(Outcome.SEALED_FIELD_OPENED)
-def sealed_values_stay_sealed(ctx: Context) -> Outcome | None:
-    """The figures have no open value if the exporter sealed a value: the two are usually the same price."""
-    figures = ctx.payload.get("figures", {"goods": ()})
-    has_open_value = any("value" in holder for holder in (figures, *figures["goods"]))
-    if has_open_value and not sealed_field_kinds(ctx.record.content).isdisjoint(("value", "goods/value")):
-        ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
-        return Outcome.SEALED_FIELD_OPENED
-    return None
-
-
-@refuses(Outcome.DECLARATION_LIMIT_REACHED)
-def import_fits_record(ctx: Context) -> Outcome | None:
-    """The export has at most 256 import declarations, with at most 256 KiB of figures together."""
-    others = [each for each in ctx.record.imports if each.number != ctx.payload["number"] and each.state != CANCELLED]
-    size = sum(len(each.figures or b"") for each in others) + len(import_figures(ctx).get("figures", b""))
-    if len(others) >= MAX_IMPORTS:
-        ctx.detail = f"expected at most {MAX_IMPORTS} import declarations, got one more"
-    elif size > MAX_FIGURES_BYTES:
-        ctx.detail = f"expected at most {MAX_FIGURES_BYTES} bytes of figures together, got {size}"
-    else:
-        return None
-    return Outcome.DECLARATION_LIMIT_REACHED
 
 
 @refuses(Outcome.NOTHING_CHANGES)
@@ -138,13 +106,14 @@ def misnumbered(ctx: Context) -> ImportDeclaration | None:
     return None if found is None or found.state == CANCELLED else found
 
 
-# Effects.
-
-
 def import_figures(ctx: Context) -> dict[str, Any]:
+    """Return the fields that store the statement's figures. Its `procedure` is stored as a mark in them."""
     if "figures" not in ctx.payload:
         return {}
-    return {"figures": encode(ctx.payload["figures"]), "figures_statement": ctx.statement.id}
+    figures = ctx.payload["figures"]
+    if "procedure" in ctx.payload:
+        figures = with_procedure(figures, ctx.payload["procedure"])
+    return {"figures": encode(figures), "figures_statement": ctx.statement.id}
 
 
 def entering(ctx: Context, state: str) -> dict[str, Any]:
@@ -166,15 +135,50 @@ def _updated(ctx: Context, **changes: Any) -> Declaration:
     )
 
 
+def _after_declaration(ctx: Context) -> tuple[ImportDeclaration, ...]:
+    number = ctx.payload["number"]
+    # A cancellation that is still unassigned says nothing about the refusal before it.
+    assigned = [each for each in ctx.record.all_imports if each.number == number and each.movements is not None]
+    follows_refusal = bool(assigned and assigned[-1].movements)
+    declared = ImportDeclaration(
+        number, **entering(ctx, DECLARED), **import_figures(ctx), follows_refusal=follows_refusal
+    )
+    return (*ctx.record.all_imports, declared)
+
+
+def _after_amendment(ctx: Context) -> tuple[ImportDeclaration, ...]:
+    current = current_import(ctx)
+    return tuple(replace(each, **import_figures(ctx)) if each is current else each for each in ctx.record.all_imports)
+
+
+def record_limits(imports_after: Callable[[Context], Sequence[ImportDeclaration]]) -> Guard:
+    @refuses(Outcome.DECLARATION_LIMIT_REACHED)
+    def imports_fit_record(ctx: Context) -> Outcome | None:
+        """The export has at most 1,024 import declarations, with 256 KiB of figures and 4,096 named trucks in all."""
+        imports = imports_after(ctx)
+        for what, count, limit in (
+            ("import declarations", len(imports), MAX_IMPORTS_KEPT),
+            ("bytes of figures", sum(len(each.figures or b"") for each in imports), MAX_FIGURES_BYTES),
+            ("named movements", sum(len(each.movements or ()) for each in imports), MAX_ASSIGNMENTS),
+        ):
+            if count > limit:
+                ctx.detail = f"expected at most {limit} {what} in all, got {count}"
+                return Outcome.DECLARATION_LIMIT_REACHED
+        return None
+
+    return imports_fit_record
+
+
+declaration_fits = record_limits(_after_declaration)
+amendment_fits = record_limits(_after_amendment)
+
+
 def declare_import(ctx: Context) -> Declaration:
     record: Declaration = ctx.record
-    number = ctx.payload["number"]
-    ctx.working.put(number_key(record.partner_country, number), (record.ucr,))
-    others = [each for each in record.imports if each.number != number]
-    if len(others) >= MAX_IMPORTS:  # the guard counted only those in force, so one of them is cancelled
-        others.remove(next(each for each in others if each.state == CANCELLED))
-    declared = ImportDeclaration(number, **entering(ctx, DECLARED), **import_figures(ctx))
-    return record.with_additions(imports=(*others, declared))
+    ctx.working.put(number_key(record.partner_country, ctx.payload["number"]), (record.ucr,))
+    imports = _after_declaration(ctx)
+    has_every_import = record.additions.has_every_import or len(imports) == MAX_IMPORTS
+    return record.with_additions(imports=imports, has_every_import=has_every_import)
 
 
 def amend_import(ctx: Context) -> Declaration:
@@ -202,67 +206,9 @@ def cancel_import(ctx: Context) -> Declaration:
     return _updated(ctx, **entering(ctx, CANCELLED), figures=None, figures_statement=None)
 
 
-# The table.
-
-PARTNER = (AllowedSender(OFFICER, sides.partner), AllowedSender(SYSTEM, sides.partner))
-_FIGURES_ARE_VALID = (figures_are_well_formed, sealed_values_stay_sealed, import_fits_record)
-_IN_ORDER = (receipt_is_not_outdated,)
-_DECLARE = Transition(
-    PARTNER,
-    declare_import,
-    (DECLARED,),
-    (decisions.declaration_is_accepted, *_IN_ORDER, named_version_is_current, number_can_be_given, *_FIGURES_ARE_VALID),
-)
-_CONTROL = Transition(PARTNER, control_import, (UNDER_CONTROL,), _IN_ORDER)
-_RELEASE = Transition(PARTNER, release_import, (RELEASED, RELEASED_ON_GUARANTEE), _IN_ORDER)
-_CLEAR = Transition(PARTNER, clear_import, (CLEARED,), _IN_ORDER)
-IN_FORCE = (DECLARED, UNDER_CONTROL, RELEASED_ON_GUARANTEE, RELEASED, CLEARED)
-
-IMPORT_TRANSITIONS: Transitions = {
-    (NONE, "declare_import"): _DECLARE,
-    (CANCELLED, "declare_import"): _DECLARE,
-    (DECLARED, "control_import"): _CONTROL,
-    (UNDER_CONTROL, "control_import"): replace(
-        _CONTROL,
-        guards=(
-            *_IN_ORDER,
-            control_is_new,
-        ),
-    ),
-    (RELEASED_ON_GUARANTEE, "control_import"): _CONTROL,
-    (RELEASED, "control_import"): _CONTROL,
-    (DECLARED, "release_import"): _RELEASE,
-    (UNDER_CONTROL, "release_import"): _RELEASE,
-    (RELEASED_ON_GUARANTEE, "release_import"): replace(
-        _RELEASE,
-        to=(RELEASED,),
-        guards=(
-            *_IN_ORDER,
-            release_is_final,
-        ),
-    ),
-    (RELEASED_ON_GUARANTEE, "clear_import"): _CLEAR,
-    (RELEASED, "clear_import"): _CLEAR,
-    **{
-        (state, "amend_import"): Transition(PARTNER, amend_import, (state,), (*_FIGURES_ARE_VALID, figures_are_new))
-        for state in IN_FORCE
-    },
-    **{(state, "cancel_import"): Transition(PARTNER, cancel_import, (CANCELLED,), _IN_ORDER) for state in IN_FORCE},
-}
-
-IMPORT_MACHINE = Machine(
-    "import",
-    IMPORT_TRANSITIONS,
-    import_state,
-    Outcome.IMPORT_TRANSITION_NOT_ALLOWED,
-    {
-        NONE: "the partner has recorded no import declaration with this number",
-        DECLARED: "entered in the partner's system under this number",
-        UNDER_CONTROL: "the partner examines the documents or the goods",
-        RELEASED_ON_GUARANTEE: "the goods are released against a guarantee",
-        RELEASED: "the goods are released",
-        CLEARED: "the import procedure is over",
-        CANCELLED: "withdrawn, refused or recorded by mistake; its figures no longer count",
-    },
-    begins=(NONE,),
-)
+def keep_cancellations(ctx: Context, after: Declaration) -> Declaration:
+    """Restore the cancelled imports whose numbers were used again. The effects above keep one import for each."""
+    remaining = {each.since_statement for each in after.all_imports}
+    cancelled = (each for each in ctx.record.all_imports if each.state == CANCELLED)
+    dropped = [each for each in cancelled if each.since_statement not in remaining]
+    return after.with_additions(imports=(*dropped, *after.all_imports)) if dropped else after

@@ -49,7 +49,7 @@ def lodge(ctx: Context) -> Declaration:
         home_country=countries[0],
         partner=payload["partner"],
         partner_country=countries[1],
-        declarant=ctx.issuer.id,
+        declarant=payload.get("declarant", ctx.issuer.id),
         carrier=payload.get("carrier"),
         lodged_ms=ctx.time_ms,
         lodged_statement=statement.id,

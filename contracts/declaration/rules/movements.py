@@ -7,9 +7,9 @@ they crossed.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from dataclasses import replace
-from functools import wraps
+from typing import Protocol
 
 from comity._contracts.declaration.recognised_content import RecognisedContent, recognised_key
 from comity._contracts.declaration.record import (
@@ -24,13 +24,32 @@ from comity._contracts.declaration.record import (
 )
 from comity._contracts.declaration.required_documents import REFUSALS
 from comity._contracts.declaration.rules.decisions import documents_cover_the_goods
-from comity._contracts.kernel.machine import Context, Effect, Guard, refuses
+from comity._contracts.kernel.machine import Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.tables import FollowUp
 
-# Both take the declaration as it is after the statement. The second returns what `first_shortfall` does.
-WriteOff = Callable[[Context, Declaration], None]
+Carries = Callable[[Context, str], bool]
 FindShortfall = Callable[[Context, Declaration], tuple[int, str] | None]
 CanFollow = Callable[[Context, Declaration, Content], bool]
+
+
+class Movements(Hashable, Protocol):
+    """What a declaration asks of its movements. `contracts.escort.rules.queries` answers.
+
+    `escort` builds on this contract, so the catalogue passes that module in.
+    """
+
+    def carries_declaration(self, ctx: Context, mrn: str) -> bool: ...
+
+    def is_with_destination(self, ctx: Context, mrn: str) -> bool: ...
+
+    def can_follow(self, ctx: Context, declaration: Declaration, content: Content) -> bool: ...
+
+    def can_follow_and_carry(self, ctx: Context, declaration: Declaration, content: Content) -> bool: ...
+
+    def uncovered_crossing(self, ctx: Context, declaration: Declaration) -> tuple[int, str] | None: ...
+
+    def write_off_again(self, ctx: Context, declaration: Declaration) -> None: ...
 
 
 def documents_covered(find_shortfall: FindShortfall) -> Guard:
@@ -72,12 +91,11 @@ def _keep_recognition(ctx: Context, after: Declaration) -> Declaration:
     return after.amended(recognition=replace(after.recognition, since_ms=before.recognition.since_ms))
 
 
-def with_movements(effect: Effect, write_off: WriteOff, find_shortfall: FindShortfall) -> Effect:
-    """Extend an effect after which other goods may need documents."""
+def following(escort: Movements) -> FollowUp:
+    write_off, find_shortfall = escort.write_off_again, escort.uncovered_crossing
 
-    @wraps(effect)
-    def followed(ctx: Context) -> Declaration:
-        after: Declaration = effect(ctx)
+    def follow_movements(ctx: Context, after: Declaration) -> Declaration:
+        """Match the movements with documents again, and reopen a cleared declaration whose new version lacks one."""
         if after.version == 1:
             return after
         is_new = after.version != ctx.record.version
@@ -91,4 +109,4 @@ def with_movements(effect: Effect, write_off: WriteOff, find_shortfall: FindShor
             return after.reopened(RELEASED, ctx.time_ms, ctx.statement.id, ctx.issuer.id)
         return after
 
-    return followed
+    return follow_movements

@@ -17,18 +17,16 @@ from dataclasses import replace
 
 from comity._contracts.declaration.note_retraction import (
     EXCESS_NOTE,
-    RETRACT_NOTE,
     Notes,
     retraction_guard,
     sign_retraction,
 )
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.kernel.harmless_notes import make_room
-from comity._contracts.kernel.machine import OFFICER, AllowedSender, Context, Contract, Transition, refuses
+from comity._contracts.kernel.machine import OFFICER, Context, refuses
 from comity._contracts.kernel.note_roles import RETRACTION
-from comity._contracts.kernel.notes import MAX_NOTES_KEPT, RECORDED, add_note, any_authority
+from comity._contracts.kernel.notes import MAX_NOTES_KEPT, add_note, reference_guard
 from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.reasons import reason_guard
 
 
 # Released verifiers know the contract's note only by its text, and disregard it once the excess has ended.
@@ -83,20 +81,17 @@ def _signed_notes(ctx: Context) -> Notes:
     return tuple(each for each in ctx.record.notes if not (each.result and EXCESS_NOTE.fullmatch(each.text)))
 
 
+note_refers_to_what_exists = reference_guard(Outcome.DECLARATION_NOTE_REFERENCE_UNKNOWN)
+note_can_be_retracted = retraction_guard(
+    _signed_notes, Outcome.DECLARATION_NOTE_NOT_RETRACTABLE, Outcome.DECLARATION_RETRACTION_ALREADY_SIGNED
+)
+
+
+def note(ctx: Context) -> Declaration:
+    record: Declaration = ctx.record
+    return record.with_additions(notes=add_note(ctx, record.notes))
+
+
 def retract_note(ctx: Context) -> Declaration:
-    return drop_harmless_note(ctx, ctx.record.with_additions(notes=sign_retraction(ctx, ctx.record.notes)))
-
-
-def with_retraction(contract: Contract) -> Contract:
-    note_can_be_retracted = retraction_guard(
-        _signed_notes,
-        Outcome.DECLARATION_NOTE_NOT_RETRACTABLE,
-        Outcome.DECLARATION_RETRACTION_ALREADY_SIGNED,
-    )
-    guards = (reason_guard(Outcome.DECLARATION_REASON_MISSING), note_can_be_retracted)
-    row = Transition((AllowedSender(OFFICER, any_authority),), retract_note, (RECORDED,), guards)
-    machines = []
-    for machine in contract.machines:
-        added = {(RECORDED, "retract_note"): row} if machine.name == "notes" else {}
-        machines.append(replace(machine, transitions=machine.transitions | added))
-    return replace(contract, machines=tuple(machines), schemas={**contract.schemas, "retract_note": RETRACT_NOTE})
+    record: Declaration = ctx.record
+    return record.with_additions(notes=sign_retraction(ctx, record.notes))

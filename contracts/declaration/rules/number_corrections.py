@@ -96,11 +96,11 @@ def correct_number(ctx: Context) -> Declaration:
     return record.amended(**changes)
 
 
-def renumber_import(ctx: Context) -> Declaration:
-    """As in version 2, and an import declaration with the wrong number gets the right one."""
-    record, wrong = correct_number(ctx), misnumbered(ctx)
+def renumber_import(ctx: Context, after: Declaration) -> Declaration:
+    """Give the right number to an import declaration that has the wrong one."""
+    wrong = misnumbered(ctx)
     if wrong is None:
-        return record
+        return after
     right = ctx.payload["number"]
-    kept = (each for each in record.imports if each.number != right)
-    return record.with_additions(imports=tuple(replace(each, number=right) if each is wrong else each for each in kept))
+    kept = (each for each in after.imports if each.number != right)
+    return after.with_additions(imports=tuple(replace(each, number=right) if each is wrong else each for each in kept))

@@ -1,4 +1,4 @@
-"""National declaration numbers since version 2: validation, and correction of a wrong number.
+"""The national numbers that a side gives a declaration.
 
 A number is unique in its country: the index `number/<country>/<number>` points to one declaration. If the number of
 declaration B is entered on declaration A by mistake, B cannot use it until `correct_number` frees it. A number contains
@@ -80,11 +80,3 @@ def number_is_given_once(ctx: Context) -> Outcome | None:
     if ctx.record.number:
         return Outcome.DECLARATION_NUMBER_ALREADY_GIVEN if given else None
     return number_refusal(ctx) if given else Outcome.DECLARATION_NUMBER_MISSING
-
-
-@refuses(Outcome.DECLARATION_NUMBER_NOT_ITS_OWN)
-def wrong_number_belongs_to_declaration(ctx: Context) -> Outcome | None:
-    """The number being corrected is one that the sender's authority gave this declaration."""
-    holder = ctx.working.row(number_key(ctx.issuer.country, ctx.payload["wrong"]))
-    own = holder is not None and holder[0] == ctx.record.ucr
-    return None if own else Outcome.DECLARATION_NUMBER_NOT_ITS_OWN

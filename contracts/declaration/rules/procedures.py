@@ -2,17 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import replace
-from functools import wraps
-from typing import TypeVar
-
 from comity._contracts.declaration import procedure_marks as marks
 from comity._contracts.declaration.rules import imports as v3
-from comity._contracts.kernel.machine import Context, Guard, refusals, refuses
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
-
-_Result = TypeVar("_Result")
 
 
 @refuses(Outcome.IMPORT_PROCEDURE_UNCLEAR)
@@ -51,23 +44,3 @@ def procedure_changes_expressly(ctx: Context) -> Outcome | None:
 def refusal_is_not_approved(ctx: Context) -> Outcome | None:
     """The import is not an approved destruction, abandonment or return."""
     return Outcome.REFUSAL_ALREADY_APPROVED if marks.is_approved(v3.current_import(ctx), marks.REFUSING) else None
-
-
-def with_marked_figures(rule: Callable[[Context], _Result]) -> Callable[[Context], _Result]:
-    """Let a guard or an effect of version 5 see the figures as they will be stored."""
-
-    @wraps(rule)
-    def marked(ctx: Context) -> _Result:
-        if "procedure" not in ctx.payload or "figures" not in ctx.payload:
-            return rule(ctx)
-        figures = marks.with_procedure(ctx.payload["figures"], ctx.payload["procedure"])
-        as_stored = replace(ctx, payload={**ctx.payload, "figures": figures})
-        result = rule(as_stored)
-        ctx.detail = as_stored.detail
-        return result
-
-    return marked
-
-
-def judging_marked_figures(guard: Guard) -> Guard:
-    return refuses(*refusals(guard))(with_marked_figures(guard))

@@ -19,9 +19,6 @@ partner may add its own national number.
 
 from __future__ import annotations
 
-from dataclasses import replace
-from functools import wraps
-
 from comity._contracts.declaration.record import (
     RECOGNISED,
     REFUSED,
@@ -31,8 +28,9 @@ from comity._contracts.declaration.record import (
     Recognition,
     number_key,
 )
-from comity._contracts.kernel.machine import Context, Effect, Transition, Transitions, refuses
+from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.reasons import stated_reason
 from comity._contracts.registry.struck_bases import is_struck
 
 MAX_UNRECOGNISED_PERIODS = 16  # beyond this, the two oldest are joined
@@ -65,13 +63,16 @@ def _with_recognition(ctx: Context, state: str) -> Declaration:
         state=state,
         version=record.version,
         number=number,
-        reason=ctx.payload["reason"],
+        reason=stated_reason(ctx),
         legal_basis=(basis["agreement"], basis["article"], basis["effective"]),
         by=ctx.issuer.id,
         since_ms=ctx.time_ms,
         statement=ctx.statement.id,
     )
-    return record.amended(recognition=recognition)
+    if record.recognition_before is None:
+        return record.amended(recognition=recognition)
+    # Trucks planned with an earlier version relied on its recognition only until this decision.
+    return record.amended(recognition=recognition, recognition_before=None, recognised_g=None)
 
 
 def recognise(ctx: Context) -> Declaration:
@@ -90,39 +91,13 @@ def withdraw_recognition(ctx: Context) -> Declaration:
     return _with_recognition(ctx, WITHDRAWN)
 
 
-def discarding_previous_recognition(effect: Effect) -> Effect:
-    """Wrap a decision of the partner, so that it also discards the previous version's recognition."""
-
-    def decided(ctx: Context) -> Declaration:
-        moved: Declaration = effect(ctx)
-        return moved if moved.recognition_before is None else moved.amended(recognition_before=None, recognised_g=None)
-
-    return decided
-
-
-def _remembering_gaps(effect: Effect) -> Effect:
-    @wraps(effect)
-    def decided(ctx: Context) -> Declaration:
-        before: Declaration = ctx.record
-        after: Declaration = effect(ctx)
-        if before.recognised_under_way():
-            return after
-        # The period lasted until this decision. If that is against the goods, it begins the next period.
-        periods = (*before.additions.unrecognised, (before.recognition.since_ms, ctx.time_ms))
-        if len(periods) > MAX_UNRECOGNISED_PERIODS:
-            periods = ((periods[0][0], periods[1][1]), *periods[2:])
-        return after.with_additions(unrecognised=periods)
-
-    return decided
-
-
-def recognition_rows(rows: Transitions) -> Transitions:
-    """Return the partner's decisions of version 2, with the rules of this module."""
-
-    def upgraded(row: Transition) -> Transition:
-        cites = (legal_basis_is_not_struck,) if row.to == (RECOGNISED,) else ()
-        return replace(row, effect=_remembering_gaps(row.effect), guards=(*row.guards, *cites))
-
-    found = {key: upgraded(row) for key, row in rows.items()}
-    first = next(row for (_, event), row in found.items() if event == "recognise")
-    return {**found, (RECOGNISED, "recognise"): replace(first, guards=(present_basis_is_struck, *first.guards))}
+def remember_gap(ctx: Context, after: Declaration) -> Declaration:
+    """Store the period in which the partner did not recognise the declaration, for rulings about the past."""
+    before: Declaration = ctx.record
+    if before.recognised_under_way():
+        return after
+    # The period lasted until this decision. If that is against the goods, it begins the next period.
+    periods = (*before.additions.unrecognised, (before.recognition.since_ms, ctx.time_ms))
+    if len(periods) > MAX_UNRECOGNISED_PERIODS:
+        periods = ((periods[0][0], periods[1][1]), *periods[2:])
+    return after.with_additions(unrecognised=periods)

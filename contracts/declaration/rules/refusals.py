@@ -36,36 +36,38 @@ from comity._contracts.declaration.procedure_marks import REFUSING_REASON_CODES
 from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.rules import import_trucks as v5
 from comity._contracts.declaration.rules import imports as v3
+from comity._contracts.declaration.rules.movements import Carries
 from comity._contracts.declaration.rules.procedures import refusal_is_not_approved
 from comity._contracts.kernel.machine import OFFICER, SYSTEM, Context, Guard, refuses
 from comity._contracts.kernel.outcome import Outcome
-
-# Whether the importing side has custody of the movement with an MRN.
-HasCrossed = Callable[[Context, str], bool]
+from comity._contracts.kernel.tables import FollowUp
 
 
 def _with_import(record: Declaration, old: ImportDeclaration, new: ImportDeclaration) -> Declaration:
     return record.with_additions(imports=tuple(new if each is old else each for each in record.all_imports))
 
 
-def record_refusal(has_crossed: HasCrossed, ctx: Context, after: Declaration) -> Declaration:
-    """Add to a cancelled import what the statement says about its goods."""
-    before = v3.current_import(ctx)
-    is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
-    movements = before.movements
-    if ctx.payload.get("refused") is False:
-        movements = ()
-    elif is_refused and not movements and (mrn := only_truck(after)) and has_crossed(ctx, mrn):
-        # Before the crossing, the goods might turn back and come on another truck, which the list would spare.
-        movements = (mrn,)
-    cancelled = next(each for each in after.imports if each.number == before.number)
-    stored = replace(cancelled, movements=movements)
-    # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
-    if marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ():
-        stored = open_refusals.marked_as_return(stored)
-    elif is_refused and not movements:
-        open_refusals.open_refusal(ctx.working, stored)
-    return open_refusals.with_marked_refusals(ctx.working, _with_import(after, cancelled, stored))
+def recording_refusal(has_crossed: Callable[[Context, str], bool]) -> FollowUp:
+    def record_refusal(ctx: Context, after: Declaration) -> Declaration:
+        """Add to a cancelled import what the statement says about its goods."""
+        before = v3.current_import(ctx)
+        is_refused = ctx.payload.get("refused", ctx.payload.get("reason_code") in REFUSING_REASON_CODES)
+        movements = before.movements
+        if ctx.payload.get("refused") is False:
+            movements = ()
+        elif is_refused and not movements and (mrn := only_truck(after)) and has_crossed(ctx, mrn):
+            # Before the crossing, the goods might turn back and come on another truck, which the list would spare.
+            movements = (mrn,)
+        cancelled = next(each for each in after.imports if each.number == before.number)
+        stored = replace(cancelled, movements=movements)
+        # In these cases a release of the same mass would make the cancellation look like a corrected typing error.
+        if marks.is_approved(before, marks.POSSIBLY_REFUSING) and movements != ():
+            stored = open_refusals.marked_as_return(stored)
+        elif is_refused and not movements:
+            open_refusals.open_refusal(ctx.working, stored)
+        return open_refusals.with_marked_refusals(ctx.working, _with_import(after, cancelled, stored))
+
+    return record_refusal
 
 
 def restore_receipt(ctx: Context, after: Declaration) -> Declaration:
@@ -116,7 +118,7 @@ def freed_trucks_are_listed(ctx: Context) -> Outcome | None:
     return Outcome.FREED_TRUCKS_DIFFER
 
 
-def empty_list_guard(carries: v5.Carries) -> Guard:
+def empty_list_guard(carries: Carries) -> Guard:
     @refuses(Outcome.FREED_TRUCKS_DIFFER)
     def system_ends_refusal_expressly(ctx: Context) -> Outcome | None:
         """A system that gives an empty list to a refusal without one names a truck of this export in `frees`."""

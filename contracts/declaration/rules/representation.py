@@ -6,27 +6,17 @@ with its own key. The log shows that the system signed, so the authority vouches
 
 from __future__ import annotations
 
-from dataclasses import replace
-from functools import wraps
-
-from comity._contracts.declaration.record import Declaration
 from comity._contracts.declaration.rules import sides
-from comity._contracts.declaration.sealed_field_rules import sealed_fields_stay_sealed
 from comity._contracts.kernel.machine import (
     DECLARANT,
     OFFICER,
     SYSTEM,
-    AllowedSender,
     Context,
-    Effect,
-    Transition,
     refuses,
 )
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.registry.record import load_participant
 from comity._contracts.registry.succession import acts_for
-
-REPRESENTED_EVENTS = ("lodge", "request_amendment", "request_invalidation")
 
 
 def _is_declarant_of_it(ctx: Context, who: str) -> bool:
@@ -61,32 +51,3 @@ def declarant_signs_or_is_represented(ctx: Context) -> Outcome | None:
     else:
         return None
     return Outcome.DECLARANT_NOT_REPRESENTED
-
-
-@refuses(Outcome.SEALED_FIELD_OPENED)
-def representative_opens_nothing(ctx: Context) -> Outcome | None:
-    """An amendment on behalf of the declarant does not reveal anything that was sealed."""
-    return sealed_fields_stay_sealed(ctx) if "declarant" in ctx.payload else None
-
-
-def _naming_declarant(effect: Effect) -> Effect:
-    @wraps(effect)
-    def lodged(ctx: Context) -> Declaration:
-        record: Declaration = effect(ctx)
-        return record.amended(declarant=ctx.payload["declarant"]) if "declarant" in ctx.payload else record
-
-    return lodged
-
-
-def with_representation(event: str, row: Transition) -> Transition:
-    """Return a row that the home authority's system may also sign, if it is one of a declarant's events."""
-    if event not in REPRESENTED_EVENTS:
-        return row
-    sealing = (representative_opens_nothing,) if event == "request_amendment" else ()
-    officer = (AllowedSender(OFFICER, sides.home),) if event == "lodge" else ()
-    return replace(
-        row,
-        who=(*row.who, AllowedSender(SYSTEM, sides.home), *officer),
-        guards=(*row.guards, declarant_signs_or_is_represented, *sealing),
-        effect=_naming_declarant(row.effect) if event == "lodge" else row.effect,
-    )

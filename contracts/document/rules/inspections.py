@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from comity._contracts.document import payloads as v1
 from comity._contracts.document.payloads import CONFORMS
 from comity._contracts.document.rules.targets import reject
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement
+from comity._contracts.escort.rules.inspections import report_inspection
 from comity._contracts.escort.timeline import NO_SUPPLEMENT, Supplement
 from comity._contracts.kernel.machine import Context, refuses
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents.record import VALID, OfficialDocument
+from comity._ledger.cbor import encode
 
 
-def inspected_load(ctx: Context) -> Supplement:
+def _inspected_load(ctx: Context) -> Supplement:
     movement = load_movement(ctx.working, ctx.payload["mrn"])
     return NO_SUPPLEMENT if movement is None else timeline_of(movement).supplement
 
@@ -24,7 +28,7 @@ def inspected_load_is_current(ctx: Context) -> Outcome | None:
     inspection = ctx.payload.get("inspection", {})
     if "load" not in inspection:
         return None
-    named, present = inspection["load"], inspected_load(ctx).load_number
+    named, present = inspection["load"], _inspected_load(ctx).load_number
     if named == present or (named < present and inspection["result"] != v1.CONFORMS):
         return None
     ctx.detail = f"inspection.load: expected {present}, got {named}"
@@ -44,3 +48,16 @@ def inspection_can_be_relied_on(ctx: Context) -> Outcome | None:
     if inspection["result"] != CONFORMS:
         return reject(ctx, Outcome.INSPECTION_NOT_WAIVABLE, f"its result is {inspection['result']}")
     return None
+
+
+def record_inspection(ctx: Context, record: OfficialDocument) -> OfficialDocument:
+    """Store which load a new inspection result is about, and report it to its movement."""
+    if "inspection" not in ctx.payload:
+        return record
+    load = _inspected_load(ctx)
+    signed_before = (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000 < load.load_changed_ms
+    inspection = {"load": load.load_number - signed_before, **ctx.payload["inspection"]}
+    record = replace(record, content=encode({**record.details(), "inspection": inspection}))
+    ctx.working.put(record.key(record.subject), record)  # the movement reads it
+    report_inspection(ctx, record.mrn, inspection)
+    return record

@@ -1,4 +1,11 @@
-"""The sides and guards of the contract `document`."""
+"""The issuing side's acts: issuing, replacing, renewing, suspending and withdrawing a document, and its expiry.
+
+While trucks are under way with it, a document with a pending result or uncleared findings cannot be replaced. Once it
+is replaced, those trucks follow only the replacement, so note any later result there.
+
+A document's state becomes `expired` within the hour after its last day, so that documents with the same last day do not
+fall due in one second. No truck can use it during that hour.
+"""
 
 from __future__ import annotations
 
@@ -25,11 +32,10 @@ from comity._contracts.kernel.machine import (
     Context,
     DeadlineContext,
     Effect,
-    Guard,
-    refusals,
     refuses,
 )
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.reasons import stated_reason
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.ids import document_id, kind_in
 from comity._contracts.official_documents.indexes import (
@@ -38,6 +44,7 @@ from comity._contracts.official_documents.indexes import (
     add_presented,
 )
 from comity._contracts.official_documents.kinds import document_kinds
+from comity._contracts.official_documents.line_limits import open_lines
 from comity._contracts.official_documents.objections import has_open_note
 from comity._contracts.official_documents.record import (
     EXPIRED,
@@ -55,12 +62,6 @@ from comity._contracts.registry.record import load_authority, load_participant
 from comity._ledger.cbor import encode
 
 MAX_DAYS_BEFORE_VALIDITY = 366
-
-
-# Sides.
-
-
-# Guards of issuing.
 
 
 def _competence_fault(ctx: Context, allowed: str) -> Outcome | None:
@@ -116,9 +117,8 @@ def parties_are_known(ctx: Context) -> Outcome | None:
     return None
 
 
-@refuses(Outcome.DOCUMENT_FIELDS_DIFFER_FROM_KIND)
 def fields_fault(ctx: Context) -> Outcome | None:
-    """It has the quantity that its kind counts, and says whom or what it is for."""
+    """Return why the fields do not fit the kind, for a document that names no truck."""
     kind = kind_of(ctx)
     is_inspection = kind.applies_to == kinds.MOVEMENT
     expected = {"mass_g": kind.unit == kinds.MASS, "trips": kind.unit == kinds.TRIPS, "inspection": is_inspection}
@@ -137,6 +137,14 @@ def fields_fault(ctx: Context) -> Outcome | None:
     if not images.issubset(ctx.payload.get("attachments", ())):
         return reject(ctx, fault, "inspection.findings: expected every image among the attachments")
     return None
+
+
+@refuses(Outcome.DOCUMENT_FIELDS_DIFFER_FROM_KIND)
+def fields_fit_kind(ctx: Context) -> Outcome | None:
+    """It has the quantity that its kind counts, and says whom or what it is for. One for goods may name its truck."""
+    other = without_field(ctx, "mrn") if names_truck(ctx) else ctx
+    outcome, ctx.detail = fields_fault(other), other.detail
+    return outcome
 
 
 @refuses(Outcome.DOCUMENT_VALIDITY_NOT_ALLOWED)
@@ -181,31 +189,10 @@ def replaced_document_is_own(ctx: Context) -> Outcome | None:
     return None
 
 
-# Guards of using and recognising.
-
-
 @refuses(Outcome.DOCUMENT_DECISION_BEFORE_STOP)
 def signed_after_suspension(ctx: Context) -> Outcome | None:
     """It was signed after the suspension, so a delayed statement cannot lift a later one."""
     return signed_before(ctx, ctx.record.since_ms)
-
-
-@refuses(Outcome.NOTHING_TO_ACKNOWLEDGE)
-def side_is_unaware(ctx: Context) -> Outcome | None:
-    """Trucks are under way with it although it is not in force, and the sender's side has not acknowledged that."""
-    return None if ctx.issuer.authority in ctx.record.unaware_authorities() else Outcome.NOTHING_TO_ACKNOWLEDGE
-
-
-def _asked_without(guard: Guard, ctx: Context, name: str) -> Outcome | None:
-    other = without_field(ctx, name)
-    outcome, ctx.detail = guard(other), other.detail
-    return outcome
-
-
-@refuses(*refusals(fields_fault))
-def fields_fit_kind(ctx: Context) -> Outcome | None:
-    """It has the quantity that its kind counts, and says whom or what it is for. One for goods may name its truck."""
-    return _asked_without(fields_fault, ctx, "mrn") if names_truck(ctx) else fields_fault(ctx)
 
 
 @refuses(Outcome.DOCUMENT_NOT_REPLACEABLE)
@@ -249,6 +236,8 @@ def _activate(ctx: Context, record: OfficialDocument) -> OfficialDocument:
 
 
 def issue(ctx: Context) -> OfficialDocument:
+    if names_truck(ctx):
+        ctx = without_field(ctx, "mrn")  # so that the carrier does not become a holder; `named_trucks` adds the truck
     payload, kind, target = ctx.payload, kind_of(ctx), target_of(ctx)
     first, last, _ = period_in(ctx, kind.valid_days)
     codes = [line.get("hs", "") for line in payload.get("goods", ())]
@@ -292,6 +281,14 @@ def _take_over(ctx: Context, old: OfficialDocument, new: OfficialDocument) -> Of
     return replace(new, replaces=old.subject, replacements=old.replacements + 1, **write_offs)
 
 
+def limit_goods_lines(ctx: Context, record: OfficialDocument) -> OfficialDocument:
+    """Let each goods line cover its own code up to its own mass. A line without a code widens nothing."""
+    goods = ctx.payload.get("goods", ())
+    if record.unit == kinds.MASS:
+        open_lines(ctx.working, record.subject, goods, record.replaces)
+    return replace(record, codes=tuple(dict.fromkeys(line["hs"] for line in goods if "hs" in line)))
+
+
 def renew(ctx: Context) -> OfficialDocument:
     record = _without_deadline(ctx, ctx.record)
     last = period_in(ctx, kind_of(ctx).valid_days).last
@@ -316,7 +313,7 @@ def issuer_decides(state: str) -> Effect:
 
     def decide(ctx: Context) -> OfficialDocument:
         record = _without_deadline(ctx, ctx.record) if state == WITHDRAWN else ctx.record
-        decided = replace(record, state=state, reason=ctx.payload["reason"], acknowledged=(), **_since(ctx))
+        decided = replace(record, state=state, reason=stated_reason(ctx), acknowledged=(), **_since(ctx))
         return put_standing(ctx.working, decided, ctx.time_ms)
 
     return decide

@@ -16,9 +16,11 @@ from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import Movement, load_movement
 from comity._contracts.escort.rules.queries import write_off_movement
 from comity._contracts.escort.timeline import DEPARTING, OFFERED, PLANNED
-from comity._contracts.kernel.machine import OFFICER, SYSTEM, Context, refusals, refuses
+from comity._contracts.kernel.machine import OFFICER, SYSTEM, Context, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.indexes import add_presented, movement_index_key, presented_for_movement
+from comity._contracts.official_documents.overdrafts import pass_on_mark
 from comity._contracts.official_documents.record import (
     AWAITING_RECOGNITION,
     IN_FORCE,
@@ -32,7 +34,7 @@ _SOUND = (IN_FORCE, AWAITING_RECOGNITION)
 _FOREIGN = Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT
 
 
-@refuses(*refusals(targets.consignment_fault))
+@refuses(_FOREIGN, Outcome.DOCUMENT_LIMIT_REACHED, Outcome.DOCUMENT_ALREADY_PRESENTED)
 def document_fits_consignment(ctx: Context) -> Outcome | None:
     """The declaration or movement is the sender's own, may use the document, and does not have it yet. A certificate
     for goods is given its truck by customs or a holder.
@@ -92,3 +94,13 @@ def for_truck(ctx: Context, record: OfficialDocument, mrn: str) -> OfficialDocum
     working.put(record.key(record.subject), replace(record, mrn=mrn))  # the movement reads it, and writes it off
     write_off_movement(ctx, cast(Movement, load_movement(working, mrn)))
     return cast(OfficialDocument, load_document(working, record.subject))
+
+
+def give_truck(ctx: Context, record: OfficialDocument) -> OfficialDocument:
+    """Give a new certificate for goods the truck that it names, or the truck and overdraft of the replaced one."""
+    if record.applies_to != kinds.GOODS:
+        return record
+    pass_on_mark(ctx.working, record)
+    replaced = load_document(ctx.working, record.replaces) if record.replaces else None
+    mrn = ctx.payload.get("mrn", replaced.mrn if replaced else "")
+    return for_truck(ctx, record, mrn) if mrn else record

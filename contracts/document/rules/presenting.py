@@ -1,18 +1,11 @@
-"""Version 4 of the contract `document`: everything of version 3, and four rules that keep a decision from being evaded.
+"""Presenting a document for a declaration or a movement.
 
 **Nobody swaps a stopped document.** While a truck is on its way to the border with a document that one side has
 suspended, withdrawn or not recognised, only that side's customs present another of its kind for it. The issuer can
 still replace the document, or issue one for these goods, because the partner must then recognise that.
-But while trucks are under way with it, a document with a pending result or uncleared findings cannot be replaced.
-Once it is replaced, those trucks follow only the replacement, so note any later result there.
 
 **Signers share the room** for the documents of a declaration or movement, [as in any
 record](docs/reference/terminals.md#room-in-a-record). One firm can present 64.
-
-**Harmless notes make room for others**, except each side's last `satisfactory` one, which may resolve its findings.
-
-**A document's state becomes `expired` within the hour after its last day**, so that documents with the same last day
-do not fall due in one second. No truck can use it during that hour.
 """
 
 from __future__ import annotations
@@ -20,8 +13,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from comity._contracts.declaration.record import load_declaration
+from comity._contracts.document.rules.named_trucks import for_truck
 from comity._contracts.document.rules.sides import is_from_customs
-from comity._contracts.document.rules.targets import target_of
+from comity._contracts.document.rules.targets import names_truck, target_of
 from comity._contracts.escort.changeover import timeline_of
 from comity._contracts.escort.record import load_movement
 from comity._contracts.escort.timeline import DEPARTING, OFFERED
@@ -121,9 +115,13 @@ def recording_presenter(effect: Effect) -> Effect:
     return record_presenter
 
 
-def present(ctx: Context) -> OfficialDocument:
+def add_to_target(ctx: Context) -> OfficialDocument:
     record: OfficialDocument = ctx.record
     target = target_of(ctx)
     if target is not None:
         add_presented(ctx.working, target.index_key, record.subject)
     return record
+
+
+def present(ctx: Context) -> OfficialDocument:
+    return for_truck(ctx, ctx.record, ctx.payload["mrn"]) if names_truck(ctx) else add_to_target(ctx)

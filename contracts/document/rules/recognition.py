@@ -8,6 +8,7 @@ from comity._contracts.document.rules.targets import reject
 from comity._contracts.document.rules.validity import signed_before
 from comity._contracts.kernel.machine import Context, Effect, refuses
 from comity._contracts.kernel.outcome import Outcome
+from comity._contracts.kernel.reasons import stated_reason
 from comity._contracts.official_documents.record import EXPIRED, REPLACED, WITHDRAWN, OfficialDocument
 from comity._contracts.official_documents.standing import put_standing
 
@@ -44,7 +45,7 @@ def partner_decides(recognition: str, *, waived: bool = False) -> Effect:
             recognition_by=ctx.issuer.id,
             recognition_ms=ctx.time_ms,
             recognition_statement=ctx.statement.id,
-            recognition_reason=ctx.payload.get("reason", ctx.payload.get("note", "")),
+            recognition_reason=stated_reason(ctx) or ctx.payload.get("note", ""),
             recognised_until_ms=0,
             waived=waived,
             acknowledged=(),

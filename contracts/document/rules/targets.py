@@ -9,7 +9,7 @@ from comity._contracts.declaration.record import load_declaration
 from comity._contracts.document.rules.sides import is_from_customs
 from comity._contracts.escort.record import load_movement
 from comity._contracts.governance.record import contract_version
-from comity._contracts.kernel.machine import Context, refuses
+from comity._contracts.kernel.machine import Context
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.official_documents import kinds
 from comity._contracts.official_documents.ids import kind_in
@@ -74,7 +74,7 @@ def names_truck(ctx: Context) -> bool:
 
 
 def without_field(ctx: Context, name: str) -> Context:
-    """Return the statement as if its payload lacked a field, for the rules of earlier versions."""
+    """Return the statement as if its payload lacked a field."""
     other = copy(ctx)
     other.payload = {field: value for field, value in ctx.payload.items() if field != name}
     return other
@@ -83,9 +83,8 @@ def without_field(ctx: Context, name: str) -> Context:
 _OF_MOVEMENTS = (kinds.CARRIER, kinds.MOVEMENT)
 
 
-@refuses(Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT, Outcome.DOCUMENT_LIMIT_REACHED, Outcome.DOCUMENT_ALREADY_PRESENTED)
 def consignment_fault(ctx: Context) -> Outcome | None:
-    """The declaration or movement is the sender's own, may use the document, and does not have it yet."""
+    """Return why the sender cannot present the document for the declaration or movement, or None."""
     record: OfficialDocument = ctx.record
     name = "mrn" if record.applies_to in _OF_MOVEMENTS else "ucr"
     foreign = Outcome.DOCUMENT_NOT_FOR_THIS_CONSIGNMENT

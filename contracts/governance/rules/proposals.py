@@ -6,7 +6,7 @@ from bisect import insort
 from dataclasses import replace
 from typing import cast
 
-from comity._contracts.governance.changes import change_of, membership_text, reserve_keys, topics_of
+from comity._contracts.governance.changes import change_of, changes_refusal, membership_text, reserve_keys, topics_of
 from comity._contracts.governance.record import (
     APPROVED,
     LAPSED,
@@ -38,21 +38,6 @@ from comity._ledger.errors import Untrue
 
 # Per authority, so that one side cannot use up the other's allowance.
 MAX_OPEN_PROPOSALS = 16
-CHANGE_REFUSALS = (
-    Outcome.CHANGE_TWICE,
-    Outcome.CHANGE_PENDING,
-    Outcome.CHANGE_SUPERSEDED,
-    Outcome.CHANGE_WITHOUT_EFFECT,
-    Outcome.PARAMETER_UNKNOWN,
-    Outcome.PARAMETER_OUT_OF_LIMITS,
-    Outcome.CONTRACT_VERSION_NOT_HIGHER,
-    Outcome.GOVERNED_AUTHORITY_UNKNOWN,
-    Outcome.GOVERNED_KEY_MALFORMED,
-    Outcome.GOVERNED_KEY_TAKEN,
-    Outcome.MEMBERSHIP_CHANGE_MALFORMED,
-    Outcome.MEMBERSHIP_CHANGE_OF_OTHER_NETWORK,
-    Outcome.PARAMETERS_CONTRADICT,
-)
 
 
 def an_authority(ctx: Context) -> bool:
@@ -84,6 +69,29 @@ def proposed_changes(ctx: Context) -> tuple[Change, ...]:
     if ctx.record is not None:
         return cast(Proposal, ctx.record).changes
     return tuple(change_of(entry) for entry in ctx.payload["changes"])
+
+
+@refuses(
+    Outcome.CHANGE_TWICE,
+    Outcome.CHANGE_PENDING,
+    Outcome.CHANGE_SUPERSEDED,
+    Outcome.CHANGE_WITHOUT_EFFECT,
+    Outcome.PARAMETER_UNKNOWN,
+    Outcome.PARAMETER_OUT_OF_LIMITS,
+    Outcome.CONTRACT_VERSION_NOT_HIGHER,
+    Outcome.GOVERNED_AUTHORITY_UNKNOWN,
+    Outcome.GOVERNED_KEY_MALFORMED,
+    Outcome.GOVERNED_KEY_TAKEN,
+    Outcome.MEMBERSHIP_CHANGE_MALFORMED,
+    Outcome.MEMBERSHIP_CHANGE_OF_OTHER_NETWORK,
+    Outcome.PARAMETERS_CONTRADICT,
+    Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED,
+    Outcome.GOVERNED_DOCUMENT_KIND_UNKNOWN,
+    Outcome.DOCUMENT_KIND_NOT_ALLOWED,
+)
+def changes_are_possible(ctx: Context) -> Outcome | None:
+    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
+    return changes_refusal(ctx, proposed_changes(ctx))
 
 
 @refuses(Outcome.EFFECT_HEIGHT_TOO_EARLY)

@@ -85,6 +85,14 @@ def successor_is_a_declarant_here(ctx: Context) -> Outcome | None:
     return None if fits and name != ctx.record.id else Outcome.SUCCESSOR_UNKNOWN
 
 
+def _named_kinds(ctx: Context) -> tuple[str, ...]:
+    return tuple(sorted(ctx.payload.get("document_kinds", ())))
+
+
+def _named_steps(ctx: Context) -> tuple[str, ...]:
+    return tuple(each for each in STEPS if each in ctx.payload.get("steps", ()))
+
+
 def enrol(ctx: Context) -> Participant:
     key = new_key(ctx)
     ctx.working.put(key_index_key(key.kid), (ctx.statement.sub,))
@@ -98,6 +106,9 @@ def enrol(ctx: Context) -> Participant:
         statement=ctx.statement.id,
         description=ctx.payload.get("description", ""),
         keys=(key,),
+        post=ctx.payload.get("post", ""),
+        document_kinds=_named_kinds(ctx),
+        steps=_named_steps(ctx),
     )
 
 
@@ -130,33 +141,13 @@ def succeed(ctx: Context) -> Participant:
     return cast(Participant, ctx.record)
 
 
-def enrol_at_post(ctx: Context) -> Participant:
-    return replace(enrol(ctx), post=ctx.payload.get("post", ""))
-
-
 def assign_post(ctx: Context) -> Participant:
     return replace(cast(Participant, ctx.record), post=ctx.payload.get("post", ""))
 
 
-def _with_kinds(ctx: Context, record: Participant) -> Participant:
-    return replace(record, document_kinds=tuple(sorted(ctx.payload.get("document_kinds", ()))))
-
-
-def enrol_with_kinds(ctx: Context) -> Participant:
-    return _with_kinds(ctx, enrol_at_post(ctx))
-
-
 def assign_kinds(ctx: Context) -> Participant:
-    return _with_kinds(ctx, ctx.record)
-
-
-def _with_steps(ctx: Context, record: Participant) -> Participant:
-    return replace(record, steps=tuple(each for each in STEPS if each in ctx.payload.get("steps", ())))
-
-
-def enrol_for_steps(ctx: Context) -> Participant:
-    return _with_steps(ctx, enrol_with_kinds(ctx))
+    return replace(cast(Participant, ctx.record), document_kinds=_named_kinds(ctx))
 
 
 def assign_steps(ctx: Context) -> Participant:
-    return _with_steps(ctx, ctx.record)
+    return replace(cast(Participant, ctx.record), steps=_named_steps(ctx))

@@ -12,7 +12,7 @@ from typing import Any
 
 from comity._contracts.governance.changes import Fields, change_of, fields_of, topic_of
 from comity._contracts.governance.extra_cosigners import TOPIC
-from comity._contracts.governance.payloads import SCHEMAS_3
+from comity._contracts.governance.payloads import CHANGE_3, propose_schema
 from comity._contracts.kernel.schema import PayloadError
 from comity._ledger.errors import LedgerError
 from comity._ledger.statement import Statement, parse_statement
@@ -159,7 +159,7 @@ def _change(client: Any, genesis: Genesis, policy: bytes, proposal_id: str, topi
         raise UnprovenPolicy(f"{proposal_id}: no statement of {', '.join(missing)} is shown")
     payload: Any = proposed.payload
     try:
-        SCHEMAS_3["propose"].check("", payload)
+        propose_schema(CHANGE_3).check("", payload)
     except PayloadError as error:
         raise UnprovenPolicy(f"{proposal_id}: the proposing statement has an invalid payload: {error}") from error
     for change in map(change_of, payload["changes"]):

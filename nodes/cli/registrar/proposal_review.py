@@ -11,7 +11,7 @@ import json
 from typing import Any
 
 from comity._contracts.governance.changes import change_of
-from comity._contracts.governance.payloads import SCHEMAS_5
+from comity._contracts.governance.payloads import SCHEMAS
 from comity._contracts.governance.views import change_view
 from comity._contracts.kernel.schema import PayloadError
 from comity._ledger.algorithms import PublicKey
@@ -33,7 +33,7 @@ def check_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer
     try:
         statement = parse_statement(client.statement(record["proposal"]).raw)
         payload: Any = statement.payload
-        SCHEMAS_5["propose"].check("", payload)
+        SCHEMAS["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
         raise ProposalMismatch(f"the gateway has no valid proposing statement: {error}") from error
     for what, expected, got in (
@@ -88,7 +88,7 @@ def read_proposed(raw: bytes, signer: PublicKey) -> tuple[Statement, list[dict[s
         payload: Any = statement.payload
         if statement.kind != "governance.propose":
             raise ProposalMismatch(f"expected governance.propose, got {statement.kind}")
-        SCHEMAS_5["propose"].check("", payload)
+        SCHEMAS["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
         raise ProposalMismatch(f"is not a valid proposing statement: {error}") from error
     _check_signature(statement, signer)

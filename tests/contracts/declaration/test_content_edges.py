@@ -3,9 +3,9 @@
 import pytest
 
 from comity._contracts.declaration.content_rules import mass_fault
+from comity._contracts.declaration.history.v5 import reveals_sealed_field
 from comity._contracts.declaration.net_mass import net_masses, states_net_mass
 from comity._contracts.declaration.record import content_of
-from comity._contracts.declaration.sealed_field_rules import reveals_sealed_field
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import present
 

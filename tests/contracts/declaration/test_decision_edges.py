@@ -6,10 +6,10 @@ import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS, MAX_RECORD_ATTACHMENTS
 from comity._contracts.declaration.consignment_record import Consignment
+from comity._contracts.declaration.history.v5 import sealed_fields_stay_sealed
 from comity._contracts.declaration.record import content_of, declaration_key
 from comity._contracts.declaration.rules.recognition import MAX_UNRECOGNISED_PERIODS
 from comity._contracts.declaration.rules.representation import declarant_signs_or_is_represented
-from comity._contracts.declaration.sealed_field_rules import sealed_fields_stay_sealed
 from comity._contracts.kernel.outcome import Outcome
 from tests.contracts.escort.rules.drafts_support import context_of, customs_post
 from tests.contracts.verdict.records_support import UCR

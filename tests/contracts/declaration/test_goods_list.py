@@ -9,9 +9,9 @@ import pytest
 
 from comity._api.documents.attachments.envelope import EnvelopePrivateKey, open_envelope
 from comity._api.documents.attachments.sealing import seal_content
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import goods_list as g
 from comity._contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
-from comity._contracts.declaration.history import v1 as d
 from comity._contracts.declaration.private_fields import every_private_field, reveal
 from comity._contracts.declaration.views import declaration_view
 from comity._contracts.kernel.outcome import Outcome
@@ -53,7 +53,7 @@ def test_999_items_with_the_longest_descriptions_are_lodged_amended_and_recognis
     again, _ = g.fold(c.UCR, whole, large.salts(99))
     ledger.takes(DECLARANT, "request_amendment", {"content": again, "reason": "weighed again"})
     record = ledger.takes(SYSTEM, "accept_amendment")
-    assert d.DECLARATION.record.decode(record.encode()) == record
+    assert CONTRACTS["declaration", 1].record.decode(record.encode()) == record
     shown = declaration_view(record)["content"]["goods_list"]
     assert (shown["items"], shown["dangerous"]) == (999, [{"un": "3481", "class": "9", "packing_group": None}])
     assert ledger.takes(PARTNER, "recognise", c.decision(2, number=c.make_cn_number(1))).recognised()

@@ -14,7 +14,7 @@ import pytest
 from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.corridors.in_force import pilot_corridor
 from comity._contracts.governance.changes import KINDS
-from comity._contracts.governance.contract import GOVERNANCE
+from comity._contracts.governance.history.v1_2 import GOVERNANCE_1
 from comity._contracts.governance.payloads import CHANGE_FIELDS
 from comity._contracts.governance.record import contract_version
 from comity._contracts.kernel.outcome import Outcome
@@ -66,7 +66,7 @@ def rules() -> list[str]:
 
 
 def test_parameters_limits_and_kinds_of_change_are_those_of_version_1() -> None:
-    assert GOVERNANCE.version == 1
+    assert GOVERNANCE_1.version == 1
     assert rules() == GOLDEN.read_text(encoding="ascii").splitlines()
 
 

@@ -8,13 +8,13 @@ import pytest
 
 from comity._contracts.governance.legal_basis import (
     MAX_DATES,
-    date_of,
     legal_basis_date,
     legal_basis_key,
     legal_basis_periods,
     put_legal_basis,
     put_legal_basis_periods,
 )
+from comity._contracts.kernel.official_time import date_of
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.kernel.parameters import check_parameter
 from comity._contracts.kernel.working_set import WorkingSet

@@ -1,37 +1,35 @@
-"""A reason code can stand in for the text of an officer's decision, and of no other statement."""
+"""A reason code can stand in for the text of a decision, and begins the stored reason."""
 
-from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
-from comity._contracts.catalogue import CONTRACTS
-from comity._contracts.kernel.machine import OFFICER, AllowedSender, Transition
-from comity._contracts.kernel.outcome import Outcome
-from comity._contracts.kernel.reasons import with_reason_codes
-from comity._contracts.kernel.schema import Field, Schema, octets
-
-BASE = CONTRACTS["declaration", 1]
-
-
-def coded(role, field):
-    row = Transition((AllowedSender(role, None),), lambda context: context.payload["reason"], ())
-    machine = replace(BASE.machines[0], transitions={("state", "event"): row})
-    return with_reason_codes(
-        replace(BASE, machines=(machine,), schemas={"event": Schema((field,))}), Outcome.DECLARATION_REASON_MISSING
-    )
+from comity._contracts.catalogue import CONTRACTS, newest_versions
+from comity._contracts.kernel.machine import OFFICER
+from comity._contracts.kernel.reasons import REASON_CODE, stated_reasons
 
 
 @pytest.mark.parametrize(
-    ("role", "name", "required"), [("declarant", "reason", True), (OFFICER, "other", True), (OFFICER, "reason", False)]
+    ("payload", "stored"),
+    [
+        ({"reason_code": "health"}, ("health",)),
+        ({"reason": "weevils"}, ("weevils",)),
+        ({"reason_code": "health", "reason": "weevils"}, ("health: weevils",)),
+        ({"reason_code": "health", "reasons": ["weevils", "mould"]}, ("health: weevils", "mould")),
+    ],
 )
-def test_other_statements_get_no_code(role, name, required):
-    field = Field(name, octets(1, 1), required=required)
-    assert coded(role, field).schemas["event"].fields == (field,)
+def test_a_code_begins_the_first_reason(payload, stored):
+    assert stated_reasons(SimpleNamespace(payload=payload)) == stored
 
 
-def test_a_code_alone_becomes_the_reason():
-    contract = coded(OFFICER, Field("reason", octets(1, 1)))
-    (row,) = contract.machines[0].transitions.values()
-    assert not contract.schemas["event"].fields[0].required
-    assert row.effect(SimpleNamespace(payload={"reason_code": "health"})) == "health"
+@pytest.mark.parametrize("name", ["declaration", "document"])
+def test_an_event_with_a_code_is_an_officers_and_demands_the_code_or_a_text(name):
+    contract = CONTRACTS[name, newest_versions()[name]]
+    rows = [(event, row) for machine in contract.machines for (_, event), row in machine.transitions.items()]
+
+    coded = [(event, row) for event, row in rows if REASON_CODE in contract.schemas[event].fields]
+    guarded = [(event, row) for event, row in rows if "reason_is_given" in {each.__name__ for each in row.guards}]
+
+    assert coded
+    assert coded == guarded
+    assert [event for event, row in coded if OFFICER not in {each.role for each in row.who}] == []

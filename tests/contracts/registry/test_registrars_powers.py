@@ -60,7 +60,7 @@ def test_a_key_that_has_ended_makes_room_for_a_new_one(ledger, ending):
 
 
 def test_a_key_of_an_algorithm_that_was_added_after_the_version_cannot_be_enrolled(ledger, monkeypatch):
-    for module in ("contract", "rules.keys"):
+    for module in ("history.v2", "rules.keys"):
         monkeypatch.setattr(f"comity._contracts.registry.{module}.KEY_ALGORITHMS_1", (EDDSA,))
     key = PrivateKey.generate(ES256).public
     assert ledger.send("registry.rotate", KZ, TRUCK, {"key": key.cose_key}) is Outcome.KEY_MALFORMED

@@ -70,7 +70,7 @@ CHANGES = {
         "declaration/rules/recognition.py", "after.with_additions(unrecognised=periods)", "after"
     ),
     "a new version leaves the write-offs as they were": Change(
-        "declaration/rules/movements.py", "    write_off(ctx, after)", "    pass"
+        "declaration/rules/movements.py", "write_off(ctx, after)", "pass"
     ),
     "a renewed document stays recognised": Change(
         "document/rules/issuing.py", "if record.recognition == RECOGNISED:", "if False:"
@@ -80,7 +80,7 @@ CHANGES = {
         "document/rules/recognition.py", "if version == ctx.record.version:", "if True:"
     ),
     "a goods line has no limit of its own": Change(
-        "document/history/v2.py", "if record.unit == kinds.MASS:", "if False:"
+        "document/rules/issuing.py", "if record.unit == kinds.MASS:", "if False:"
     ),
     "who presents a document is forgotten": Change(
         "document/rules/presenting.py", "key)) > count:", "key)) > count + 1:"

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import record as d
-from comity._contracts.declaration.history import v1
 from comity._contracts.kernel.outcome import Outcome
 from tests.support.contracts import corridor as c
 from tests.support.contracts import stages as s
@@ -264,7 +264,7 @@ def test_a_recognition_keeps_reason_legal_basis_number_and_version() -> None:
     "event", ["refuse_recognition", "suspend_recognition", "resume_recognition", "withdraw_recognition"]
 )
 def test_every_decision_on_recognition_names_the_version_it_is_about(event: str) -> None:
-    state = next(state for state, name in v1.RECOGNITION_TRANSITIONS if name == event)
+    state = next(state for state, name in CONTRACTS["declaration", 1].machines[1].transitions if name == event)
     ledger = s.recognition_at(state)
     outcome = ledger.send(f"declaration.{event}", PARTNER, c.UCR, c.decision(2))
     assert outcome is Outcome.DECLARATION_VERSION_DIFFERS

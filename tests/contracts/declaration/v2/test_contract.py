@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration import record as d
 from comity._contracts.declaration.consignment import record_exit, record_loading
-from comity._contracts.declaration.history import v1
 from comity._contracts.declaration.record import declaration_key
 from comity._contracts.kernel.outcome import Outcome
 from comity._contracts.views import declaration_view
@@ -199,7 +199,7 @@ def test_dangerous_goods_appear_in_the_view() -> None:
     record = ledger.declaration(c.UCR)
     shown = declaration_view(record)["content"]["goods"][0]["dangerous"]
     assert shown == {"un": "1203", "class": "3", "packing_group": "II"}
-    assert v1.DECLARATION.record.decode(record.encode()) == record
+    assert CONTRACTS["declaration", 1].record.decode(record.encode()) == record
 
 
 @pytest.mark.parametrize(
@@ -307,7 +307,7 @@ def test_the_partners_number_must_be_an_import_number_of_no_future_year(number: 
 
 
 def test_a_wrongly_named_carrier_loses_access_even_after_the_declaration_is_closed() -> None:
-    own = v1.DECLARATION.record.visible_to
+    own = CONTRACTS["declaration", 1].record.visible_to
     ledger = today.ledger()
     ledger.takes(DECLARANT, "lodge", {**c.DECLARATION_STEPS[0][2], "carrier": "cn/carrier/silk"})
     assert "cn/carrier/silk" in own(ledger.declaration(c.UCR))

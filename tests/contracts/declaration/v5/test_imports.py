@@ -4,7 +4,7 @@ import pytest
 
 from comity._contracts.declaration.additions import MAX_IMPORTS_KEPT
 from comity._contracts.declaration.record import decode_declaration
-from comity._contracts.declaration.rules import import_trucks as imports
+from comity._contracts.declaration.rules import imports
 from tests.support.contracts import corridor as c
 from tests.support.harnesses.memory_post import CN, KZ, WHY, MemoryPost
 from tests.support.lots.lot import Lot, number

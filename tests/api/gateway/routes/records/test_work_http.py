@@ -16,7 +16,7 @@ from comity._api.gateway.models.records import (
 )
 from comity._api.gateway.routes.records import work
 from comity._api.protocol.problems import type_of
-from comity._contracts.declaration.history.v1 import DECLARATION
+from comity._contracts.catalogue import CONTRACTS
 from comity._contracts.declaration.record import Goods, Recognition
 from comity._contracts.escort.record import DISPUTED, HELD, IncidentReport
 from comity._contracts.execute import contract_key
@@ -147,7 +147,7 @@ async def test_lists_that_are_being_built_are_reported_as_incomplete(running: Se
 
 
 def test_the_filter_values_match_the_contracts_states() -> None:
-    status, recognition = DECLARATION.machines
+    status, recognition = CONTRACTS["declaration", 1].machines
     assert set(get_args(work.Status)) == set(status.states)
     assert set(get_args(work.RecognitionState)) == set(recognition.states)
 
